@@ -393,6 +393,7 @@ std::vector<std::string> Adapters::capabilities() const {
   words.emplace_back(has_frontend() ? placement::kCanShare : placement::kCanCarry);
   if (options_.naming == Naming::kVersioned) words.emplace_back(placement::kCanHoldVersions);
   if (progress_) words.emplace_back(placement::kCanJudgeProgress);
+  if (sheds_load_) words.emplace_back(placement::kCanShedLoad);
   return words;
 }
 

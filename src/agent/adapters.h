@@ -82,6 +82,9 @@ class Adapters {
   // From the first call on, a health check that is merely slow never makes the engine unready.
   void set_progress(ProgressReport report);
 
+  // Requests pass an Admission. Call it before the agent serves.
+  void announce_shedding() { sheds_load_ = true; }
+
   [[nodiscard]] ProgressReport progress() const { return progress_.value_or(ProgressReport()); }
 
   [[nodiscard]] bool is_stalled() const {
@@ -219,6 +222,7 @@ class Adapters {
   std::function<void()> on_readiness_change_;
   std::optional<Refusal> denial_;
   std::optional<ProgressReport> progress_;  // empty without a ProgressMonitor
+  bool sheds_load_ = false;
   std::optional<placement::EngineModels> models_;
   std::optional<engines::EngineVersion> version_;
   placement::DynamoInstance instance_;

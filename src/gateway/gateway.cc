@@ -42,6 +42,7 @@ Gateway::Gateway(const GatewayServices& services, const GatewayOptions& options)
                  shared_.agent_token, options),
       observability_(services.metrics),
       sick_(services.log),
+      queues_(context_, shared_, services.workers),
       tasks_(services.executor) {
   if (options.frontend) upkeep_.emplace(context_, shared_, services.workers);
   if (!options.publish.sources.empty())
@@ -54,16 +55,16 @@ void Gateway::start() {
   discovery_.start();
   tasks_.spawn("age the adapters' usage", age_usage());
   tasks_.spawn("review the workers", review_workers());
+  queues_.start();
   if (publisher_) publisher_->start();
   if (!upkeep_) return;
   tasks_.spawn("keep the accepted copies", upkeep_->keep_accepted_copies());
-  if (!has_fair_queue(shared_.options)) return;
-  tasks_.spawn("review the queues", upkeep_->review_queues());
   tasks_.spawn("share the windows", upkeep_->share_windows());
 }
 
 Task<> Gateway::stop() {
   co_await tasks_.stop();
+  co_await queues_.stop();
   if (publisher_) co_await publisher_->stop();
   co_await discovery_.stop();
 }
@@ -89,11 +90,10 @@ Async<http::Response> Gateway::handle(http::Request request) {
   CO_TRY(http::Response response, co_await observability_.handle(std::move(request)));
   if (is_scrape && response.status == 200) {
     CO_TRY(const std::string text, co_await http::read_all(std::move(response.body), SIZE_MAX));
-    response.body =
-        http::text_body(text + sick_.metrics_text() + demand_metrics_text(shared_.router) +
-                        (upkeep_ ? upkeep_->metrics_text() : "") + shared_.usage.metrics_text() +
-                        trouble_metrics_text(activity(ActivityLog::Scope::kRecent)) +
-                        shared_.keys.accounts().metrics_text());
+    response.body = http::text_body(
+        text + sick_.metrics_text() + demand_metrics_text(shared_.router) + queues_.metrics_text() +
+        shared_.usage.metrics_text() + trouble_metrics_text(activity(ActivityLog::Scope::kRecent)) +
+        shared_.keys.accounts().metrics_text());
   }
   co_return response;
 }

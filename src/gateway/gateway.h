@@ -8,6 +8,7 @@
 #include "gateway/discovery.h"
 #include "gateway/frontend/frontend_upkeep.h"
 #include "gateway/publishing/publisher.h"
+#include "gateway/queue/queue_upkeep.h"
 #include "gateway/shared_state.h"
 #include "gateway/workers/sick_report.h"
 #include "http/server/observability.h"
@@ -51,6 +52,7 @@ class Gateway final : public http::Handler {
   Discovery discovery_;
   http::Observability observability_;
   SickReport sick_;
+  QueueUpkeep queues_;
   std::optional<FrontendUpkeep> upkeep_;
   std::optional<Publisher> publisher_;
   bool was_ready_ = false;

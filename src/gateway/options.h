@@ -65,10 +65,6 @@ struct GatewayOptions {
   return http::memory_limits(process, options.body_memory_bytes, options.request_bytes);
 }
 
-[[nodiscard]] inline bool has_fair_queue(const GatewayOptions& options) {
-  return options.frontend && !options.no_fair_queue;
-}
-
 [[nodiscard]] inline Upstream upstream_of(const GatewayOptions& options) {
   return options.frontend ? Upstream::kFrontend : Upstream::kAgents;
 }

@@ -2,12 +2,14 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "http/handler.h"
+#include "protocol/placement/capabilities.h"
 #include "protocol/placement/holdings.h"
 #include "protocol/placement/stage.h"
 #include "testing/sim_loop.h"
@@ -84,6 +86,11 @@ class ScriptedAgent final : public http::Handler {
       if (!has_holdings) co_return http::text_response(404, "no such route");
       co_return http::Response{.body = std::make_unique<Holdings>(*this)};
     }
+    if (request.target == placement::kEngineMetricsPath) {
+      ++scrapes;
+      co_return http::text_response(engine_metrics ? 200 : 404,
+                                    engine_metrics ? engine_metrics() : "");
+    }
     std::shared_ptr<void> token = token_;
     CO_TRY(std::string body, co_await http::read_all(std::move(request.body), SIZE_MAX));
     seen.push_back({request.target, request.headers, std::move(body)});
@@ -114,6 +121,8 @@ class ScriptedAgent final : public http::Handler {
   Reply usual;  // when there are no replies left
   std::vector<Seen> seen;
   int streams = 0;
+  std::function<std::string()> engine_metrics;
+  int scrapes = 0;  // of those
 
  private:
   class Holdings final : public http::Body {

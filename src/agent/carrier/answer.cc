@@ -40,12 +40,16 @@ class RelayedBody final : public http::PouringBody {
         lease_(std::move(lease)),
         upstream_(std::move(answer.body)),
         is_stream_(inference::is_event_stream(answer.headers)) {
+    using enum placement::Ending::Kind;
     using inference::AnswerFormat;
     if (!is_stream_) options_.prefill.reset();
+    // The engine has done its work, whether or not the client reads the rest.
+    if (!is_stream_ && answer.status < 300 && !options_.keep_lease) end_ticket_as(kAnswered);
+    if (answer.status >= 300 || options_.keep_lease) end_ticket_as(kOther);
     if (is_stream_ && options_.is_direct) route_ = options_.route;
     const AnswerFormat format = is_stream_ ? AnswerFormat::kEvents : AnswerFormat::kJson;
     // The gateway reads the usage for the bill. Here only the fair queue needs it.
-    if (options_.ticket && (is_stream_ || options_.ticket->is_charged()) && answer.status < 300 &&
+    if (options_.ticket && answer.status < 300 &&
         inference::generates_tokens(options_.route.operation))
       usage_.emplace(options_.route, format);
     // A transcription may be plain text, all of it generated. Ollama's API streams lines of JSON.
@@ -87,6 +91,9 @@ class RelayedBody final : public http::PouringBody {
       begin_reader_wait();
       co_return false;
     }
+    using enum placement::Ending::Kind;
+    if (is_stream_ && has_ended) end_ticket_as(kAnswered);
+    if (!has_ended && !is_reader_gone_) end_ticket_as(kOther);
     end();
     if (!has_ended && !route_) co_return has_ended;
     const std::string last =
@@ -113,12 +120,20 @@ class RelayedBody final : public http::PouringBody {
     if (route_) piece_ = framer_.put(std::move(piece_));
     Result<http::Flow> flow = piece_.empty() ? http::Flow::kGoOn : take(piece_);
     http::recycle(piece_);
+    is_reader_gone_ = !flow;
     return flow;
   }
 
   void begin_reader_wait() {
     if (!options_.ticket || options_.keep_lease) return;
-    reader_wait_.begin([this] { options_.ticket.reset(); });
+    reader_wait_.begin([this] {
+      end_ticket_as(placement::Ending::Kind::kOther);
+      options_.ticket.reset();
+    });
+  }
+
+  void end_ticket_as(placement::Ending::Kind kind) const {
+    if (options_.ticket) options_.ticket->end_as(kind);
   }
 
   // The engine's request is closed before its lease ends.
@@ -174,6 +189,7 @@ class RelayedBody final : public http::PouringBody {
   std::optional<Lease> lease_;
   std::unique_ptr<http::Body> upstream_;  // null after its end
   bool is_stream_;
+  bool is_reader_gone_ = false;
   std::optional<inference::ModelRewriter> rewriter_;
   std::optional<inference::UsageReader> usage_;
   std::optional<inference::Route> route_;  // set if framer_ is used

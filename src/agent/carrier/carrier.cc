@@ -21,6 +21,7 @@
 #include "protocol/inference/response_id.h"
 #include "protocol/inference/session.h"
 #include "protocol/inference/usage_reader.h"
+#include "protocol/placement/capabilities.h"
 
 namespace dynamod::agent {
 
@@ -95,6 +96,11 @@ Async<bool> poll_through(LeaseSource& leases) {
   co_return co_await leases.recheck(std::move(none));
 }
 
+Async<http::Response> note_move(Admission* admission, std::string move_id) {
+  admission->note_move(move_id);
+  co_return http::text_response(200, "");
+}
+
 // As a request that has just been admitted finds it. One that was `queued` has waited for others.
 // Without a queue, requests are not counted.
 placement::EngineUse engine_use(const Admission* admission, Duration queued) {
@@ -145,6 +151,7 @@ struct Carrier::Call {
   http::Headers headers;
   std::string added_key;  // the agent's key, if it is in `headers`
   std::string response_tag;
+  std::string move_id;
   Upload body;
   http::Reservation memory;  // for the open request
   StageReporter* stages = nullptr;
@@ -184,9 +191,11 @@ Async<http::Response> Carrier::handle(http::Request request) {
   if (route != nullptr && (serves_direct || is_from_gateway(request.headers))) {
     return carry(*route, std::move(request));
   }
+  if (request.method == "POST" && path == placement::kMovesPath && services_.admission != nullptr)
+    return note_move(services_.admission, request.headers.get(placement::kMoveHeader));
   if (request.method == "GET") {
     if (path == kEngineHealthPath) return pages_.pass_on("/health", std::move(request.headers));
-    if (path == kEngineMetricsPath) {
+    if (path == placement::kEngineMetricsPath) {
       if (services_.engine_metrics == nullptr)
         return pages_.pass_on("/metrics", std::move(request.headers));
       const Admission* admission = services_.admission;
@@ -251,6 +260,7 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
             .headers = headers_for_engine(request.headers),
             .added_key = adds_key ? options_.api_key() : "",
             .response_tag = is_direct ? "" : request.headers.get(placement::kResponseTagHeader),
+            .move_id = request.headers.get(placement::kMoveHeader),
             .body = Upload(*std::move(body), stages),
             .memory = *std::move(memory),
             .stages = &stages,
@@ -282,6 +292,10 @@ Task<http::Response> Carrier::forward(Call* call) {
     // libcurl, which speaks TLS, does not say when it has sent a request.
     if (options_.engine.scheme == "https") call->stages->enter(placement::Stage::kAtEngine);
     Result<http::Response> answer = co_await send(*call, turn->engine_model, adapter);
+    const bool has_failed =
+        answer ? answer->status >= 400 : answer.error().kind != Error::Kind::kCancelled;
+    if (turn->options.ticket && has_failed)
+      turn->options.ticket->end_as(placement::Ending::Kind::kOther);
     if (answer && answer->status >= 400) {
       answer = co_await check_error(*std::move(answer), adapter, call->added_key);
     }
@@ -345,6 +359,10 @@ Task<std::expected<Carrier::Turn, http::Response>> Carrier::take_turn(Call* call
                                         : model_for_engine(options_.kind, adapter);
     AnswerOptions options = answer_options(*call, model);
     options.ticket = enter_queue(*call, *lease, options);
+    if (const auto patience = options.ticket ? options.ticket->overload() : std::nullopt) {
+      const placement::Refusal refusal = placement::overload_refusal(*patience);
+      co_return std::unexpected(refusal_response(call->route.api, refusal));
+    }
     if (options.ticket && options.ticket->state() != State::kAdmitted) {
       call->stages->enter(placement::Stage::kQueued);
       auto refusal = co_await wait_for_turn(call, &*lease, options.ticket.get());
@@ -385,9 +403,12 @@ std::shared_ptr<Admission::Ticket> Carrier::enter_queue(const Call& call, const 
       .weight = wanted.weight,
       .adapter = adapter,
       .tokens = static_cast<double>(inference::estimated_tokens(bytes)),
-      .has_caused_load = lease.load() != LoadKind::kHit};
-  const Admission::Ticket::Details details{inference::estimated_tokens(call.prompt.size_bytes),
-                                           call.facts.is_stream};
+      .has_caused_load = lease.load() != LoadKind::kHit,
+      .is_stream = call.facts.is_stream};
+  const Admission::Ticket::Details details{
+      .prompt_tokens = inference::estimated_tokens(call.prompt.size_bytes),
+      .move_id = call.move_id,
+      .has_waited = call.queued > Duration::zero()};
   return std::make_shared<Admission::Ticket>(*services_.admission, request, details);
 }
 
@@ -410,6 +431,8 @@ Task<std::optional<http::Response>> Carrier::wait_for_turn(Call* call, const Lea
   }
   call->queued += clock.now() - begun;
   call->waits->end();
+  if (refusal || ticket->state() != State::kAdmitted)
+    ticket->end_as(placement::Ending::Kind::kOther);
   if (ticket->state() == State::kRefused) {
     refusal = {placement::Refusal::Kind::kBusy,
                "The worker's queue is full, and this client has the most requests in it. Send "

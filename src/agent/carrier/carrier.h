@@ -21,7 +21,6 @@
 namespace dynamod::agent {
 
 inline constexpr std::string_view kEngineHealthPath = "/engine/health";
-inline constexpr std::string_view kEngineMetricsPath = "/engine/metrics";
 
 // The longest wait for an answer's head, which comes last if it is not streamed, and the right
 // silence_limit for the transport. A gateway applies its own limit first.

@@ -146,7 +146,7 @@ http::Response refusal_response(inference::Api api, const placement::Refusal& re
   if (has_failed && !lora::may_pass(refusal.reason)) {
     error.retry = inference::Retry::kNever;
   } else if (error.status != 404) {
-    error.retry_after = kRefusalRetryAfter;
+    error.retry_after = std::max(kRefusalRetryAfter, refusal.retry_after);
   }
   http::Response response = inference::error_response(api, error);
   placement::write_refusal(refusal, response.headers);

@@ -58,7 +58,8 @@ Async<http::Response> GroupFollower::handle(http::Request request) {
   if (request.method == "GET") {
     if (path == placement::kDrainPath) co_await await_leader_drain();
     // The leader has the group's metrics.
-    if (path == placement::kDrainPath || path == "/metrics" || path == kEngineMetricsPath ||
+    if (path == placement::kDrainPath || path == "/metrics" ||
+        path == placement::kEngineMetricsPath ||
         std::ranges::count(kFollowerProbePaths, path) > 0) {
       co_return http::text_response(200, "");
     }

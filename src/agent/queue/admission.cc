@@ -33,8 +33,17 @@ constexpr Duration kSampleLifetime = 500ms;
 Admission::Ticket::Ticket(Admission& admission, const FairQueue::Request& request, Details details)
     : admission_(admission),
       arrived_(admission.clock_.now()),
-      entry_(admission.queue_.add(request, arrived_)),
-      details_(details) {
+      details_(std::move(details)),
+      is_stream_(request.is_stream) {
+  if (!details_.has_waited) overload_ = admission_.queue_.overload_of(request.tenant, arrived_);
+  if (overload_) {
+    state_ = State::kRefused;
+    admission_.shed_metric_.add();
+    return;
+  }
+  entry_ = admission_.queue_.add(request, arrived_);
+  if (!details_.move_id.empty() && !admission_.movable_.emplace(details_.move_id, this).second)
+    details_.move_id.clear();
   admission_.waiting_.emplace(entry_->id, this);
   if (admission_.queue_.waiting() == 1 && admission_.has_backlog())
     admission_.window_.stretch(request.tokens);
@@ -42,7 +51,7 @@ Admission::Ticket::Ticket(Admission& admission, const FairQueue::Request& reques
   if (admission_.queue_.waiting() > admission_.queued_max_) {
     const FairQueue::Handle refused = admission_.queue_.newest_of_largest();
     admission_.end_wait(refused, State::kRefused);
-    admission_.queue_.remove(refused, admission_.clock_.now());
+    admission_.queue_.remove(refused, {}, admission_.clock_.now());
     admission_.refusals_metric_.add();
     admission_.start_requests();
   }
@@ -50,9 +59,14 @@ Admission::Ticket::Ticket(Admission& admission, const FairQueue::Request& reques
 }
 
 Admission::Ticket::~Ticket() {
+  if (!overload_ && !details_.move_id.empty()) admission_.movable_.erase(details_.move_id);
   if (state_ == State::kRefused) return;
-  if (state_ == State::kWaiting) admission_.waiting_.erase(entry_->id);
-  admission_.queue_.remove(entry_, admission_.clock_.now());
+  const SteadyTime now = admission_.clock_.now();
+  if (state_ == State::kWaiting) {
+    admission_.waiting_.erase(entry_->id);
+    admission_.wait_metric_.observe(to_seconds(now - arrived_));
+  }
+  admission_.queue_.remove(entry_, ending_, now);
   admission_.start_requests();
 }
 
@@ -70,6 +84,9 @@ void Admission::Ticket::note_output(const inference::Usage& usage) {
   DYN_ASSERT(state_ == State::kAdmitted);
   admission_.has_output_ = true;
   if (usage.output > 0) silent_stream_.reset();
+  ending_.output_tokens = usage.output;
+  // A client may close a stream as soon as it has the engine's final counts.
+  if (usage.output > 0 && !usage.is_estimate) end_as(placement::Ending::Kind::kAnswered);
   const auto unexpected =
       static_cast<double>(usage.input - std::min(usage.input, details_.prompt_tokens));
   const double total =
@@ -96,8 +113,25 @@ Admission::Admission(const Context& context, engine::MetricsReader& engine,
                                   "Batch slots that began to drain for another adapter.")),
       refusals_metric_(context.metrics.counter("dynamod_agent_queue_refusals_total",
                                                "Requests that a full queue refused.")),
+      shed_metric_(context.metrics.counter("dynamod_agent_shed_requests_total",
+                                           "Requests that were refused at once under overload.")),
+      reordered_metric_(
+          context.metrics.counter("dynamod_agent_reordered_requests_total",
+                                  "Requests that passed an older one of their overloaded tenant.")),
+      capped_metric_(
+          context.metrics.gauge("dynamod_agent_capped_tenants",
+                                "Overloaded tenants whose requests are held to a smaller batch.")),
       tasks_(context.executor) {
   window_metric_.set(static_cast<double>(window_.size()));
+}
+
+std::size_t Admission::without_batch_slot() const {
+  return has_backlog() ? 0 : queued() - queue_.shedding(clock_.now()).capped_requests;
+}
+
+void Admission::note_move(std::string_view move_id) {
+  const auto found = movable_.find(move_id);
+  if (found != movable_.end()) found->second->end_as(placement::Ending::Kind::kOther);
 }
 
 void Admission::start_requests() {
@@ -111,7 +145,7 @@ void Admission::start_requests() {
 void Admission::end_wait(FairQueue::Handle entry, Ticket::State state) {
   Ticket& ticket = *waiting_.extract(entry->id).mapped();
   ticket.state_ = state;
-  if (state == Ticket::State::kAdmitted && ticket.details_.is_stream) {
+  if (state == Ticket::State::kAdmitted && ticket.is_stream_) {
     ticket.stream_.emplace(streams_);
     ticket.silent_stream_.emplace(silent_streams_);
   }
@@ -141,13 +175,15 @@ bool Admission::is_busy() const {
 Async<> Admission::review_while_waiting() {
   do {
     co_await clock_.sleep_for(kQueueReviewInterval);
-    if (queue_.review(clock_.now())) drains_metric_.add();
+    drains_metric_.add(static_cast<double>(queue_.review(clock_.now())));
     for (const auto& [id, ticket] : waiting_) {
       if (ticket->must_leave()) ticket->changed_.notify_all();
     }
     if (has_backlog() && clock_.now() - sampled_at_ >= kSampleLifetime)
       window_.estimate({queue_.running(), streams_, silent_streams_}, clock_.now());
     apply_window();
+    reordered_metric_.add(static_cast<double>(queue_.take_reordered()));
+    capped_metric_.set(static_cast<double>(queue_.shedding(clock_.now()).capped_tenants));
   } while (queue_.waiting() > 0);
   is_reviewing_ = false;
   co_return Result<>();
@@ -185,11 +221,13 @@ Task<Duration> Admission::sample() {
     co_return kAfterFailurePause;
   }
   const std::optional<placement::EngineQueue> gauges = reading->signals.queue();
-  const std::optional<double> tokens = reading->signals.counters().tokens;
-  const bool has_moved = has_output_ || gauges != last_gauges_ || tokens != last_tokens_;
+  const worker::EngineCounters counters = reading->signals.counters();
+  const bool has_moved =
+      has_output_ || gauges != last_gauges_ || counters.tokens != last_counters_.tokens;
+  if (counters.tokens) queue_.note_progress(has_output_ || counters != last_counters_, now);
   has_output_ = false;
   last_gauges_ = gauges;
-  last_tokens_ = tokens;
+  last_counters_ = counters;
   sampled_at_ = now;
   window_.update({gauges, has_moved, in_flight, has_backlog()}, now);
   is_growing_ = gauges && gauges->waiting == 0;

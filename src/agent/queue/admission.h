@@ -8,14 +8,16 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <string>
+#include <string_view>
 
 #include "agent/engine/metrics/metrics_reader.h"
-#include "protocol/placement/queue/admission_window.h"
 #include "base/broadcast.h"
 #include "base/context.h"
 #include "base/count_guard.h"
 #include "base/task_group.h"
 #include "protocol/inference/usage_reader.h"
+#include "protocol/placement/queue/admission_window.h"
 #include "protocol/placement/queue/fair_queue.h"
 
 namespace dynamod::agent {
@@ -29,7 +31,8 @@ struct AdmissionOptions {
 
 class Admission {
  public:
-  // A request's place in the queue, and then in the engine, until it is destroyed.
+  // A request's place in the queue, and then in the engine, until it is destroyed. Cancellation
+  // runs only destructors, so the client is taken to have left unless end_as() says otherwise.
   class Ticket {
    public:
     enum class State : std::uint8_t { kWaiting, kAdmitted, kRefused };
@@ -37,7 +40,8 @@ class Admission {
     struct Details {
       // The estimate of the whole prompt. What the engine counts beyond it is charged too.
       std::uint64_t prompt_tokens = 0;
-      bool is_stream = false;
+      std::string move_id = {};  // the value of placement::kMoveHeader, or ""
+      bool has_waited = false;   // it has been in the queue before, so overload does not refuse it
     };
 
     Ticket(Admission& admission, const FairQueue::Request& request, Details details);
@@ -45,17 +49,19 @@ class Admission {
     Ticket& operator=(const Ticket&) = delete;
     ~Ticket();
 
-    // kRefused: the queue is full, and its tenant has the most requests in it.
+    // kRefused: its tenant is overloaded, or the queue is full and its tenant has the most in it.
     [[nodiscard]] State state() const { return state_; }
+
+    // If it was refused for overload, returns how long its tenant's clients wait.
+    [[nodiscard]] std::optional<Duration> overload() const { return overload_; }
 
     // Until it no longer waits, or for `limit`, or within 100 ms after `is_leaving` becomes true.
     Task<> wait(Duration limit, std::function<bool()> is_leaving = {});
 
-    // Whether the output costs its tenant anything now: it is free while no request waits.
-    [[nodiscard]] bool is_charged() const { return admission_.queued() > 0; }
-
     // A piece of the answer has arrived. `usage` is what the answer has shown so far.
     void note_output(const inference::Usage& usage);
+
+    void end_as(placement::Ending::Kind kind) { ending_.kind = kind; }
 
    private:
     friend class Admission;
@@ -66,7 +72,10 @@ class Admission {
     SteadyTime arrived_;
     FairQueue::Handle entry_;  // not with kRefused
     State state_ = State::kWaiting;
+    std::optional<Duration> overload_;
+    placement::Ending ending_{placement::Ending::Kind::kClientLeft};
     Details details_;
+    bool is_stream_;
     std::optional<CountGuard<std::size_t>> stream_;  // both once it is admitted
     std::optional<CountGuard<std::size_t>> silent_stream_;
     double charged_ = 0;  // by note_output()
@@ -83,8 +92,12 @@ class Admission {
 
   [[nodiscard]] std::size_t running() const { return queue_.running(); }
 
-  // The queued requests, if the engine has room for more than it runs.
-  [[nodiscard]] std::size_t without_batch_slot() const { return has_backlog() ? 0 : queued(); }
+  // The queued requests that no cap holds back, if the engine has room for more than it runs.
+  [[nodiscard]] std::size_t without_batch_slot() const;
+
+  // The request with this Details::move_id is about to go to another worker. An unknown ID is
+  // ignored: that request is not queued yet, or has ended.
+  void note_move(std::string_view move_id);
 
  private:
   void start_requests();
@@ -103,8 +116,9 @@ class Admission {
   FairQueue queue_;
   placement::AdmissionWindow window_;
   std::map<std::uint64_t, Ticket*> waiting_;  // by the entry's ID
+  std::map<std::string, Ticket*, std::less<>> movable_;
   std::optional<placement::EngineQueue> last_gauges_;
-  std::optional<double> last_tokens_;
+  worker::EngineCounters last_counters_;
   SteadyTime sampled_at_{};  // or when the sampling began
   std::size_t streams_ = 0;  // in the engine
   std::size_t silent_streams_ = 0;
@@ -118,6 +132,9 @@ class Admission {
   HistogramMetric wait_metric_;
   CounterMetric drains_metric_;
   CounterMetric refusals_metric_;
+  CounterMetric shed_metric_;
+  CounterMetric reordered_metric_;
+  GaugeMetric capped_metric_;
   TaskGroup tasks_;
 };
 

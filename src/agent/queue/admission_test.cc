@@ -2,12 +2,15 @@
 #include "agent/queue/admission.h"
 
 #include <list>
+#include <memory>
+#include <ranges>
 
 #include <fmt/format.h>
 
 #include "agent/carrier/carrier.h"
 #include "agent/demand/demand_fixture.h"
 #include "base/count_guard.h"
+#include "base/with_timeout.h"
 
 namespace dynamod::agent {
 namespace {
@@ -40,21 +43,26 @@ class AdmissionTest : public DemandTest, public http::Transport {
       if (page_cost_ > 0s) co_await loop.sleep_for(page_cost_);
       co_return http::text_response(200, has_gauges_ ? gauges : "");
     }
+    const std::shared_ptr<void> frees_place(nullptr, [this](void* /*nothing*/) {
+      ++ended_;
+      freed_.notify_all();
+    });
     {
       const CountGuard waiting(waiting_);
       const std::size_t turn = ++arrived_;
-      while (turn > finished_ + capacity_) co_await freed_.wait();
+      while (turn > ended_ + capacity_) co_await freed_.wait();
     }
     const CountGuard running(running_);
     co_await loop.sleep_for(500ms);
     ++finished_;
-    freed_.notify_all();
     if (is_streaming_) co_return http::text_response(200, "data: {}\n\n", "text/event-stream");
     co_return http::json_response(200, "{}");
   }
 
   [[nodiscard]] Async<http::Response> request_of(const std::string& tenant) {
-    const http::Headers headers{{"x-dynamod-model", "tiny"}, {"x-dynamod-tenant", tenant}};
+    const http::Headers headers{{"x-dynamod-model", "tiny"},
+                                {"x-dynamod-tenant", tenant},
+                                {"x-dynamod-move", std::to_string(++requests_)}};
     return carrier_->handle({"POST", "/v1/completions", headers, http::text_body("{}")});
   }
 
@@ -79,6 +87,18 @@ class AdmissionTest : public DemandTest, public http::Transport {
     for (; count > 0; --count) callers.spawn("flood", keep_answer(request_of("loud")));
   }
 
+  enum class Leaving : std::uint8_t { kSilently, kAfterNotice };
+
+  // 100 requests a second, each of which is closed after 2 s.
+  void flood_and_leave(Duration time, Leaving leaving) {
+    for (const SteadyTime end = loop.now() + time; loop.now() < end; loop.run_for(10ms)) {
+      callers.spawn("flood", keep_answer(with_timeout(loop, 2s, "", request_of("loud"))));
+      if (leaving == Leaving::kAfterNotice) callers.spawn("notice", announce_move(requests_));
+    }
+  }
+
+  [[nodiscard]] double counted(const char* name) { return metrics.counter(name, "").value(); }
+
   engine::MetricsReader reader_{loop.executor(), loop, *this, {}, engines::EngineKind::kVllm};
   Duration page_cost_{};
   std::optional<Admission> admission_;
@@ -99,7 +119,17 @@ class AdmissionTest : public DemandTest, public http::Transport {
     co_return Result<>();
   }
 
+  Async<> announce_move(std::size_t request) {
+    co_await loop.sleep_for(1999ms);
+    http::Request notice{"POST", "/v1/moves", {{"x-dynamod-move", std::to_string(request)}}};
+    CO_TRY(const http::Response response, co_await carrier_->handle(std::move(notice)));
+    EXPECT_EQ(response.status, 200);
+    co_return Result<>();
+  }
+
+  std::size_t requests_ = 0;
   std::size_t arrived_ = 0;
+  std::size_t ended_ = 0;
   Broadcast freed_;
 };
 
@@ -167,6 +197,31 @@ TEST_F(AdmissionTest, AFullQueueRefusesItsLargestTenant) {
   EXPECT_EQ(loop.await(request_of("quiet"))->status, 200);
   EXPECT_EQ(answers_.at(4).first, 429);
   EXPECT_EQ(answers_.at(4).second.get("x-dynamod-refusal"), "busy");
+}
+
+TEST_F(AdmissionTest, ClientsThatGiveUpGetTheEnginesCapacityAndTheExcessGets429) {
+  open();
+  flood_and_leave(8s, Leaving::kSilently);
+  answers_.clear();
+  flood_and_leave(5s, Leaving::kSilently);
+  const auto with_status = [this](int status) {
+    return std::ranges::count(answers_ | std::views::keys, status);
+  };
+  EXPECT_EQ(with_status(200), 80);
+  EXPECT_GT(with_status(429), 200);
+  EXPECT_GT(counted("dynamod_agent_reordered_requests_total"), 80);
+  EXPECT_GE(counted("dynamod_agent_shed_requests_total"), with_status(429));
+  const auto refusal = std::ranges::find(answers_, 429, &std::pair<int, http::Headers>::first);
+  EXPECT_TRUE(placement::is_overload_refusal(refusal->second));
+  EXPECT_EQ(refusal->second.get("x-dynamod-refusal"), "busy");
+  EXPECT_EQ(loop.await(request_of("quiet"))->status, 200);
+}
+
+TEST_F(AdmissionTest, RequestsThatMoveToAnotherWorkerAreNoSignOfOverload) {
+  open();
+  flood_and_leave(10s, Leaving::kAfterNotice);
+  EXPECT_EQ(counted("dynamod_agent_reordered_requests_total"), 0);
+  EXPECT_EQ(counted("dynamod_agent_shed_requests_total"), 0);
 }
 
 TEST_F(AdmissionTest, AStalledEngineSendsItsQueueElsewhereWithoutAFault) {

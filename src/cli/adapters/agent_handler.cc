@@ -58,9 +58,11 @@ void AgentHandler::add_carrier(const Services& services, const AgentFlags& flags
                    agent::ProgressOptions{engine_url, engines::find_engine(flags.engine)->kind,
                                           flags.stall_limits});
   transport = &monitor_->transport();
-  if (!flags.no_fair_queue)
+  if (!flags.no_fair_queue) {
     admission_.emplace(services, services.engine_metrics,
                        agent::AdmissionOptions{flags.slots.batch});
+    services.agent.adapters().announce_shedding();
+  }
   first_ = &carrier_.emplace(
       agent::Carrier::Services{services.context(), services.agent.leases(), *transport, *first_,
                                admission_ ? &*admission_ : nullptr,

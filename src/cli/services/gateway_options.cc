@@ -132,8 +132,9 @@ void add_gateway_flags(Command& command, GatewayFlags& flags) {
   add_frontend_flag(command, options.frontend);
   add_router_mode_flag(command, options.frontend_router_mode);
   add_frontend_version_flag(command, options.frontend_version);
-  add_option(command, "--no-fair-queue", options.no_fair_queue,
-             "send every request to Dynamo's frontend at once, instead of queueing it by tenant")
+  add_option(
+      command, "--no-fair-queue", options.no_fair_queue,
+      "queue requests for Dynamo's frontend only under overload, instead of always by tenant")
       .from(environment_name("no-fair-queue"));
   add_flag(command, "threads", flags.threads,
            "threads that serve requests; 0: one for each core, at most 16 without a CPU limit")

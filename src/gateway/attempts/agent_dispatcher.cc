@@ -7,8 +7,10 @@
 
 #include <fmt/ranges.h>
 
+#include "base/with_timeout.h"
 #include "gateway/attempts/agent_answer.h"
 #include "gateway/requests/headers.h"
+#include "protocol/placement/capabilities.h"
 
 namespace dynamod::gateway {
 
@@ -22,6 +24,19 @@ constexpr unsigned kMovesMax = 2;
 // A queued request is likelier to need another worker than a running one, so its body stays longer.
 // But bodies that wait for one model's workers must not keep those of other models unread.
 constexpr double kQueuedBodyPressureMax = 0.875;
+// A move does not wait longer for its announcement.
+constexpr Duration kMoveNoticeLimit = std::chrono::milliseconds(250);
+
+// To an agent, a closed request looks like a client that has given up. So it is told first.
+Async<> announce_move(DispatchServices* services, WorkerPtr worker, std::string move_id,
+                      std::shared_ptr<Interruption> call) {
+  http::Request notice{.method = "POST", .target = std::string(placement::kMovesPath)};
+  notice.headers.add(std::string(placement::kMoveHeader), std::move(move_id));
+  (void)co_await with_timeout(services->clock, kMoveNoticeLimit, "",
+                              services->upstream.call_worker(std::move(worker), std::move(notice)));
+  call->interrupt();
+  co_return Result<>();
+}
 
 }  // namespace
 
@@ -66,6 +81,11 @@ class AgentDispatcher::BacklogWatch {
     if (made.background_copy) dispatcher_.start_copy(*std::move(made.background_copy));
     if (!made.request) return schedule();
     move_.emplace(*std::move(made.request));
+    if (!dispatcher_.move_id_.empty() && dispatcher_.background_.size() < kBackgroundCallsMax) {
+      return dispatcher_.background_.spawn("announce a move",
+                                           announce_move(&dispatcher_.services_, waiting_.worker(),
+                                                         dispatcher_.move_id_, interruption_));
+    }
     // The call may end at once, and destroy this object.
     const std::shared_ptr<Interruption> interruption = interruption_;
     interruption->interrupt();
@@ -81,13 +101,17 @@ class AgentDispatcher::BacklogWatch {
 };
 
 Task<AttemptOrShortage> AgentDispatcher::attempt(WorkerQuery query, SteadyTime hold_end) {
-  const Target& target = exchange_.target;
   query.prompt = &exchange_.prompt;
   query.is_movable = exchange_.streams_first_token;
-  auto made = target.base->assign(target.model.get(), query, services_.clock);
-  if (!made) co_return std::unexpected(made.error());
-  if (made->background_copy) start_copy(*std::move(made->background_copy));
-  std::optional<Assignment>& assignment = made->request;
+  std::expected<Assignment, Shortage> chosen = choose_worker(query);
+  if (!chosen) co_return std::unexpected(chosen.error());
+  std::optional<Assignment> assignment(*std::move(chosen));
+  if (!takes_turn(*assignment)) {
+    if (const std::optional<Duration> patience = exchange_.ticket->overload())
+      co_return Attempt{AttemptResult::kDeclined, overload_answer(*patience), assignment->worker()};
+    queued_.emplace(*std::move(assignment), exchange_.target.model);
+    co_return std::unexpected(Shortage::kTurn);
+  }
   std::optional<Result<Answer>> sent;
   for (unsigned moves = 0; !sent; ++moves) {
     Async<Answer> call = send(*assignment, hold_end);
@@ -103,6 +127,7 @@ Task<AttemptOrShortage> AgentDispatcher::attempt(WorkerQuery query, SteadyTime h
     } else if (!exchange_.can_send()) {
       sent.emplace(fail(Error::Kind::kUnavailable, "its body was dropped while it moved"));
     } else {
+      exchange_.ticket.reset();
       assignment.emplace(watch.take_move());
     }
   }
@@ -113,14 +138,47 @@ Task<AttemptOrShortage> AgentDispatcher::attempt(WorkerQuery query, SteadyTime h
   Attempt attempt = answer ? interpret(*std::move(answer), hold_end)
                            : failed_call(assignment->worker(), answer.error());
   if (attempt.result == AttemptResult::kAnswered) assignment->note_first_token();
+  if (!is_final(attempt.result)) exchange_.ticket.reset();
   attempt.assignment.emplace(*std::move(assignment));
   co_return attempt;
+}
+
+std::expected<Assignment, Shortage> AgentDispatcher::choose_worker(WorkerQuery query) {
+  const Target& target = exchange_.target;
+  if (queued_) {
+    Queued queued = *std::move(queued_);
+    queued_.reset();
+    const bool has_same_version = !target.model || target.model->version == queued.model->version;
+    if (has_same_version && services_.clock.now() < queued.assignment.worker()->lost_at.load())
+      return std::move(queued.assignment);
+    queued.assignment.set_result(AttemptResult::kUnsent);
+    query.charge = Charge::kFree;
+  }
+  exchange_.ticket.reset();
+  TRY(Assignments made, target.base->assign(target.model.get(), query, services_.clock));
+  if (made.background_copy) start_copy(*std::move(made.background_copy));
+  DYN_ASSERT(made.request);
+  return *std::move(made.request);
+}
+
+// A wait for a load says nothing about the engine, so such a request passes the queue by.
+bool AgentDispatcher::takes_turn(const Assignment& assignment) {
+  const Worker& worker = *assignment.worker();
+  if (exchange_.ticket || worker.sheds_load || assignment.is_loading() ||
+      !inference::runs_model(exchange_.route->operation))
+    return true;
+  exchange_.ticket = std::make_unique<GatewayQueue::Ticket>(services_, worker.queue,
+                                                            queue_request(), std::nullopt);
+  return exchange_.ticket->has_turn();
 }
 
 Async<Answer> AgentDispatcher::send(const Assignment& assignment, SteadyTime hold_end) {
   const WorkerPtr& worker = assignment.worker();
   http::Request request = prepare(*worker, time_until(hold_end));
   if (assignment.is_loading()) add_load_hints(request.headers, exchange_.target, *worker);
+  const bool may_move = assignment.is_backlog() && worker->sheds_load;
+  move_id_ = may_move ? fmt::format("{:016x}", services_.rng.next()) : "";
+  if (may_move) request.headers.add(std::string(placement::kMoveHeader), move_id_);
   assignment_ = &assignment;
   hold_end_ = hold_end;
   is_sent_ = false;

@@ -135,6 +135,30 @@ TEST_F(AgentDispatchTest, NoRequestWaitsForAFurtherCopy) {
   EXPECT_EQ(second_.seen[0].target, placement::kEnsurePath);
 }
 
+TEST_F(AgentDispatchTest, AnAgentThatShedsLoadIsToldOfEachMove) {
+  declare("a");
+  first_.state.capabilities.emplace_back("shedding");
+  first_.state.copies.push_back(copy_of("a"));
+  second_.replies = {{.delay = seconds(2)}};  // the load
+  for (int count = 1; count <= 40; ++count)
+    first_.replies.push_back({.delay = count * milliseconds(250)});
+  net.close(address_of(0));  // so that the gateway reads the capabilities again
+  net.listen(address_of(0), first_);
+  loop.run_for(seconds(5));
+  std::vector<ClientCall*> calls(40);
+  for (ClientCall*& call : calls) call = &begin(post(R"({"model":"a","stream":true})"));
+  std::size_t moved = 0;
+  for (ClientCall* call : calls) moved += finish(*call).worker() == "w1" ? 1U : 0U;
+
+  std::set<std::string> sent;
+  std::set<std::string> announced;
+  for (const ScriptedAgent::Seen& seen : first_.seen)
+    (seen.target == "/v1/moves" ? announced : sent).insert(seen.headers.get("x-dynamod-move"));
+  EXPECT_GE(moved, 10);
+  EXPECT_EQ(announced.size(), moved);
+  EXPECT_TRUE(std::ranges::includes(sent, announced));
+}
+
 TEST_F(AgentDispatchTest, ABacklogOfStreamsMovesToANewCopyAndOtherRequestsStay) {
   for (const char* stream : {"false", "true"}) {
     const std::string name = fmt::format("stream-{}", stream);

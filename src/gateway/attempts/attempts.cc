@@ -9,6 +9,7 @@
 
 #include "base/count_guard.h"
 #include "gateway/requests/targets.h"
+#include "protocol/placement/refusal.h"
 
 namespace dynamod::gateway {
 
@@ -24,6 +25,8 @@ constexpr double kHoldJitter = 0.2;
 constexpr Duration kStrandedAfter = std::chrono::milliseconds(500);
 // Between two pauses.
 constexpr std::size_t kWorkersTriedMax = 8;
+// The best workers come first, so asking more of them would only multiply the flood.
+constexpr unsigned kOverloadedWorkersMax = 2;
 
 // A copy that was loaded before does not show that a load could have succeeded.
 Verdict verdict_on(const Assignment& failed, const Assignment& answering) {
@@ -82,7 +85,7 @@ Task<Answer> Attempts::run() {
 
 bool Attempts::may_attempt() const {
   return exchange_.target.is_accepted() && !policy_.is_revoked() &&
-         tried_.size() < kWorkersTriedMax;
+         tried_.size() < kWorkersTriedMax && overloaded_ < kOverloadedWorkersMax;
 }
 
 WorkerQuery Attempts::next_query() const {
@@ -139,6 +142,8 @@ void Attempts::note_failure(Attempt attempt) {
     attempt.assignment->finish();
     if (needs_verdict(result)) unjudged_.push_back(*std::move(attempt.assignment));
   }
+  if (attempt.answer && placement::is_overload_refusal(attempt.answer->response.headers))
+    ++overloaded_;
   if (attempt.worker) {
     tried_.push_back(std::move(attempt.worker));
     if (attempt.answer) std::swap(tried_[spent_++], tried_.back());
@@ -242,6 +247,7 @@ Task<std::optional<Answer>> Attempts::pause(bool has_failed) {
                                                  longest - shortest);
   pause_ = std::min(2 * pause_, kHoldPauseMax);
   tried_.resize(spent_);
+  overloaded_ = 0;
   policy_.note_pause();
   co_return std::nullopt;
 }
@@ -259,6 +265,7 @@ std::optional<Answer> Attempts::refresh_target() {
     unjudged_.clear();
     tried_.clear();
     spent_ = 0;
+    overloaded_ = 0;
   }
   target = *std::move(current);
   exchange_.record.set_version(target);

@@ -57,6 +57,7 @@ class Attempts {
   // The first `spent_` have answered with an error. The others are tried again after a pause.
   std::vector<WorkerPtr> tried_;
   std::size_t spent_ = 0;
+  unsigned overloaded_ = 0;  // the workers that have refused it for overload since the last pause
   std::vector<Assignment> unjudged_;
   std::optional<Answer> error_;
   AttemptResult error_result_ = AttemptResult::kUnsent;  // of error_

@@ -6,6 +6,7 @@
 
 #include "gateway/attempts/agent_answer.h"
 #include "gateway/requests/headers.h"
+#include "protocol/placement/refusal.h"
 
 namespace dynamod::gateway {
 
@@ -51,6 +52,26 @@ http::Request Dispatcher::upstream_request(http::Splice edit) const {
 
 Duration Dispatcher::time_until(SteadyTime end) const {
   return std::max(end - services_.clock.now(), Duration::zero());
+}
+
+placement::FairQueue::Request Dispatcher::queue_request() const {
+  const Target& target = exchange_.target;
+  const Tenant* tenant = exchange_.tenant.get();
+  return {.tenant = tenant != nullptr ? tenant->name : target.name(),
+          .weight = tenant != nullptr ? tenant->weight : 1,
+          .adapter = target.model ? target.model->version.uid + target.model->version.source : "",
+          .tokens = static_cast<double>(inference::estimated_tokens(exchange_.prompt.size_bytes)),
+          .is_stream = exchange_.is_stream};
+}
+
+Answer Dispatcher::overload_answer(Duration patience) const {
+  const placement::Refusal refusal = placement::overload_refusal(patience);
+  Answer answer{respond(exchange_.api(), {.status = refusal.status(),
+                                          .code = std::string(refusal.code()),
+                                          .message = refusal.message,
+                                          .retry_after = refusal.retry_after})};
+  placement::write_refusal(refusal, answer.response.headers);
+  return answer;
 }
 
 Attempt Dispatcher::final_error(const ApiError& error) const {

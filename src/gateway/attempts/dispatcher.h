@@ -56,6 +56,10 @@ class Dispatcher : protected CallObserver {
 
   [[nodiscard]] http::Request upstream_request(http::Splice edit = {}) const;
   [[nodiscard]] Duration time_until(SteadyTime end) const;
+  // For a GatewayQueue.
+  [[nodiscard]] placement::FairQueue::Request queue_request() const;
+  // The refusal of such a queue, in the form that an agent gives its own.
+  [[nodiscard]] Answer overload_answer(Duration patience) const;
   // Ends the request.
   [[nodiscard]] Attempt final_error(const ApiError& error) const;
   // `error` is one of UpstreamClient. `worker` is null for Dynamo's frontend.

@@ -84,6 +84,8 @@ Task<AttemptOrShortage> FrontendDispatcher::attempt(WorkerQuery query, SteadyTim
   }
   distrusts_holders_ = false;
   if (takes_turn(plan.fleet)) co_return co_await send(std::move(plan));
+  if (const std::optional<Duration> patience = exchange_.ticket->overload())
+    co_return Attempt{.answer = overload_answer(*patience)};
   queued_holders_ = std::move(plan.holders);
   co_return std::unexpected(Shortage::kTurn);
 }
@@ -104,20 +106,14 @@ FrontendQuery FrontendDispatcher::plan_query(const WorkerQuery& query) const {
 }
 
 bool FrontendDispatcher::takes_turn(const FrontendFleet& fleet) {
-  if (exchange_.ticket || !has_fair_queue(services_.shared.options) ||
-      !inference::runs_model(exchange_.route->operation))
-    return true;
-  const Target& target = exchange_.target;
-  const Tenant* tenant = exchange_.tenant.get();
-  const placement::FairQueue::Request request{
-      .tenant = tenant != nullptr ? tenant->name : target.name(),
-      .weight = tenant != nullptr ? tenant->weight : 1,
-      .adapter = target.model ? target.model->version.uid + target.model->version.source : "",
-      .tokens = static_cast<double>(inference::estimated_tokens(exchange_.prompt.size_bytes)),
-      .has_caused_load = load_ != "hit",
-      .running_max = fleet.model_window};
-  exchange_.ticket = std::make_unique<GatewayQueue::Ticket>(services_, target.base->queue(),
-                                                             request, fleet.window);
+  if (exchange_.ticket || !inference::runs_model(exchange_.route->operation)) return true;
+  placement::FairQueue::Request request = queue_request();
+  request.has_caused_load = load_ != "hit";
+  request.running_max = fleet.model_window;
+  request.slots = std::max<std::size_t>(fleet.holders, 1);
+  exchange_.ticket = std::make_unique<GatewayQueue::Ticket>(
+      services_, exchange_.target.base->queue(), std::move(request),
+      frontend_window(fleet, services_.shared.options));
   return exchange_.ticket->has_turn();
 }
 

@@ -28,6 +28,7 @@ FrontendFleet frontend_fleet(const BaseWorkers& base, const Model* model) {
   std::size_t sequences = 0;
   std::size_t holders_sequences = 0;
   bool is_size_known = true;
+  bool are_slots_known = true;
   bool has_prefill = false;
   base.for_each_worker(model, [&](const WorkerPtr& worker, BaseWorkers::WorkerState state) {
     (worker->has_versioned_names ? fleet.has_versioned_names : fleet.has_plain_names) = true;
@@ -38,12 +39,22 @@ FrontendFleet frontend_fleet(const BaseWorkers& base, const Model* model) {
     const std::size_t size = batch_size_of(*worker);
     is_size_known = is_size_known && size > 0;
     sequences += size;
-    if (state.is_holder) holders_sequences += size;
+    are_slots_known = are_slots_known && state.batch_slots > 0;
+    fleet.batch_slots += state.batch_slots;
+    if (!state.is_holder) return;
+    holders_sequences += size;
+    ++fleet.holders;
   });
+  if (!are_slots_known) fleet.batch_slots = 0;
   if (!is_size_known) return fleet;
   fleet.window = window_for(sequences, has_prefill);
   fleet.model_window = window_for(holders_sequences, has_prefill);
   return fleet;
+}
+
+GatewayQueue::Window frontend_window(const FrontendFleet& fleet, const GatewayOptions& options) {
+  using enum GatewayQueue::Holding;
+  return {fleet.window, options.no_fair_queue ? kUnderOverload : kAlways};
 }
 
 }  // namespace dynamod::gateway

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "gateway/options.h"
 #include "gateway/workers/base_workers.h"
 
 namespace dynamod::gateway {
@@ -16,10 +17,16 @@ struct FrontendFleet {
   // SIZE_MAX unless every worker's batch size is known.
   std::size_t window = SIZE_MAX;
   std::size_t model_window = SIZE_MAX;
-  WorkerPtr board = nullptr;  // whose agent the gateways post their demands to; may be null
+  std::uint32_t batch_slots = 0;  // of all decode workers; 0 unless every one has a known limit
+  std::size_t holders = 0;        // the decode workers that have loaded the model
+  WorkerPtr board = nullptr;      // whose agent the gateways post their demands to; may be null
 };
 
 // `model` is null for the base model.
 [[nodiscard]] FrontendFleet frontend_fleet(const BaseWorkers& base, const Model* model);
+
+// The window of the base model's queue. With --no-fair-queue it applies only under overload.
+[[nodiscard]] GatewayQueue::Window frontend_window(const FrontendFleet& fleet,
+                                                   const GatewayOptions& options);
 
 }  // namespace dynamod::gateway

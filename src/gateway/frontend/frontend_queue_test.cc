@@ -50,6 +50,20 @@ TEST_F(FrontendQueueTest, NothingIsHeldBackIfItIsTurnedOff) {
   EXPECT_EQ(frontend_.open_requests(), 80);
 }
 
+TEST_F(FrontendQueueTest, IfItIsTurnedOffTheWindowStillAppliesWhileClientsKeepGivingUp) {
+  options_.no_fair_queue = true;
+  frontend_.usual.delay = kNever;
+  start();
+  for (int count = 0; count < 90; ++count) {
+    loop.at(loop.now() + seconds(1), [leave = begin(chat("base")).leave] { leave->interrupt(); });
+    loop.run_for(milliseconds(40));
+  }
+  EXPECT_EQ(frontend_.open_requests(), 8);
+  loop.run_for(seconds(4));
+  flood("base", 80);
+  EXPECT_EQ(frontend_.open_requests(), 80);
+}
+
 TEST_F(FrontendQueueTest, AnAdapterTakesOnlyWhatItsHoldersRun) {
   add_worker().state.instance.sequences = 10;
   agent_.state.copies = {copy_of("quiet")};

@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 
-#include "base/metric_text.h"
 #include "gateway/attempts/dispatcher.h"
 #include "gateway/frontend/frontend_fleet.h"
 #include "protocol/placement/window_shares.h"
@@ -18,21 +17,12 @@ FrontendUpkeep::FrontendUpkeep(const Context& context, SharedState& shared, http
       agents_(agents),
       id_(fmt::format("{:016x}", context.rng.next())) {}
 
-Async<> FrontendUpkeep::review_queues() {
-  constexpr Duration kInterval = std::chrono::milliseconds(250);
-  for (;;) {
-    co_await context_.clock.sleep_for(kInterval);
-    for (const BasePtr& base : shared_.router.bases())
-      base->queue()->review(frontend_fleet(*base, nullptr).window, context_.clock.now());
-  }
-}
-
 Async<> FrontendUpkeep::share_windows() {
   for (;;) {
     co_await context_.clock.sleep_for(placement::kShareInterval);
     const std::vector<BasePtr> bases = shared_.router.bases();
     for (const BasePtr& base : bases) {
-      const GatewayQueue::Counts counts = base->queue()->counts();
+      const GatewayQueue::Counts counts = base->queue()->counts(context_.clock.now());
       const auto requests = static_cast<std::uint32_t>(counts.waiting + counts.running);
       WorkerPtr board = frontend_fleet(*base, nullptr).board;
       Result<std::string> answer;
@@ -73,22 +63,6 @@ Async<std::string> FrontendUpkeep::call(WorkerPtr worker, http::Request request)
   CO_TRY(http::Response response,
          co_await agents_.send(worker->pod.address, std::move(request), options));
   co_return co_await http::read_all(std::move(response.body), kAnswerBytesMax);
-}
-
-std::string FrontendUpkeep::metrics_text() const {
-  const std::vector<BasePtr> bases = shared_.router.bases();
-  if (bases.empty() || !has_fair_queue(shared_.options)) return "";
-  MetricText queued("dynamod_gateway_queued_requests", MetricType::Gauge,
-                    "Requests that wait for their turn at Dynamo's frontend.");
-  MetricText window("dynamod_gateway_admission_window", MetricType::Gauge,
-                    "Requests that this gateway sends Dynamo's frontend at a time; 0 is no limit.");
-  for (const BasePtr& base : bases) {
-    const MetricLabels label{{"base_model", base->name()}};
-    const GatewayQueue::Counts counts = base->queue()->counts();
-    queued.add(label, std::uint64_t{counts.waiting});
-    window.add(label, std::uint64_t{counts.share});
-  }
-  return queued.text() + window.text();
 }
 
 }  // namespace dynamod::gateway

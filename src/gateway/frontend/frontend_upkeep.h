@@ -14,15 +14,11 @@ class FrontendUpkeep {
   // All outlive it.
   FrontendUpkeep(const Context& context, SharedState& shared, http::Transport& agents);
 
-  // These three run until they are cancelled.
-  [[nodiscard]] Async<> review_queues();
-  // See protocol/placement/window_shares.h.
+  // Both run until they are cancelled. For this one, see protocol/placement/window_shares.h.
   [[nodiscard]] Async<> share_windows();
   // An agent unloads a replaced copy when it is idle. During an update that one role has not
   // completed, the other may have no other copy of the accepted version, so its use is reported.
   [[nodiscard]] Async<> keep_accepted_copies();
-
-  [[nodiscard]] std::string metrics_text() const;
 
  private:
   // Returns the body of the agent's answer.

@@ -1,5 +1,6 @@
-// The fair queue of one base model in front of Dynamo, where no agent sees the requests. It lets as
-// many go to the frontend as the engines run at a time. A gateway's threads share it.
+// A fair queue in the gateway, for requests that no agent protects from overload. There is one for
+// each base model in front of Dynamo, where no agent sees the requests, and one for each worker
+// whose agent is of an older release or has no queue. A gateway's threads share it.
 #pragma once
 
 #include <array>
@@ -18,41 +19,60 @@
 
 namespace dynamod::gateway {
 
-// A request without output no longer counts against the window after this time, or after twice the
-// longest time that recent ones took. Otherwise a worker that hangs would collect the whole window.
+// In front of Dynamo, a request without output no longer counts against the window after this time,
+// or after twice the longest time that recent ones took. Otherwise a worker that hangs would
+// collect the whole window.
 inline constexpr Duration kSilenceLimitMin = std::chrono::seconds(2);
 
 class GatewayQueue {
  public:
+  enum class Peer : std::uint8_t { kFrontend, kWorker };
+
+  // With kUnderOverload, the window applies only while the clients keep giving up.
+  enum class Holding : std::uint8_t { kAlways, kUnderOverload };
+
+  struct Window {
+    std::size_t size = SIZE_MAX;  // for a frontend, that of all gateways together
+    Holding holding = Holding::kUnderOverload;
+
+    friend bool operator==(const Window&, const Window&) = default;
+  };
+
   // A request's place in the queue, and then in the window. Only its own thread may use it.
   class Ticket {
    public:
-    // `context` outlives it. `window` is that of all gateways together.
+    // `context` outlives it. If `window` is given, it replaces the queue's.
     Ticket(const Context& context, std::shared_ptr<GatewayQueue> queue,
-           const placement::FairQueue::Request& request, std::size_t window);
+           placement::FairQueue::Request request, std::optional<Window> window);
     Ticket(const Ticket&) = delete;
     Ticket& operator=(const Ticket&) = delete;
 
-    ~Ticket() { release(); }
+    ~Ticket() { end({}); }
+
+    // If the request was refused at once for overload, returns how long its tenant's clients wait.
+    [[nodiscard]] std::optional<Duration> overload() const { return overload_; }
 
     [[nodiscard]] bool has_turn() const;
-    // Returns false after `limit`, or if the queue is full and its tenant has the most requests.
+    // Returns false after `limit`, for overload, or if the queue is full and its tenant has the
+    // most requests.
     [[nodiscard]] Task<bool> wait(Duration limit);
     // The answer has begun.
     void note_output();
-    // Gives up its place, and charges its tenant for the output.
-    void release(std::uint64_t output_tokens = 0);
+    // Gives up its place, and charges its tenant for the output. Only the first call counts.
+    void end(placement::Ending ending);
 
    private:
     friend class GatewayQueue;
 
-    // kReleased: it goes on outside the window.
-    enum class State : std::uint8_t { kWaiting, kAdmitted, kReleased, kRefused };
+    // kEnded: the request may go on, outside the queue.
+    enum class State : std::uint8_t { kWaiting, kAdmitted, kEnded, kRefused };
 
     Async<> wait_without_limit();
 
     const Context& context_;
     std::shared_ptr<GatewayQueue> queue_;
+    SteadyTime added_at_;
+    std::optional<Duration> overload_;
     // A wake-up that another thread has posted may outlive the ticket.
     std::shared_ptr<Broadcast> changed_ = std::make_shared<Broadcast>();
     // The queue's lock guards these.
@@ -63,33 +83,46 @@ class GatewayQueue {
     std::optional<std::list<Ticket*>::iterator> silent_;
   };
 
-  // Call several times a second.
-  void review(std::size_t window, SteadyTime now);
+  explicit GatewayQueue(Peer peer) : peer_(peer) {}
+
+  void set_window(Window window, SteadyTime now);
   // The requests of the other gateways, from which this one's share of the window follows.
   void set_other_demands(std::vector<std::uint32_t> others, SteadyTime now);
+  // As FairQueue::note_progress().
+  void note_progress(bool has_moved, SteadyTime now);
+  // Call several times a second. The engines' `batch_slots` are shared out only while a tenant is
+  // overloaded; 0 is no limit. Returns FairQueue::take_reordered().
+  [[nodiscard]] std::uint64_t review(std::uint32_t batch_slots, SteadyTime now);
 
   struct Counts {
     std::size_t waiting = 0;
     std::size_t running = 0;
     std::size_t share = 0;  // of the window; 0 if there is no limit
+    std::size_t capped_tenants = 0;
+    bool is_overloaded = false;  // the clients of all tenants together keep giving up
   };
 
-  [[nodiscard]] Counts counts() const;
+  [[nodiscard]] Counts counts(SteadyTime now) const;
 
  private:
   // All of these need the lock.
-  void set_window(std::size_t window);
+  [[nodiscard]] bool is_holding(SteadyTime now) const;
+  void divide_window();
+  void release_silent(SteadyTime now);
+  void note_ending(placement::Ending::Kind kind, Duration stay, SteadyTime now);
   void start_requests(SteadyTime now);
   void end_wait(Ticket& ticket, Ticket::State state);
-  void remove(Ticket& ticket, Ticket::State state, SteadyTime now);
+  void remove(Ticket& ticket, Ticket::State state, placement::Ending ending, SteadyTime now);
   void end_silence(Ticket& ticket);
 
+  const Peer peer_;
   mutable std::mutex mutex_;
   placement::FairQueue queue_{0};
-  std::map<std::uint64_t, Ticket*> waiting_;  // by the entry's ID
-  std::list<Ticket*> silent_;                 // admitted and without output, the oldest first
+  std::map<std::uint64_t, Ticket*> waiting_;         // by the entry's ID
+  std::list<Ticket*> silent_;                        // admitted and without output, oldest first
+  std::optional<placement::Departures> departures_;  // of all clients, wherever they waited
   std::vector<std::uint32_t> other_demands_;
-  std::size_t window_ = SIZE_MAX;
+  Window window_;
   std::size_t share_ = SIZE_MAX;
   // The longest times until a first output, in the current period and in the one before.
   std::array<Duration, 2> silences_ = {};

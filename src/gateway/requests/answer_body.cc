@@ -78,8 +78,10 @@ class AnswerBody final : public http::PouringBody {
   // Returns what pour() does then.
   bool pause() {
     if (exchange_) exchange_->record.note_pause();
-    if (exchange_ && exchange_->ticket)
-      reader_wait_.begin([this] { exchange_->ticket->release(exchange_->record.output_tokens()); });
+    if (!exchange_ || !exchange_->ticket) return false;
+    reader_wait_.begin([this] {
+      exchange_->ticket->end({.output_tokens = exchange_->record.ending().output_tokens});
+    });
     return false;
   }
 

@@ -249,16 +249,6 @@ ApiError too_many_held() {
           .retry_after = kRetryAfter};
 }
 
-ApiError wait_too_long(Duration patience) {
-  return {.status = 429,
-          .code = "overloaded",
-          .message = fmt::format("The workers are overloaded. This tenant's clients give up after "
-                                 "about {:.1f} s, and this request would take longer. Try again "
-                                 "later, or raise the client's timeout.",
-                                 to_seconds(patience)),
-          .retry_after = std::max<Duration>(kRetryAfter, patience / 2)};
-}
-
 ApiError cannot_resend(std::string_view cause) {
   return {
       .status = 503,

@@ -55,8 +55,6 @@ using inference::ApiError;
 [[nodiscard]] ApiError hold_ended(std::string_view name, Duration limit, std::string_view cause);
 [[nodiscard]] ApiError unknown_to_frontend(std::string_view name);
 [[nodiscard]] ApiError too_many_held();
-// `patience` is how long the tenant's clients have waited before they gave up.
-[[nodiscard]] ApiError wait_too_long(Duration patience);
 // For a request whose body was dropped.
 [[nodiscard]] ApiError cannot_resend(std::string_view cause);
 // For a stream whose head has named another version.

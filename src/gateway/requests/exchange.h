@@ -29,7 +29,7 @@ struct Exchange {
   Exchange& operator=(const Exchange&) = delete;
 
   ~Exchange() {
-    if (ticket) ticket->release(record.output_tokens());
+    if (ticket) ticket->end(record.ending());
   }
 
   // Whose shape its errors have.
@@ -72,11 +72,12 @@ struct Exchange {
   Target target;                // an attempt may change its version
   std::string response_tag;     // of the worker that stores the response that it refers to, or ""
   placement::Prompt prompt;     // released with the body
+  bool is_stream = false;
   bool streams_first_token = false;
   inference::UsageEvent usage_event = inference::UsageEvent::kKept;
 
-  std::unique_ptr<GatewayQueue::Ticket> ticket;  // null unless it passes the fair queue here
-  std::unique_ptr<KeepAlive> keep_alive;          // null unless it is a stream
+  std::unique_ptr<GatewayQueue::Ticket> ticket;  // null unless it passes a fair queue here
+  std::unique_ptr<KeepAlive> keep_alive;         // null unless it is a stream
 };
 
 }  // namespace dynamod::gateway

@@ -69,25 +69,32 @@ TEST_F(OverloadTest, OnlyARequestThatReachedAnEngineCostsItsPrompt) {
   EXPECT_TRUE(input_after({}));
 }
 
-TEST_F(OverloadTest, ATenantWhoseClientsGiveUpInAQueueIsRefusedAtOnceAndNoOtherIs) {
-  ScriptedAgent& agent = add_worker();
-  agent.usual = {.delay = kNever, .stages = {Stage::kQueued}};
+TEST_F(OverloadTest, AnAgentsRefusalReachesTheClientAfterTwoWorkersAndIsCounted) {
+  Reply overloaded = refusal(429, "busy");
+  overloaded.headers.add("x-dynamod-cause", "overloaded");
+  overloaded.headers.add("retry-after", "2");
+  for (int count = 0; count < 4; ++count) add_worker().usual = overloaded;
   start();
-  use_keys();
-  std::vector<ClientCall*> calls;
-  calls.reserve(20);
-  for (int count = 0; count < 20; ++count) calls.push_back(&begin(from("a")));
-  loop.run_for(4s);
-  for (std::size_t index = 0; index < 10; ++index) calls[index]->leave->interrupt();
-  propagate();
-  agent.usual = {};
-  const ClientCall& refused = send(from("a"));
+  const ClientCall& refused = send(chat("base"));
   EXPECT_EQ(refused.status, 429);
   EXPECT_EQ(refused.took, 0s);
   EXPECT_EQ(refused.headers.get("retry-after"), "2");
-  EXPECT_THAT(refused.error("message"), HasSubstr("about 4.0 s"));
-  EXPECT_EQ(send(from("b")).status, 200);
+  EXPECT_FALSE(refused.headers.find("x-dynamod-cause"));
+  std::size_t asked = 0;
+  for (const ScriptedAgent& agent : agents_) asked += agent.seen.size();
+  EXPECT_EQ(asked, 2);
   EXPECT_THAT(scrape(), HasSubstr("shed_requests_total{cause=\"patience\"} 1"));
+}
+
+TEST_F(OverloadTest, ARequestThatOneWorkerShedsGoesToOneWithRoom) {
+  Reply overloaded = refusal(429, "busy");
+  overloaded.headers.add("x-dynamod-cause", "overloaded");
+  add_worker().usual = overloaded;
+  add_worker();
+  start();
+  for (int count = 0; count < 4; ++count) EXPECT_EQ(send(chat("base")).status, 200);
+  EXPECT_THAT(agents_[0].seen, Not(::testing::IsEmpty()));
+  EXPECT_THAT(scrape(), HasSubstr("shed_requests_total{cause=\"patience\"} 0"));
 }
 
 TEST_F(OverloadTest, WithoutKeysTheModelThatFillsTheMemoryIsRefusedFirst) {

@@ -251,7 +251,6 @@ std::expected<void, ApiError> RequestHandler::on_body(Exchange& exchange, http::
   if (inference::runs_model(route.operation)) {
     if (auto refusal = exchange.record.reserve_tokens(exchange.prompt.size_bytes))
       return std::unexpected(*std::move(refusal));
-    if (auto refusal = exchange.record.join_queue()) return std::unexpected(*std::move(refusal));
   }
   if (shared_.options.frontend) {
     exchange.model_field = facts.model;
@@ -259,6 +258,7 @@ std::expected<void, ApiError> RequestHandler::on_body(Exchange& exchange, http::
       CHECK_OK(salt_for_frontend(exchange, shared_.options.frontend_version, edit));
   }
   exchange.streams_first_token = inference::streams_first_token(route, facts);
+  exchange.is_stream = facts.is_stream;
   exchange.keep_alive =
       KeepAlive::start(services_.clock, shared_.options, exchange, facts.is_stream);
   exchange.body_memory = std::move(body.reservation);

@@ -8,6 +8,7 @@
 #include "gateway/attempts/retry_policy.h"
 #include "gateway/records/request_summary.h"
 #include "gateway/requests/errors.h"
+#include "protocol/placement/refusal.h"
 
 namespace dynamod::gateway {
 
@@ -121,7 +122,6 @@ RequestRecord::~RequestRecord() {
   if (outcome_ == Outcome::kCancelled && shared_.is_cutting) outcome_ = Outcome::kInterrupted;
   const SteadyTime now = context_.clock.now();
   const Duration duration = now - started_;
-  if (stage_ == placement::Stage::kQueued) queued_ += now - queued_since_;
   if (!has_begun_) is_slow_ = end_wait(timeline_.times(now), false, now);
   metrics_.in_flight.add(-1);
   metrics_.requests[static_cast<std::size_t>(outcome_)].add();
@@ -146,7 +146,7 @@ RequestRecord::~RequestRecord() {
   const bool has_given_up = outcome_ == Outcome::kCancelled && (!usage_ || usage.is_estimate);
   if (charge_) {
     const auto first_byte = has_begun_well_ ? std::optional(first_byte_) : std::nullopt;
-    charge_->finish({has_failed, usage, first_byte, has_given_up, queued_}, now);
+    charge_->finish({has_failed, usage, first_byte}, now);
   }
   if (outcome_ != Outcome::kLimited) count_version(outcome_, usage, now);
   if (route_ != nullptr) {
@@ -239,12 +239,16 @@ std::optional<inference::ApiError> RequestRecord::reserve_tokens(std::uint64_t p
   return charge_->reserve(inference::estimated_tokens(prompt_bytes), context_.clock.now());
 }
 
-std::optional<inference::ApiError> RequestRecord::join_queue() {
-  DYN_ASSERT(charge_ && base_);
-  const std::optional<Duration> patience = charge_->join_queue(base_->name(), context_.clock.now());
-  if (!patience) return std::nullopt;
-  metrics_.shed_for_patience.add();
-  return wait_too_long(*patience);
+// A client may close as soon as it has the last event, which the final counts come before.
+placement::Ending RequestRecord::ending() const {
+  using enum placement::Ending::Kind;
+  const inference::Usage usage = usage_ ? usage_->usage(0) : inference::Usage{.is_estimate = true};
+  if (outcome_ != Outcome::kCancelled)
+    return {outcome_ == Outcome::kOk ? kAnswered : kOther, usage.output};
+  if (shared_.is_cutting || (has_begun_ && answered_ != Outcome::kOk))
+    return {kOther, usage.output};
+  const bool is_complete = has_begun_ && (!is_stream_ || !usage.is_estimate);
+  return {is_complete ? kAnswered : kClientLeft, usage.output};
 }
 
 void RequestRecord::end_upload(bool is_stream) {
@@ -270,8 +274,6 @@ void RequestRecord::wait_for_load() {
 void RequestRecord::enter(placement::Stage stage, RequestPhase phase) {
   using enum ActivityLog::State;
   const SteadyTime now = context_.clock.now();
-  if (stage_ == placement::Stage::kQueued) queued_ += now - queued_since_;
-  queued_since_ = now;
   stage_ = stage;
   timeline_.enter(phase, now);
   const std::array by_stage = {phase == RequestPhase::kLoad ? kLoading : kHeld, kQueued,
@@ -295,7 +297,7 @@ void RequestRecord::read_waits(http::Headers& from_agent) {
 
 void RequestRecord::end_attempt(std::string_view failure) {
   set_stage(placement::Stage::kHeld);
-  timeline_.end_attempt(queued_since_);
+  timeline_.end_attempt(context_.clock.now());
   if (failure.empty()) return;
   labels_.worker.clear();
   trace_.fail_attempt(failure);
@@ -360,9 +362,10 @@ void RequestRecord::begin_answer(http::Response& response) {
   if (charge_) charge_->add_headers(now, headers);
   answered_ = outcome_of(response.status, headers.find(placement::kRefusalHeader).value_or(""));
   if (charge_ && charge_->refusal()) answered_ = Outcome::kLimited;
+  if (answered_ == Outcome::kBusy && placement::is_overload_refusal(headers))
+    metrics_.shed_for_patience.add();
   has_begun_well_ = answered_ == Outcome::kOk;
   if (has_begun_well_) {
-    if (charge_) charge_->note_first_byte(queued_, now);
     metrics_.first_byte.observe(to_seconds(first_byte_));
     VersionUsage* usage = version_usage();
     if (usage != nullptr) usage->observe_first_token(first_byte_ - lost_on_canary_);

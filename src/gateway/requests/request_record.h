@@ -13,6 +13,7 @@
 #include "gateway/shared_state.h"
 #include "http/message.h"
 #include "protocol/inference/answers/finish_reader.h"
+#include "protocol/placement/queue/fair_queue.h"
 #include "protocol/placement/stage.h"
 
 namespace dynamod::gateway {
@@ -67,9 +68,6 @@ class RequestRecord {
   // For a request that runs the model. Returns an error if its tenant has no tokens left.
   [[nodiscard]] std::optional<inference::ApiError> reserve_tokens(std::uint64_t prompt_bytes);
 
-  // Also for such a request. Returns an error if its client would probably give up first.
-  [[nodiscard]] std::optional<inference::ApiError> join_queue();
-
   // Of its tenant, in flight when it arrived.
   [[nodiscard]] std::uint64_t earlier_requests() const {
     return charge_ ? charge_->earlier_requests() : 0;
@@ -106,7 +104,8 @@ class RequestRecord {
   void count_usage(inference::UsageReader reader, const http::Headers& headers);
   void read_usage(std::string& piece);
 
-  [[nodiscard]] std::uint64_t output_tokens() const { return usage_ ? usage_->usage(0).output : 0; }
+  // What a fair queue should learn if the request ends now.
+  [[nodiscard]] placement::Ending ending() const;
 
   // The client reads no further for now.
   void note_pause() { activity_.set_state(ActivityLog::State::kUnread); }
@@ -163,8 +162,6 @@ class RequestRecord {
   bool is_adapter_ = false;
   bool is_unaccepted_ = false;
   placement::Stage stage_ = placement::Stage::kHeld;
-  SteadyTime queued_since_ = {};
-  Duration queued_ = {};
   bool has_begun_well_ = false;
   std::optional<std::uint64_t> prompt_bytes_;  // set if the request runs the model
   std::optional<inference::UsageReader> usage_;

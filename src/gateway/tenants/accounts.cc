@@ -36,22 +36,6 @@ std::optional<inference::ApiError> TenantRequest::reserve(std::uint64_t tokens, 
   return refusal_;
 }
 
-std::optional<Duration> TenantRequest::join_queue(const std::string& base, SteadyTime now) {
-  const std::scoped_lock lock(account_->mutex);
-  Patience& patience = account_->patience[base];
-  const std::optional<Patience::Request> admitted = patience.admit(now);
-  if (!admitted) return patience.patience();
-  patience_ = &patience;
-  waiting_ = *admitted;
-  return std::nullopt;
-}
-
-void TenantRequest::note_first_byte(Duration queued, SteadyTime now) {
-  if (patience_ == nullptr) return;
-  const std::scoped_lock lock(account_->mutex);
-  patience_->note_first_byte(waiting_, queued, now);
-}
-
 void TenantRequest::add_headers(SteadyTime now, http::Headers& headers) const {
   if (!limits_.any()) return;
   const std::scoped_lock lock(account_->mutex);
@@ -62,11 +46,6 @@ void TenantRequest::finish(const End& end, SteadyTime now) {
   const inference::Usage& usage = end.usage;
   const std::scoped_lock lock(account_->mutex);
   if (is_admitted_) account_->limiter.finish(limits_, reserved_, usage.input + usage.output, now);
-  if (patience_ != nullptr) {
-    using enum Patience::End;
-    const Patience::End answered = end.first_byte && !end.has_failed ? kAnswered : kFailed;
-    patience_->end(waiting_, end.is_abandoned ? kAbandoned : answered, end.queued, now);
-  }
   Account::Totals& totals = account_->totals;
   --totals.in_flight;
   ++totals.requests;

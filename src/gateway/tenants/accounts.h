@@ -10,7 +10,6 @@
 #include <string>
 #include <unordered_map>
 
-#include "gateway/tenants/patience.h"
 #include "gateway/tenants/rate_limiter.h"
 #include "protocol/inference/usage_reader.h"
 
@@ -34,7 +33,6 @@ struct Account {
   std::mutex mutex;  // for all
   Totals totals;
   RateLimiter limiter;
-  std::unordered_map<std::string, Patience> patience;  // by base model
 };
 
 using AccountPtr = std::shared_ptr<Account>;
@@ -46,8 +44,6 @@ class TenantRequest {
     bool has_failed = false;
     inference::Usage usage = {};
     std::optional<Duration> first_byte = std::nullopt;  // of a successful answer
-    bool is_abandoned = false;
-    Duration queued = {};
   };
 
   // finish() must follow once.
@@ -61,10 +57,6 @@ class TenantRequest {
 
   // Call at most once, and only without a refusal.
   [[nodiscard]] std::optional<inference::ApiError> reserve(std::uint64_t tokens, SteadyTime now);
-  // For a request that goes to the workers of `base`; call it at most once. Returns how long the
-  // tenant's clients wait, if this one would probably give up before its answer.
-  [[nodiscard]] std::optional<Duration> join_queue(const std::string& base, SteadyTime now);
-  void note_first_byte(Duration queued, SteadyTime now);
   void add_headers(SteadyTime now, http::Headers& headers) const;
   void finish(const End& end, SteadyTime now);
 
@@ -75,8 +67,6 @@ class TenantRequest {
   bool is_admitted_ = false;
   std::uint64_t earlier_requests_ = 0;
   RateLimiter::Reserved reserved_;
-  Patience* patience_ = nullptr;  // set once it has joined the queue
-  Patience::Request waiting_;
 };
 
 class Accounts {

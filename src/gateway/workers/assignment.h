@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "gateway/queue/gateway_queue.h"
 #include "gateway/routing/worker_route.h"
 #include "gateway/workers/worker_pod.h"
 
@@ -21,6 +22,9 @@ struct Worker {
   std::atomic<bool> judges_progress = false;  // see placement::kCanJudgeProgress
   std::atomic<bool> can_publish = false;      // see placement::kCanPublish
   std::atomic<bool> refuses_token = false;    // its agent does, so it gets no requests
+  std::atomic<bool> sheds_load = false;       // see placement::kCanShedLoad
+  // Otherwise its requests pass this queue, unless they go through Dynamo's frontend.
+  std::shared_ptr<GatewayQueue> queue = std::make_shared<GatewayQueue>(GatewayQueue::Peer::kWorker);
   // What the agent of a Dynamo worker has last reported.
   std::atomic<bool> has_versioned_names = false;
   std::atomic<bool> takes_shares = false;

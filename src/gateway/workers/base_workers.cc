@@ -131,8 +131,10 @@ void BaseWorkers::for_each_worker(
     const std::vector<bool> is_holder =
         pool->fleet.loaded_on(model == nullptr ? kBaseVersion : model->version);
     for (const WorkerPtr& worker : pool->workers) {
-      if (worker)
-        visit(worker, {pool->fleet.loads()[worker->id].is_usable(), is_holder[worker->id]});
+      if (!worker) continue;
+      const WorkerLoad& load = pool->fleet.loads()[worker->id];
+      visit(worker,
+            {load.is_usable(), is_holder[worker->id], load.slots.batch, load.active_adapters});
     }
   }
 }

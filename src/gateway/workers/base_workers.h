@@ -48,7 +48,7 @@ struct Assignments {
 };
 
 // kStranded: the worker with the query's response_tag cannot get the adapter, which others serve.
-// kTurn: the request has entered the queue in front of Dynamo.
+// kTurn: the request has entered a GatewayQueue, and must wait there.
 enum class Shortage : std::uint8_t { kWorkers, kRetries, kStranded, kTurn };
 
 // As in protocol/placement/peers.h.
@@ -112,7 +112,9 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
 
   struct WorkerState {
     bool is_usable;
-    bool is_holder;  // it has loaded the model
+    bool is_holder;             // it has loaded the model
+    std::uint32_t batch_slots;  // 0 if unknown
+    std::uint32_t active_adapters;
   };
 
   // `model` may be null. `visit` runs under the lock.
@@ -190,7 +192,8 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
   std::atomic<std::uint32_t> max_model_len_ = 0;
   BaseDemand demand_;
   std::atomic<SteadyTime> pin_helped_at_ = SteadyTime::min();
-  const std::shared_ptr<GatewayQueue> queue_ = std::make_shared<GatewayQueue>();
+  const std::shared_ptr<GatewayQueue> queue_ =
+      std::make_shared<GatewayQueue>(GatewayQueue::Peer::kFrontend);
   mutable std::mutex mutex_;
   Pool decode_;
   Pool prefill_;

@@ -35,6 +35,8 @@ inline constexpr std::string_view kCanResolve = "resolve";
 inline constexpr std::string_view kCanRevoke = "revoke";
 inline constexpr std::string_view kCanEnsure = "ensure";
 inline constexpr std::string_view kCanShare = "shares";  // see window_shares.h
+// Its fair queue protects the engine from overload, and it has kMovesPath.
+inline constexpr std::string_view kCanShedLoad = "shedding";
 
 [[nodiscard]] inline lora::Enforcement enforcement_of(std::span<const std::string> capabilities) {
   if (std::ranges::count(capabilities, kCanPublish) > 0) return lora::Enforcement::kWithin;
@@ -55,6 +57,11 @@ inline constexpr std::string_view kRevocationsPath = "/v1/revocations";
 // POST with the headers of a carried request and no body, where requests bypass the agent: loads
 // the version if needed and counts as a use. Answers 200 with kLoadHeader, or with a refusal.
 inline constexpr std::string_view kEnsurePath = "/v1/ensure";
+// POST with kMoveHeader and no body: the gateway is about to close the carried request that has the
+// same header, to send it to another worker. The agent then does not count it as abandoned.
+inline constexpr std::string_view kMovesPath = "/v1/moves";
+// GET: the engine's metrics, with the agent's queue added to the gauges of waiting requests.
+inline constexpr std::string_view kEngineMetricsPath = "/engine/metrics";
 // GET, for a preStop hook: returns when the operator has released the kept copies and no request
 // is in flight, or at a time limit.
 inline constexpr std::string_view kDrainPath = "/v1/drain";

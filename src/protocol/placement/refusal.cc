@@ -6,8 +6,11 @@
 #include <cstddef>
 #include <utility>
 
+#include <fmt/format.h>
+
 #include "base/document/json.h"
 #include "base/document/json_fields.h"
+#include "base/seconds.h"
 #include "protocol/placement/legacy_refusal.h"
 #include "protocol/placement/version.h"
 
@@ -30,8 +33,9 @@ constexpr auto kRefusalForms = std::to_array<RefusalForm>({
     {kRefusalRevoked, 404, "model_not_found"},
     {kRefusalElsewhere, 404, "model_not_found"},
 });
-constexpr auto kCauseWords = std::to_array<std::string_view>(
-    {"other", "slots-kept", "slots-busy", "disk-full", "follower", "engine-down", "requests-fail"});
+constexpr auto kCauseWords =
+    std::to_array<std::string_view>({"other", "slots-kept", "slots-busy", "disk-full", "follower",
+                                     "engine-down", "requests-fail", "overloaded"});
 constexpr auto kFaultWords = std::to_array<std::string_view>({"", kFaultDied, kFaultStalled});
 
 Refusal::Kind refusal_kind_of(std::string_view word, int status) {
@@ -59,8 +63,24 @@ std::string_view Refusal::word() const {
 }
 
 std::string_view Refusal::code() const {
+  if (cause == Cause::kOverloaded) return "overloaded";
   if (kind != Kind::kFailed) return kRefusalForms.at(std::to_underlying(kind)).code;
   return cause == Cause::kRequestsFail ? kCheckFailedCode : lora::to_string(reason);
+}
+
+Refusal overload_refusal(Duration patience) {
+  return {.kind = Refusal::Kind::kBusy,
+          .message = fmt::format("The workers are overloaded. This tenant's clients give up after "
+                                 "about {:.1f} s, and this request would take longer. Try again "
+                                 "later, or raise the client's timeout.",
+                                 to_seconds(patience)),
+          .cause = Refusal::Cause::kOverloaded,
+          .retry_after = std::max<Duration>(std::chrono::seconds(1), patience / 2)};
+}
+
+bool is_overload_refusal(const http::Headers& headers) {
+  const std::string_view word = kCauseWords.at(std::to_underlying(Refusal::Cause::kOverloaded));
+  return headers.find(kCauseHeader) == word;
 }
 
 void write_refusal(const Refusal& refusal, http::Headers& headers) {

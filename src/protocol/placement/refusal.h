@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/system/clock.h"
 #include "http/message.h"
 #include "protocol/lora/endpoint_reason.h"
 
@@ -32,6 +33,7 @@ struct Refusal {
     kFollower,      // another node of the engine could not get the files
     kEngineDown,    // the engine is not ready, or does not answer
     kRequestsFail,  // with kFailed, after a check: it is loaded, and the engine fails its requests
+    kOverloaded,    // with kBusy: the client would give up before its turn
   };
 
   // What happened to the engine while it had the request or its load.
@@ -42,6 +44,7 @@ struct Refusal {
   Cause cause = Cause::kOther;
   lora::EndpointReason reason = lora::EndpointReason::kLoadFailed;  // of kFailed
   Fault fault = Fault::kNone;
+  Duration retry_after = {};  // if the usual second is too short; read_refusal() leaves it zero
 
   [[nodiscard]] int status() const;
   // The value of kRefusalHeader. kUnknown is a 404 with kRefusalElsewhere.
@@ -51,6 +54,11 @@ struct Refusal {
 
   friend bool operator==(const Refusal&, const Refusal&) = default;
 };
+
+// Of a request whose tenant's clients give up after `patience`; see FairQueue::overload_of().
+[[nodiscard]] Refusal overload_refusal(Duration patience);
+// Whether these are the headers of such a refusal.
+[[nodiscard]] bool is_overload_refusal(const http::Headers& headers);
 
 // Sets the refusal's headers. The caller puts its status, code and message into the error.
 void write_refusal(const Refusal& refusal, http::Headers& headers);

@@ -59,6 +59,8 @@ inline constexpr std::string_view kResponseTagHeader = "x-dynamod-response-tag";
 // model, with weight 1.
 inline constexpr std::string_view kTenantHeader = "x-dynamod-tenant";
 inline constexpr std::string_view kWeightHeader = "x-dynamod-weight";
+// On a request that may move to another worker: a random ID for kMovesPath (capabilities.h).
+inline constexpr std::string_view kMoveHeader = "x-dynamod-move";
 
 // From the operator, on an ensure; agents that list no failures ignore it. The agent tries the load
 // even if it has just failed, and then sends its engine one minimal request for the adapter. If the
@@ -79,7 +81,7 @@ inline constexpr std::string_view kLoadHeader = "x-dynamod-load";  // hit, disk 
 // words below. The body is an error in the API's shape, which the gateway may pass on.
 inline constexpr std::string_view kRefusalHeader = "x-dynamod-refusal";
 inline constexpr std::string_view kRefusalLoading = "loading";  // 503: the hold has ended
-inline constexpr std::string_view kRefusalBusy = "busy";        // 429: the queue is full
+inline constexpr std::string_view kRefusalBusy = "busy";        // 429: a full queue, or overload
 // 503: this worker cannot serve the version now, and another one may.
 inline constexpr std::string_view kRefusalElsewhere = "elsewhere";
 inline constexpr std::string_view kRefusalFailed = "failed";    // 502: it cannot be loaded

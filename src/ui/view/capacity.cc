@@ -35,8 +35,7 @@ Shortage shortage_of(const telemetry::RecentRequests& recent, const WorkerPressu
   if (queued > held && (is_slow || workers.waiting_in_engines > load.running))
     return 2 * workers.without_batch_slot > queued ? Shortage::kBatchSlots : Shortage::kWorkers;
   if (lacks_host_slots(recent, workers, is_slow)) return Shortage::kHostSlots;
-  // A gateway that sheds load keeps the queue short. It also sheds beside idle workers, if one
-  // answer takes longer than its client waits.
+  // Refusals keep a queue short. A gateway of 0.3.0 also refuses requests beside idle workers.
   const bool sheds = 20 * recent.ended[telemetry::Outcome::kBusy] > recent.total();
   const bool is_busy =
       is_slow || load.waiting > 0 || load.running >= kBusyBatchMin * workers.workers;

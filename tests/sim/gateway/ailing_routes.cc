@@ -28,6 +28,7 @@ class AilingRoutes::Sequence final : public http::Body {
 
   Async<std::optional<std::string>> next() override { return answer->next(); }
 
+  std::string id;
   std::unique_ptr<http::Body> answer;
 
  private:
@@ -35,8 +36,14 @@ class AilingRoutes::Sequence final : public http::Body {
   std::list<const Sequence*>::iterator place_;
 };
 
+std::size_t AilingRoutes::sequences_with(std::string_view text) const {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      sequences_, [text](const Sequence* sequence) { return sequence->id.contains(text); }));
+}
+
 Async<http::Response> AilingRoutes::run_in_turn(http::Request request) {
   auto sequence = std::make_unique<Sequence>(*this);
+  sequence->id = request.headers.get("x-request-id");
   while (!sequence->is_running()) co_await changed_.wait();
   CO_TRY(http::Response response, co_await healthy_.handle(std::move(request)));
   sequence->answer = std::move(response.body);

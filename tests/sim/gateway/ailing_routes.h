@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <list>
+#include <string_view>
 #include <utility>
 
 #include "agent/engine/mock_engine.h"
@@ -43,6 +44,9 @@ class AilingRoutes final : public http::Handler {
   // From now on it runs this many requests at a time, in the order of their arrival, and has
   // vLLM's gauges of them.
   void limit_sequences(std::size_t count) { sequences_max_ = count; }
+
+  // Of the requests that run or wait after limit_sequences(), those with `text` in their ID.
+  [[nodiscard]] std::size_t sequences_with(std::string_view text) const;
 
   // The clients' requests since the last call.
   std::size_t take_arrivals() { return std::exchange(arrivals_, 0); }

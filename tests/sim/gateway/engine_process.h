@@ -101,7 +101,8 @@ class EngineLink final : public engine::Engine {
   Task<engine::EngineHealth> health() override;
 
   Task<placement::DynamoInstance> find_instance() override {
-    co_return placement::DynamoInstance{.id = 1, .sequences = 2};
+    const auto sequences = static_cast<std::uint32_t>(environment_.options.sequences);
+    co_return placement::DynamoInstance{.id = 1, .sequences = sequences};
   }
 
  private:

@@ -23,6 +23,7 @@ client::ClusterAccess access_without_credentials() {
 gateway::GatewayOptions options_for(const ClusterOptions& cluster) {
   gateway::GatewayOptions options{.name_space = kNamespace};
   if (cluster.has_frontend()) options.frontend = url_of(kFrontendAddress);
+  options.no_fair_queue = !cluster.has_fair_queue;
   return options;
 }
 

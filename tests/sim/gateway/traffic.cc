@@ -131,6 +131,9 @@ Async<std::string> Traffic::exchange(GatewayProcess* gateway, Question question)
   if (!transfer && transfer.error().kind == Error::Kind::kTimeout)
     environment_.violate(label + " never ends");
   if (!response) co_return failed(response.error().message);
+  // Nearly all of these clients wait, so no fault of the fleet may look like an overload.
+  if (response->status == 429 && body.contains(R"("code":"overloaded")"))
+    environment_.violate(label + " is refused for overload");
   if (response->status != 200) co_return failed(fmt::format("{} {}", response->status, body));
 
   const Completion completion = read_completion(body, question);

@@ -51,12 +51,16 @@ struct WorkerPod::AgentProcess {
         monitor({context.get(), core, *transport, *transport, metrics},
                 {.engine = url_of(pod.engine_address()), .kind = engines::EngineKind::kMock}),
         admission(context.get(), metrics, {pod.world_.environment.options.slots.batch}),
-        carrier({context.get(), core.leases(), monitor.transport(), core.handler(), &admission},
+        carrier({context.get(), core.leases(), monitor.transport(), core.handler(),
+                 pod.world_.environment.options.has_fair_queue ? &admission : nullptr},
                 {.engine = url_of(pod.engine_address()),
                  .kind = engines::EngineKind::kMock,
                  .direct_calls = agent::DirectCalls::kServed}),
         access(pod.world_.environment, link.traits().has_frontend ? core.handler() : carrier),
-        port(pod.world_.environment, pod.address(), access) {}
+        port(pod.world_.environment, pod.address(), access) {
+    if (pod.world_.environment.options.has_fair_queue && !link.traits().has_frontend)
+      core.adapters().announce_shedding();
+  }
 
   ProcessContext context;
   Faults faults;

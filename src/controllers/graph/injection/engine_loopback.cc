@@ -14,7 +14,6 @@ namespace dynamod::controllers::graph {
 namespace {
 
 constexpr std::string_view kLoopbackHost = "127.0.0.1";
-constexpr std::string_view kEngineMetricsPath = "/engine/metrics";
 
 bool has_loopback_host(const engines::CommandLine& line) {
   const engines::OptionValue* host = line.options.find(engines::Option::kHost);
@@ -44,7 +43,7 @@ void scrape_through_agent(json::value& pod_template, std::int64_t engine_port) {
   const kube::ObjectMeta pod{.annotations = kinds::template_annotations(pod_template)};
   if (pod.annotation(kScrapePort) != std::to_string(engine_port)) return;
   set_annotation(pod_template, kScrapePort, std::to_string(engines::kSystemPort));
-  set_annotation(pod_template, kScrapePath, kEngineMetricsPath);
+  set_annotation(pod_template, kScrapePath, placement::kEngineMetricsPath);
 }
 
 std::vector<std::string> loopback_warnings(const engines::CommandLine& line) {

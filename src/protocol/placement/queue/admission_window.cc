@@ -11,11 +11,6 @@ namespace {
 
 constexpr unsigned kSilencesMax = 3;
 
-// The requests that should wait in the engine, to replace finished ones without a pause.
-std::size_t reserve_for(std::size_t running) {
-  return std::max<std::size_t>(2, running / 16);
-}
-
 // In requests. The gauges count sequences, of which a request may have several, and may be old.
 std::size_t capacity_of(const EngineQueue& engine, std::size_t in_flight) {
   const std::size_t sequences = engine.running + engine.waiting;
@@ -24,6 +19,10 @@ std::size_t capacity_of(const EngineQueue& engine, std::size_t in_flight) {
 }
 
 }  // namespace
+
+std::size_t reserve_for(std::size_t running) {
+  return std::max<std::size_t>(2, running / 16);
+}
 
 void AdmissionWindow::update(const Sample& sample, SteadyTime now) {
   silences_ = 0;

@@ -20,6 +20,9 @@ struct EngineQueue {
   friend bool operator==(const EngineQueue&, const EngineQueue&) = default;
 };
 
+// The requests that should wait in the engine, to replace finished ones without a pause.
+[[nodiscard]] std::size_t reserve_for(std::size_t running);
+
 class AdmissionWindow {
  public:
   // Before the first sample, and after a time without load.

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <limits>
-#include <tuple>
 
 namespace dynamod::placement {
 
@@ -18,10 +17,16 @@ constexpr double kUnlimitedService = std::numeric_limits<double>::infinity();
 }  // namespace
 
 FairQueue::Handle FairQueue::add(const Request& request, SteadyTime now) {
-  Entry entry{++last_id_, &*tenants_.try_emplace(request.tenant).first, nullptr,
-              std::max(request.tokens, kRequestTokensMin)};
+  Entry entry{.id = ++last_id_,
+              .tenant = &*tenants_.try_emplace(request.tenant).first,
+              .adapter = nullptr,
+              .tokens = std::max(request.tokens, kRequestTokensMin),
+              .is_stream = request.is_stream,
+              .added_at = now};
   Tenant& tenant = entry.tenant->second;
   tenant.weight = std::max(request.weight, 1U);
+  forget_old_departures(tenant, now);
+  if (tenant.departures) tenant.departures->note_arrival(now);
   if (tenant.waiting++ == 0) {
     tenant.service = std::max(tenant.service, level_);
     tenant.waiting_since = now;
@@ -30,6 +35,7 @@ FairQueue::Handle FairQueue::add(const Request& request, SteadyTime now) {
     const auto [adapter, is_new] = adapters_.try_emplace(request.adapter, Adapter{.since = now});
     ++adapter->second.waiting;
     adapter->second.running_max = request.running_max;
+    if (adapter->second.running == 0) adapter->second.slots = request.slots;
     entry.adapter = &*adapter;
     // Of the requests that have waited for one load, the first pays for it.
     if (is_new && request.has_caused_load) entry.tokens += kLoadTokens;
@@ -50,21 +56,40 @@ std::optional<FairQueue::Handle> FairQueue::least_served(const Predicate& is_eli
   return least;
 }
 
+// Under overload, the newest request has the most time left. Two kinds of request still go in their
+// order: those that have outlasted the clients that give up, and those of a queue that is short
+// enough to start in time. Without the latter, a fixed pool of clients would never recover.
+template <class Predicate>
+FairQueue::Handle FairQueue::choose_for_tenant(Handle oldest, const Predicate& is_eligible,
+                                               SteadyTime now) {
+  const Tenant& tenant = oldest->tenant->second;
+  if (!is_overloaded(tenant, now) || has_outlasted(*oldest, now)) return oldest;
+  const Duration age_max = is_queue_short(tenant, now) ? slack_of(tenant, now) : Duration::min();
+  auto chosen = oldest;
+  for (auto entry = oldest; entry != waiting_.end() && now - chosen->added_at > age_max; ++entry) {
+    if (entry->tenant == oldest->tenant && is_eligible(*entry)) chosen = entry;
+  }
+  if (chosen != oldest) ++reordered_;
+  return chosen;
+}
+
 std::optional<FairQueue::Handle> FairQueue::start_next(std::size_t window, SteadyTime now) {
+  window_ = window;
   while (drained_slots_ > 0) {
     --drained_slots_;
     if (const auto starved = choose_for_drained_slot(now)) return start(*starved, now);
   }
   if (waiting_.empty() || running_.size() >= window) return std::nullopt;
+  const auto is_eligible = [this, now](const Entry& entry) { return may_start(entry, now); };
   std::optional<Handle> chosen;
   if (turns_ % kStarvedTurnInterval == 0) chosen = choose_starved_tenant(now);
   if (!chosen) {
-    chosen = least_served([this](const Entry& entry) { return may_start(entry); });
+    chosen = least_served(is_eligible);
     if (!chosen) return std::nullopt;
     level_ = std::max(level_, (*chosen)->tenant->second.service);
   }
   ++turns_;
-  return start(*chosen, now);
+  return start(choose_for_tenant(*chosen, is_eligible, now), now);
 }
 
 void FairQueue::charge(Handle request, double tokens) {
@@ -73,25 +98,26 @@ void FairQueue::charge(Handle request, double tokens) {
   tenant.service += tokens / tenant.weight;
 }
 
-void FairQueue::remove(Handle request, SteadyTime now) {
-  const Entry entry = *request;
-  (entry.is_running ? running_ : waiting_).erase(request);
-  Tenant& tenant = entry.tenant->second;
-  --(entry.is_running ? tenant.running : tenant.waiting);
-  if (tenant.running + tenant.waiting == 0) tenants_.erase(tenants_.find(entry.tenant->first));
-  if (tenants_.empty()) level_ = 0;
-  if (entry.adapter == nullptr) return;
-  Adapter& adapter = entry.adapter->second;
-  --(entry.is_running ? adapter.running : adapter.waiting);
-  if (entry.is_running && adapter.running == 0) {
-    --used_slots_;
-    adapter.since = now;
-    if (std::exchange(adapter.draining_since, std::nullopt)) {
-      ++drained_slots_;
-      drain_limit_ = kStarvationLimit;
-    }
+void FairQueue::release(Handle request, SteadyTime now) {
+  DYN_ASSERT(request->state == State::kRunning);
+  leave_slot(*request, now);
+  request->state = State::kReleased;
+  released_.splice(released_.end(), running_, request);
+}
+
+void FairQueue::remove(Handle request, Ending ending, SteadyTime now) {
+  learn(*request, ending, now);
+  leave_slot(*request, now);
+  auto& [name, tenant] = *request->tenant;
+  if (request->state == State::kWaiting) {
+    --tenant.waiting;
+    waiting_.erase(request);
+  } else {
+    --tenant.started;
+    (request->state == State::kRunning ? running_ : released_).erase(request);
   }
-  if (adapter.running + adapter.waiting == 0) adapters_.erase(adapters_.find(entry.adapter->first));
+  if (tenant.started + tenant.waiting == 0) tenants_.erase(tenants_.find(name));
+  if (tenants_.empty()) level_ = 0;
 }
 
 FairQueue::Handle FairQueue::newest_of_largest() {
@@ -103,32 +129,8 @@ FairQueue::Handle FairQueue::newest_of_largest() {
   return chosen;
 }
 
-// At most half of the slots drain at a time, so that the others keep the batch full. A drain that
-// one long request holds up is given up, and the next one gets twice the time.
-bool FairQueue::review(SteadyTime now) {
-  const Starvation starvation = find_starvation(now);
-  std::size_t draining = 0;
-  bool has_given_up = false;
-  for (auto& [name, adapter] : adapters_) {
-    if (!adapter.draining_since) continue;
-    const bool is_too_slow = now - *adapter.draining_since >= drain_limit_;
-    if (!is_too_slow && draining < starvation.adapters) {
-      ++draining;
-      continue;
-    }
-    adapter.draining_since.reset();
-    if (is_too_slow) adapter.since = now;
-    has_given_up = has_given_up || is_too_slow;
-  }
-  if (has_given_up) drain_limit_ = std::min<Duration>(2 * drain_limit_, std::chrono::hours(24));
-  if (draining >= std::min<std::size_t>(starvation.adapters, std::max(batch_slots_ / 2, 1U)))
-    return false;
-  Adapter* const drained = choose_to_drain(starvation, now);
-  if (drained != nullptr) drained->draining_since = now;
-  return drained != nullptr;
-}
-
-bool FairQueue::may_start(const Entry& entry) const {
+bool FairQueue::may_start(const Entry& entry, SteadyTime now) const {
+  if (is_capped(entry.tenant->second, now) && !has_outlasted(entry, now)) return false;
   if (entry.adapter == nullptr) return true;
   const Adapter& adapter = entry.adapter->second;
   if (adapter.running >= adapter.running_max) return false;
@@ -136,13 +138,10 @@ bool FairQueue::may_start(const Entry& entry) const {
   return adapter.running > 0 ? !adapter.draining_since : used_slots_ < batch_slots_;
 }
 
-bool FairQueue::is_starved(const Adapter& adapter, SteadyTime now) {
-  return adapter.running == 0 && now - adapter.since >= kBatchSlotPatience;
-}
-
 std::optional<FairQueue::Handle> FairQueue::choose_for_drained_slot(SteadyTime now) {
   const auto is_eligible = [this, now](const Entry& entry) {
-    return entry.adapter != nullptr && is_starved(entry.adapter->second, now) && may_start(entry);
+    return entry.adapter != nullptr && is_starved(entry.adapter->second, now) &&
+           may_start(entry, now);
   };
   if (++handovers_ % kStarvedTurnInterval == 0) {
     const auto oldest = std::ranges::find_if(waiting_, [&](const Entry& entry) {
@@ -150,22 +149,27 @@ std::optional<FairQueue::Handle> FairQueue::choose_for_drained_slot(SteadyTime n
     });
     if (oldest != waiting_.end()) return oldest;
   }
-  return least_served(is_eligible);
+  const std::optional<Handle> oldest = least_served(is_eligible);
+  if (!oldest) return std::nullopt;
+  return choose_for_tenant(*oldest, is_eligible, now);
 }
 
 std::optional<FairQueue::Handle> FairQueue::choose_starved_tenant(SteadyTime now) {
   const auto oldest = std::ranges::find_if(waiting_, [this, now](const Entry& entry) {
-    return now - entry.tenant->second.waiting_since >= kStarvationLimit && may_start(entry);
+    return now - entry.tenant->second.waiting_since >= kStarvationLimit && may_start(entry, now);
   });
   return oldest == waiting_.end() ? std::nullopt : std::optional(oldest);
 }
 
 FairQueue::Handle FairQueue::start(Handle request, SteadyTime now) {
   running_.splice(running_.end(), waiting_, request);
-  request->is_running = true;
+  request->state = State::kRunning;
+  request->started_at = now;
+  request->batch_at_start = batch();
   Tenant& tenant = request->tenant->second;
   --tenant.waiting;
-  ++tenant.running;
+  ++tenant.started;
+  if (tenant.departures) tenant.departures->note_start(now - request->added_at, now);
   tenant.waiting_since = now;
   tenant.service = std::max(tenant.service, level_);  // waiting for a slot earns no credit either
   tenant.service += request->tokens / tenant.weight;
@@ -173,53 +177,26 @@ FairQueue::Handle FairQueue::start(Handle request, SteadyTime now) {
   Adapter& adapter = request->adapter->second;
   --adapter.waiting;
   if (adapter.running++ == 0) {
-    ++used_slots_;
+    used_slots_ += adapter.slots;
     adapter.since = now;
   }
   return request;
 }
 
-FairQueue::Starvation FairQueue::find_starvation(SteadyTime now) const {
-  Starvation found{.least_service = kUnlimitedService};
-  if (batch_slots_ == 0 || used_slots_ < batch_slots_) return found;
-  for (const auto& [name, adapter] : adapters_) {
-    if (is_starved(adapter, now)) ++found.adapters;
+void FairQueue::leave_slot(Entry& entry, SteadyTime now) {
+  if (entry.adapter == nullptr) return;
+  auto& [name, adapter] = *std::exchange(entry.adapter, nullptr);
+  const bool is_running = entry.state == State::kRunning;
+  --(is_running ? adapter.running : adapter.waiting);
+  if (is_running && adapter.running == 0) {
+    used_slots_ -= adapter.slots;
+    adapter.since = now;
+    if (std::exchange(adapter.draining_since, std::nullopt)) {
+      ++drained_slots_;
+      drain_limit_ = kStarvationLimit;
+    }
   }
-  for (const Entry& entry : waiting_) {
-    if (entry.adapter == nullptr || !is_starved(entry.adapter->second, now)) continue;
-    const Duration waited = now - entry.adapter->second.since;
-    const bool is_overdue = waited >= kStarvationLimit;
-    if (waited >= batch_slots_ * kBatchSlotPatience) found.takes_from_equals = true;
-    found.least_service = std::min(found.least_service,
-                                   is_overdue ? -kUnlimitedService : entry.tenant->second.service);
-  }
-  return found;
-}
-
-// The adapter of the best served tenants, and of several the one with the fewest requests. No
-// tenant loses its slot to one that has been served better.
-FairQueue::Adapter* FairQueue::choose_to_drain(const Starvation& starvation, SteadyTime now) {
-  for (auto& [name, adapter] : adapters_) adapter.least_service = kUnlimitedService;
-  for (const Entry& entry : running_) {
-    if (entry.adapter == nullptr) continue;
-    double& least = entry.adapter->second.least_service;
-    least = std::min(least, entry.tenant->second.service);
-  }
-  // An adapter whose drain was given up has the latest `since`.
-  const auto rank = [this](const Adapter& adapter) {
-    const SteadyTime since = drain_limit_ > kStarvationLimit ? adapter.since : SteadyTime();
-    return std::tuple(since, -adapter.least_service, adapter.running);
-  };
-  Adapter* chosen = nullptr;
-  for (const Entry& entry : running_) {
-    Adapter* const adapter = entry.adapter != nullptr ? &entry.adapter->second : nullptr;
-    if (adapter == nullptr || adapter->draining_since || now - adapter->since < kBatchSlotPatience)
-      continue;
-    const double lead = adapter->least_service - starvation.least_service;
-    if (lead < 0 || (lead == 0 && !starvation.takes_from_equals)) continue;
-    if (chosen == nullptr || rank(*adapter) < rank(*chosen)) chosen = adapter;
-  }
-  return chosen;
+  if (adapter.running + adapter.waiting == 0) adapters_.erase(adapters_.find(name));
 }
 
 }  // namespace dynamod::placement

@@ -1,5 +1,7 @@
 // The order in which requests go to the engine: the least served tenant first, and only adapters
-// that have a batch slot. Pure. Choosing a request is linear in the number that wait.
+// that have a batch slot. A tenant's requests keep their order unless it is overloaded, which
+// departures.h decides. Then its newest request goes first, its batch may be capped, and a standing
+// queue refuses further ones. Pure. Choosing a request is linear in the number that wait.
 #pragma once
 
 #include <chrono>
@@ -12,13 +14,16 @@
 #include <utility>
 
 #include "base/system/clock.h"
+#include "protocol/placement/queue/batch_cap.h"
+#include "protocol/placement/queue/departures.h"
+#include "protocol/placement/queue/engine_pace.h"
 
 namespace dynamod::placement {
 
 // An adapter that has waited this long for a batch slot has one drained for it, if that takes the
 // slot from a better served tenant. Within one tenant it waits this long for each slot, because a
 // drain delays more requests than it helps, and one of many slots soon becomes free anyway. An
-// adapter keeps a slot for at least this long.
+// adapter keeps a slot for at least this long, unless all its tenants are overloaded.
 inline constexpr Duration kBatchSlotPatience = std::chrono::seconds(2);
 // After this time without a turn, a tenant or an adapter gets every fourth one, however well it has
 // been served. Otherwise an endless series of new tenants could starve it.
@@ -32,13 +37,31 @@ inline constexpr double kOutputTokenWeight = 2;
 // Choosing a request takes a pass over these.
 inline constexpr std::size_t kQueuedRequestsMax = 3072;
 
+// How a request leaves the queue or the engine.
+struct Ending {
+  enum class Kind : std::uint8_t {
+    kOther,  // such as an error, a refusal, a slow reader, or a move to another worker
+    kAnswered,
+    kClientLeft,
+  };
+
+  Kind kind = Kind::kOther;
+  std::uint64_t output_tokens = 0;  // of an answer; 0 if it has none or they are unknown
+};
+
 class FairQueue {
+  // kReleased: the engine has it, but it counts neither for the window nor for a batch slot.
+  enum class State : std::uint8_t { kWaiting, kRunning, kReleased };
+
   struct Tenant {
     double service = 0;  // tokens over its weight
     double weight = 1;
     std::size_t waiting = 0;
-    std::size_t running = 0;
+    std::size_t started = 0;        // running or released
     SteadyTime waiting_since = {};  // without a turn
+    // It is set when a client gives up under load. Both end with the tenant's patience.
+    std::optional<Departures> departures = std::nullopt;
+    BatchCap cap = {};
   };
 
   struct Adapter {
@@ -47,7 +70,11 @@ class FairQueue {
     SteadyTime since = {};    // when it got its slot, or began to wait for one
     std::optional<SteadyTime> draining_since = std::nullopt;
     std::size_t running_max = SIZE_MAX;
-    double least_service = 0;  // of its running requests' tenants, during review()
+    std::size_t slots = 1;  // that it takes
+    // These three are valid during review().
+    double least_service = 0;  // of its running requests' tenants
+    std::size_t fresh = 0;     // waiting requests of overloaded tenants that can still be answered
+    bool may_rotate = false;   // all its running requests are of overloaded tenants
   };
 
   using Tenants = std::unordered_map<std::string, Tenant>;
@@ -58,7 +85,11 @@ class FairQueue {
     Tenants::value_type* tenant;
     Adapters::value_type* adapter;  // null if it needs no slot
     double tokens;
-    bool is_running = false;
+    bool is_stream;
+    SteadyTime added_at;
+    State state = State::kWaiting;
+    SteadyTime started_at = {};
+    std::size_t batch_at_start = 0;  // the started requests of all tenants, with this one
   };
 
  public:
@@ -69,6 +100,15 @@ class FairQueue {
     double tokens = 0;         // of its uncached input
     bool has_caused_load = false;
     std::size_t running_max = SIZE_MAX;  // for its adapter, from now on
+    bool is_stream = false;
+    std::size_t slots = 1;  // for its adapter: in front of a fleet, it takes one on each holder
+  };
+
+  // What the queue does about overload.
+  struct Shedding {
+    std::size_t overloaded_tenants = 0;
+    std::size_t capped_tenants = 0;   // whose waiting requests are held back by their cap
+    std::size_t capped_requests = 0;  // those requests
   };
 
   // Valid until remove(). Its `id` is unique.
@@ -77,26 +117,45 @@ class FairQueue {
   // 0 is no limit.
   explicit FairQueue(std::uint32_t batch_slots) : batch_slots_(batch_slots) {}
 
+  void set_batch_slots(std::uint32_t batch_slots) { batch_slots_ = batch_slots; }
+
+  // If a new request of `tenant` should be refused, returns how long that tenant's clients wait. It
+  // never is unless several of the tenant's requests wait, and the engine has no room for them.
+  [[nodiscard]] std::optional<Duration> overload_of(const std::string& tenant,
+                                                    SteadyTime now) const;
   // The request waits until start_next() returns it. A tenant that had none waiting starts level
   // with those that have, so idle time earns no credit.
   [[nodiscard]] Handle add(const Request& request, SteadyTime now);
   // Returns nothing while `window` requests run, or no waiting one may. Call it after each change,
   // until it does.
   [[nodiscard]] std::optional<Handle> start_next(std::size_t window, SteadyTime now);
-  // Further work for a running request. It may be negative, to correct an estimate. It is free
+  // Further work for a started request. It may be negative, to correct an estimate. It is free
   // while no request waits.
   void charge(Handle request, double tokens);
-  void remove(Handle request, SteadyTime now);
+  // The running request gives up its place in the window and its batch slot. It still counts for
+  // its tenant's cap, because the engine still has it.
+  void release(Handle request, SteadyTime now);
+  void remove(Handle request, Ending ending, SteadyTime now);
+
+  // As EnginePace::note_progress(), for an owner that can see the engine's counters.
+  void note_progress(bool has_moved, SteadyTime now) { pace_.note_progress(has_moved, now); }
 
   // The newest waiting request of the tenant that has the most. There must be one.
   [[nodiscard]] Handle newest_of_largest();
 
-  // Call several times a second while requests wait. Returns true if it begins to drain a slot.
-  bool review(SteadyTime now);
+  // Call several times a second while requests wait, and then start_next(). Returns the number of
+  // slots that it begins to drain.
+  std::size_t review(SteadyTime now);
 
   [[nodiscard]] std::size_t waiting() const { return waiting_.size(); }
 
   [[nodiscard]] std::size_t running() const { return running_.size(); }
+
+  // It takes a pass over the tenants.
+  [[nodiscard]] Shedding shedding(SteadyTime now) const;
+
+  // Returns the requests that have passed an older one of their tenant since the last call.
+  [[nodiscard]] std::uint64_t take_reordered() { return std::exchange(reordered_, 0); }
 
  private:
   struct Starvation {
@@ -105,21 +164,44 @@ class FairQueue {
     bool takes_from_equals = false;
   };
 
-  [[nodiscard]] bool may_start(const Entry& entry) const;
-  [[nodiscard]] static bool is_starved(const Adapter& adapter, SteadyTime now);
+  [[nodiscard]] std::size_t batch() const { return running_.size() + released_.size(); }
+
+  // These are in fair_queue.cc.
+  [[nodiscard]] bool may_start(const Entry& entry, SteadyTime now) const;
   [[nodiscard]] std::optional<Handle> choose_for_drained_slot(SteadyTime now);
   [[nodiscard]] std::optional<Handle> choose_starved_tenant(SteadyTime now);
   template <class Predicate>
   [[nodiscard]] std::optional<Handle> least_served(const Predicate& is_eligible);
+  template <class Predicate>
+  [[nodiscard]] Handle choose_for_tenant(Handle oldest, const Predicate& is_eligible,
+                                         SteadyTime now);
   Handle start(Handle request, SteadyTime now);
+  void leave_slot(Entry& entry, SteadyTime now);
+
+  // These are in fair_queue_overload.cc.
+  void learn(const Entry& entry, Ending ending, SteadyTime now);
+  static void forget_old_departures(Tenant& tenant, SteadyTime now);
+  [[nodiscard]] static bool is_overloaded(const Tenant& tenant, SteadyTime now);
+  [[nodiscard]] static bool has_outlasted(const Entry& entry, SteadyTime now);
+  [[nodiscard]] bool is_capped(const Tenant& tenant, SteadyTime now) const;
+  [[nodiscard]] Duration slack_of(const Tenant& tenant, SteadyTime now) const;
+  [[nodiscard]] bool is_queue_short(const Tenant& tenant, SteadyTime now) const;
+
+  // These are in fair_queue_slots.cc.
+  [[nodiscard]] static bool is_starved(const Adapter& adapter, SteadyTime now);
   [[nodiscard]] Starvation find_starvation(SteadyTime now) const;
+  [[nodiscard]] std::size_t end_needless_drains(std::size_t starved, SteadyTime now);
+  [[nodiscard]] std::size_t rotate_slots(SteadyTime now);
   [[nodiscard]] Adapter* choose_to_drain(const Starvation& starvation, SteadyTime now);
 
   std::uint32_t batch_slots_;
-  std::list<Entry> waiting_;  // in order of arrival
+  std::size_t window_ = SIZE_MAX;  // of the last start_next()
+  std::list<Entry> waiting_;       // in order of arrival
   std::list<Entry> running_;
+  std::list<Entry> released_;
   Tenants tenants_;  // those with requests
   Adapters adapters_;
+  EnginePace pace_;
   double level_ = 0;  // the service at which tenants start
   std::size_t used_slots_ = 0;
   std::size_t drained_slots_ = 0;  // free, and not yet handed on
@@ -127,6 +209,7 @@ class FairQueue {
   std::uint64_t last_id_ = 0;
   std::uint64_t turns_ = 0;
   std::uint64_t handovers_ = 0;
+  std::uint64_t reordered_ = 0;
 };
 
 }  // namespace dynamod::placement

@@ -28,7 +28,7 @@ class FairQueueTest : public ::testing::Test {
   }
 
   void finish_oldest() {
-    queue_.remove(running_.front(), now_);
+    queue_.remove(running_.front(), {}, now_);
     running_.pop_front();
   }
 
@@ -43,7 +43,7 @@ class FairQueueTest : public ::testing::Test {
     return tenants;
   }
 
-  bool review_after(Duration time) { return queue_.review(now_ += time); }
+  bool review_after(Duration time) { return queue_.review(now_ += time) > 0; }
 
   FairQueue queue_{2};
   std::deque<FairQueue::Handle> running_;
@@ -156,7 +156,7 @@ TEST_F(FairQueueTest, ADrainEndsWhenItIsNotNeededAndMovesWhenItTakesTooLong) {
   EXPECT_TRUE(review_after(kStarvationLimit));
   add("b", 1, "y");
   EXPECT_EQ(start(), "a");
-  queue_.remove(starved, now_);
+  queue_.remove(starved, {}, now_);
   EXPECT_FALSE(review_after(1ms));
   EXPECT_EQ(start(), "b");
 }

@@ -1,0 +1,31 @@
+// The number of requests that one tenant may have in an engine whose batch makes its clients time
+// out. It settles where about one client in 33 still does. Pure.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+
+#include "base/system/clock.h"
+#include "protocol/placement/queue/engine_pace.h"
+
+namespace dynamod::placement {
+
+// In both calls, `running` is the number of the tenant's requests in the engine.
+class BatchCap {
+ public:
+  // There is no cap until a departure is due to the batch.
+  [[nodiscard]] bool is_reached_by(std::size_t running) const {
+    return size_ && static_cast<double>(running + 1) > *size_;
+  }
+
+  void note_departure(const Run& run, BatchVerdict verdict, std::size_t running);
+  void note_answer(const Run& run, const EnginePace& pace, std::size_t running);
+
+ private:
+  std::optional<double> size_;
+  Duration timeout_ = {};  // the run of the latest client that has lowered the cap
+  SteadyTime lowered_at_ = {};
+  double used_ = 0;  // the part of that timeout which the recent answers took
+};
+
+}  // namespace dynamod::placement

@@ -1,0 +1,132 @@
+// Editors and users also leave a busy engine, for reasons of their own. A cap would only delay the
+// other clients then, so each verdict takes evidence that the batch is the cause.
+#include "protocol/placement/queue/engine_pace.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "base/seconds.h"
+
+namespace dynamod::placement {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+// The time of a token in a small batch is known after this many, and assumed until then.
+constexpr double kMeasuredTokensMin = 100;
+constexpr double kAssumedTokenSeconds = 0.01;
+// A batch that is growing from kSmallBatchMax still counts as small.
+constexpr std::size_t kMeasuredSmallBatchMax = kSmallBatchMax + 8;
+// The prefill of this many tokens takes about as long as one token of output.
+constexpr double kPromptTokensPerOutputToken = 256;
+
+// Shorter gaps in an engine's counters are normal.
+constexpr Duration kStallMin = 1s;
+// Shorter gaps between answers are chance. Unless clients time out, they may also be long answers.
+constexpr Duration kSilenceWithTimeoutsMin = 4s;
+constexpr Duration kSilenceMin = 30s;
+// A small batch that was of no use is tried again after this many of the clients' timeouts.
+constexpr int kTimeoutsBetweenTries = 16;
+
+}  // namespace
+
+void EnginePace::Average::add(double value, double its_weight) {
+  sum = (sum * 15 / 16) + value;
+  weight = (weight * 15 / 16) + its_weight;
+}
+
+void EnginePace::note_answer(const Run& run, double output_tokens, double prompt_tokens) {
+  answered_at_ = run.ended_at;
+  silent_since_ = SteadyTime::max();
+  tries_small_batch_ = false;
+  if (was_stalled(run)) return;
+  const double seconds = to_seconds(run.time());
+  answered_.add(1);
+  answer_seconds_.add(seconds);
+  long_answer_ = std::max(run.time(), long_answer_ - (long_answer_ / 64));
+  if (output_tokens == 0) return;
+  const double tokens = output_tokens + (prompt_tokens / kPromptTokensPerOutputToken);
+  token_seconds_.add(seconds, tokens);
+  measured_batch_ = run.batch;
+  if (run.batch <= kMeasuredSmallBatchMax) small_batch_token_seconds_.add(seconds, tokens);
+}
+
+BatchVerdict EnginePace::note_departure(const Run& run, Duration stay) {
+  if (was_stalled(run)) {
+    const bool ends_trial = std::exchange(tries_small_batch_, false);
+    return ends_trial ? BatchVerdict::kSmallIsNoUse : BatchVerdict::kUnrelated;
+  }
+  answered_.add(0);
+  const Duration difference = std::chrono::abs(stay - std::exchange(last_stay_, stay));
+  equal_stays_.add(32 * difference <= stay ? 1 : 0);
+
+  silent_since_ = std::min(silent_since_, std::max(run.began_at, answered_at_));
+  const Duration usual_gap = do_most_time_out() ? kSilenceWithTimeoutsMin : kSilenceMin;
+  if (run.ended_at - silent_since_ >= std::max(run.time(), usual_gap)) return judge_silence(run);
+  const bool is_too_slow = run.batch > kSmallBatchMax && is_slowed() && has_waited_long_enough(run);
+  return is_too_slow ? BatchVerdict::kTooSlow : BatchVerdict::kUnrelated;
+}
+
+void EnginePace::note_progress(bool has_moved, SteadyTime now) {
+  if (has_moved || !moved_at_) moved_at_ = now;
+  if (now - *moved_at_ < kStallMin) return;
+  stalled_at_ = now;
+  stall_ = now - *moved_at_;
+}
+
+// Close to a small batch the slowdown cannot be large, so less of it is asked for. An assumed pace
+// gets a wide margin.
+bool EnginePace::is_slowed() const {
+  const std::optional<double> small = small_batch_token_seconds();
+  if (!small) return token_seconds_.mean() > 3 * kAssumedTokenSeconds;
+  const double growth = (static_cast<double>(measured_batch_) / kSmallBatchMax) - 1;
+  return token_seconds_.mean() > std::clamp(1 + (growth / 4), 1.1, 1.5) * *small;
+}
+
+bool EnginePace::was_stalled(const Run& run) const {
+  return stalled_at_ >= run.began_at && 3 * stall_ >= run.time();
+}
+
+std::optional<double> EnginePace::small_batch_token_seconds() const {
+  if (small_batch_token_seconds_.weight < kMeasuredTokensMin) return std::nullopt;
+  return small_batch_token_seconds_.mean();
+}
+
+// Timeouts end requests at the same age, and people and editors do not.
+bool EnginePace::has_fixed_timeout() const {
+  return 3 * equal_stays_.mean() > 1;
+}
+
+bool EnginePace::do_most_time_out() const {
+  return has_fixed_timeout() && 3 * answered_.mean() < 1;
+}
+
+// Without answers there is no pace, so only a trial shows whether a small batch helps. It does not
+// if the engine is paused, or if the clients wait less than any answer takes.
+BatchVerdict EnginePace::judge_silence(const Run& run) {
+  const bool is_small = run.batch <= kSmallBatchMax;
+  if (is_small && tries_small_batch_)
+    next_try_at_ = run.ended_at + (kTimeoutsBetweenTries * run.time());
+  const bool waits_too_little = !is_slowed() && answer_seconds_.mean() > to_seconds(run.time());
+  if (run.ended_at < next_try_at_ || waits_too_little) {
+    tries_small_batch_ = false;
+    return BatchVerdict::kSmallIsNoUse;
+  }
+  if (is_small) return BatchVerdict::kUnrelated;
+  tries_small_batch_ = true;
+  return BatchVerdict::kNoAnswers;
+}
+
+// A client that leaves before the usual answer has ended probably had its own reason. That does not
+// hold if most clients time out, because the remaining answers are then those of patient clients.
+// If the slowdown is only assumed, the client must have waited for as long as any answer took.
+bool EnginePace::has_waited_long_enough(const Run& run) const {
+  const std::optional<double> small = small_batch_token_seconds();
+  double needed = small || has_fixed_timeout() ? answer_seconds_.mean() : to_seconds(long_answer_);
+  if (do_most_time_out()) needed *= small.value_or(kAssumedTokenSeconds) / token_seconds_.mean();
+  return to_seconds(run.time()) >= needed;
+}
+
+}  // namespace dynamod::placement

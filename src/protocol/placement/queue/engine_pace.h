@@ -1,0 +1,89 @@
+// A GPU's answers slow down as its batch grows, so a large batch can make even fresh requests time
+// out. This file decides whether that is why a client has left. Pure.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "base/system/clock.h"
+
+namespace dynamod::placement {
+
+// An engine is never held to fewer requests than this, which cost little more time than one.
+inline constexpr std::size_t kSmallBatchMax = 32;
+
+// A request's time in the engine, which has just ended.
+struct Run {
+  SteadyTime began_at = {};
+  SteadyTime ended_at = {};
+  std::size_t batch = 0;  // the engine's requests at its start, or at its end if those are more
+
+  [[nodiscard]] Duration time() const { return ended_at - began_at; }
+};
+
+// What a client that has left during its run says about the batch.
+enum class BatchVerdict : std::uint8_t {
+  kUnrelated,     // nothing
+  kTooSlow,       // a smaller batch would probably have answered it
+  kNoAnswers,     // no request finishes at all, so a small batch is worth trying
+  kSmallIsNoUse,  // no request finishes, and a small batch does not change that
+};
+
+// How quickly one engine, or the fleet behind one frontend, has answered lately.
+class EnginePace {
+ public:
+  // `output_tokens` is 0 if the answer has none, or if they are unknown.
+  void note_answer(const Run& run, double output_tokens, double prompt_tokens);
+  // `stay` includes the time in the queue.
+  [[nodiscard]] BatchVerdict note_departure(const Run& run, Duration stay);
+  // Whether the engine has done any work since the last call. Runs that a stall has held up say
+  // nothing about the batch.
+  void note_progress(bool has_moved, SteadyTime now);
+
+  // Whether tokens take clearly longer than in a small batch.
+  [[nodiscard]] bool is_slowed() const;
+
+  [[nodiscard]] bool has_answered_since(SteadyTime time) const { return answered_at_ >= time; }
+
+  // Returns about the longest run of the last hundred answers.
+  [[nodiscard]] Duration long_answer() const { return long_answer_; }
+
+ private:
+  // A weighted mean of about the last 16 values.
+  struct Average {
+    void add(double value, double its_weight = 1);
+
+    [[nodiscard]] double mean() const { return weight > 0 ? sum / weight : 0; }
+
+    double sum = 0;
+    double weight = 0;
+  };
+
+  [[nodiscard]] bool was_stalled(const Run& run) const;
+  [[nodiscard]] std::optional<double> small_batch_token_seconds() const;
+  [[nodiscard]] bool has_fixed_timeout() const;
+  [[nodiscard]] bool do_most_time_out() const;
+  [[nodiscard]] BatchVerdict judge_silence(const Run& run);
+  [[nodiscard]] bool has_waited_long_enough(const Run& run) const;
+
+  Average token_seconds_;
+  Average small_batch_token_seconds_;
+  std::size_t measured_batch_ = 0;  // of the latest answer in token_seconds_
+  Average answer_seconds_;
+  Duration long_answer_ = {};
+  Average answered_;     // the share of the runs that end with an answer
+  Average equal_stays_;  // the share of the departures whose stay equals the one before
+  Duration last_stay_ = {};
+
+  SteadyTime answered_at_ = SteadyTime::min();
+  SteadyTime silent_since_ = SteadyTime::max();  // requests have run since then without an answer
+  bool tries_small_batch_ = false;               // because of that silence
+  SteadyTime next_try_at_ = SteadyTime::min();
+
+  std::optional<SteadyTime> moved_at_;
+  SteadyTime stalled_at_ = SteadyTime::min();  // the end of the latest stall, as far as is known
+  Duration stall_ = {};                        // its length
+};
+
+}  // namespace dynamod::placement

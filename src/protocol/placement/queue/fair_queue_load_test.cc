@@ -1,0 +1,81 @@
+// What reaches clients under whole loads. The simulation and bench/gateway run the whole product;
+// this model also has a GPU's slowdown and scarce batch slots, and is quick.
+#include <gtest/gtest.h>
+
+#include "protocol/placement/queue/load_fixture.h"
+
+namespace dynamod::placement {
+namespace {
+
+using enum LoadModel::Mode;
+
+constexpr std::uint64_t kLoadSeed = 41;
+
+// It makes about 24 answers of 150 tokens a second, each in 42 s if its batch is full.
+Load on_gpu(std::vector<LoadClients> clients) {
+  return {.clients = std::move(clients),
+          .sequences = 1024,
+          .step = 0.009,
+          .step_for_each = 0.000273,
+          .counted = {100, 160}};
+}
+
+TEST(FairQueueLoad, MostOfTheCapacityReachesClientsThatGiveUp) {
+  struct Row {
+    const char* name;
+    Load load;
+    double goodput_min;
+  };
+
+  const LoadClients on_24{.rate = 64, .timeout = 5, .tokens = 50, .adapters = 24};
+  const std::vector<Row> rows = {
+      {"twice", {.clients = {{.rate = 32, .timeout = 5}}}, 0.95},
+      {"ten times, on 4 sequences",
+       {.clients = {{.rate = 20, .timeout = 5}}, .sequences = 4},
+       0.95},
+      {"24 adapters on 4 slots", {.clients = {on_24}, .batch_slots = 4}, 0.7},
+      {"a large batch", on_gpu({{.rate = 48, .timeout = 20, .tokens = 150}}), 0.85},
+      {"a large batch, in 6 s", on_gpu({{.rate = 48, .timeout = 6, .tokens = 150}}), 0.66},
+  };
+  for (const Row& row : rows)
+    EXPECT_GE(LoadModel(row.load, kShedding, kLoadSeed).goodput(), row.goodput_min) << row.name;
+}
+
+TEST(FairQueueLoad, MostOfAFloodIsRefusedAtOnce) {
+  const LoadModel model({.clients = {{.rate = 40, .timeout = 5}}, .sequences = 8}, kShedding,
+                        kLoadSeed);
+  EXPECT_GT(model.seen(0).refused, 2 * model.seen(0).timed_out);
+}
+
+// In each row, the first clients are those that must lose nothing.
+TEST(FairQueueLoad, ClientsThatTheOrderOfArrivalServesLoseNoAnswer) {
+  const LoadClients editors{.rate = 20, .timeout = 0.2, .timeout_max = 2};
+  const LoadClients trainer{.pool = 96, .timeout = 12, .cancel_every = 4};
+  const std::vector<std::pair<const char*, Load>> rows = {
+      {"editors", {.clients = {{.rate = 10, .timeout = 3}, editors}, .sequences = 64}},
+      {"editors on a slow engine",
+       {.clients = {{.rate = 8, .timeout = 9}, {.rate = 12, .timeout = 0.6, .timeout_max = 6}},
+        .sequences = 256,
+        .step = 0.06,
+        .counted = {0, 50}}},
+      {"editors on a busy GPU", on_gpu({{.rate = 16, .timeout = 12, .tokens = 150}, editors})},
+      {"a trainer that cancels groups", {.clients = {trainer}}},
+      {"a pool of clients after a pause",
+       {.clients = {{.pool = 96, .timeout = 12}}, .pause = {5, 30}, .counted = {60, 80}}},
+      {"patient clients in a flood",
+       {.clients = {{.rate = 1}, {.rate = 40, .timeout = 5}}, .sequences = 8}},
+      {"another tenant, beside scarce slots",
+       {.clients = {{.rate = 1, .timeout = 20, .tokens = 50, .tenant = "b"},
+                    {.rate = 64, .timeout = 5, .tokens = 50, .adapters = 24}},
+        .batch_slots = 4}},
+  };
+  for (const auto& [name, load] : rows) {
+    EXPECT_EQ(LoadModel(load, kInOrder, kLoadSeed).seen(0).timed_out, 0) << name;
+    const LoadModel::Seen seen = LoadModel(load, kShedding, kLoadSeed).seen(0);
+    EXPECT_GT(seen.answered, 20) << name;
+    EXPECT_EQ(seen.timed_out + seen.refused, 0) << name;
+  }
+}
+
+}  // namespace
+}  // namespace dynamod::placement

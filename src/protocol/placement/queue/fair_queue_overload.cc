@@ -1,0 +1,97 @@
+// The part of FairQueue that learns from clients that give up, and decides what follows for their
+// tenant.
+#include <algorithm>
+
+#include "protocol/placement/queue/fair_queue.h"
+
+namespace dynamod::placement {
+
+// Two kinds of standing queue are not refused. Requests that only lack a batch slot are needed when
+// their adapter's turn comes. An engine that answers nothing may be paused, and answer them later.
+std::optional<Duration> FairQueue::overload_of(const std::string& tenant, SteadyTime now) const {
+  const auto found = tenants_.find(tenant);
+  if (found == tenants_.end()) return std::nullopt;
+  const Tenant& known = found->second;
+  if (!known.departures || !known.departures->is_hopeless(known.waiting, now)) return std::nullopt;
+  const Duration patience = known.departures->patience(now);
+  const bool is_full = running_.size() >= window_ || (is_capped(known, now) && pace_.is_slowed());
+  if (!is_full || !pace_.has_answered_since(now - patience)) return std::nullopt;
+  return patience;
+}
+
+FairQueue::Shedding FairQueue::shedding(SteadyTime now) const {
+  Shedding found;
+  for (const auto& [name, tenant] : tenants_) {
+    if (is_overloaded(tenant, now)) ++found.overloaded_tenants;
+    if (tenant.waiting == 0 || !is_capped(tenant, now)) continue;
+    ++found.capped_tenants;
+    found.capped_requests += tenant.waiting;
+  }
+  return found;
+}
+
+// A client that leaves says something about the load only if it has spent much of its time waiting,
+// or in an engine that its batch has slowed down.
+void FairQueue::learn(const Entry& entry, Ending ending, SteadyTime now) {
+  Tenant& tenant = entry.tenant->second;
+  forget_old_departures(tenant, now);
+  if (ending.kind == Ending::Kind::kOther) return;
+  const Run run{.began_at = entry.state == State::kWaiting ? now : entry.started_at,
+                .ended_at = now,
+                .batch = std::max(batch(), entry.batch_at_start)};
+  const Duration stay = now - entry.added_at;
+  if (ending.kind == Ending::Kind::kAnswered) {
+    pace_.note_answer(run, static_cast<double>(ending.output_tokens), entry.tokens);
+    tenant.cap.note_answer(run, pace_, tenant.started);
+    // A stream's client may have a timeout only for the first token.
+    if (tenant.departures)
+      tenant.departures->note_answer(entry.is_stream ? Duration::zero() : stay, now);
+    return;
+  }
+  if (const bool has_queued = 4 * (stay - run.time()) >= stay; !has_queued) {
+    const BatchVerdict verdict = pace_.note_departure(run, stay);
+    tenant.cap.note_departure(run, verdict, tenant.started);
+    // A request that started far beyond the present window has probably waited inside the engine.
+    const bool has_waited_in_engine = entry.batch_at_start / 2 > window_;
+    if (verdict != BatchVerdict::kTooSlow && verdict != BatchVerdict::kNoAnswers &&
+        !has_waited_in_engine)
+      return;
+  }
+  if (!tenant.departures) tenant.departures.emplace(now);
+  tenant.departures->note_departure(stay, now);
+}
+
+void FairQueue::forget_old_departures(Tenant& tenant, SteadyTime now) {
+  if (!tenant.departures || tenant.departures->patience(now) > Duration::zero()) return;
+  tenant.departures.reset();
+  tenant.cap = {};
+}
+
+bool FairQueue::is_overloaded(const Tenant& tenant, SteadyTime now) {
+  return tenant.departures && tenant.departures->is_overloaded(now);
+}
+
+bool FairQueue::has_outlasted(const Entry& entry, SteadyTime now) {
+  const std::optional<Departures>& departures = entry.tenant->second.departures;
+  return departures && departures->is_outlasted_by(now - entry.added_at, now);
+}
+
+bool FairQueue::is_capped(const Tenant& tenant, SteadyTime now) const {
+  return tenant.cap.is_reached_by(tenant.started) && batch() >= kSmallBatchMax &&
+         is_overloaded(tenant, now);
+}
+
+// Returns how long a request may queue and still be answered in time, with a margin. It may be
+// negative.
+Duration FairQueue::slack_of(const Tenant& tenant, SteadyTime now) const {
+  const Duration patience = tenant.departures ? tenant.departures->patience(now) : Duration::zero();
+  if (!pace_.has_answered_since(now - patience)) return Duration::zero();
+  return std::min(patience / 2, patience - (pace_.long_answer() * 5 / 4));
+}
+
+bool FairQueue::is_queue_short(const Tenant& tenant, SteadyTime now) const {
+  return tenant.departures &&
+         tenant.departures->time_to_start(tenant.waiting, now) <= slack_of(tenant, now);
+}
+
+}  // namespace dynamod::placement

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -11,14 +12,18 @@
 namespace dynamod::cli {
 
 // The variables may be meant for another program, such as the engine. So a setting that cannot be
-// used only turns traces off.
+// used never stops the process.
 [[nodiscard]] inline telemetry::TraceSettings trace_settings_or_warn(const Env& env, const Log& log,
                                                                      std::string_view service) {
   Result<telemetry::TraceSettings> settings = telemetry::read_trace_settings(env, service);
-  if (!settings) log.warning("Traces are off", {{"error", settings.error().message}});
-  if (settings && settings->endpoint)
-    log.info("Sending traces", {{"collector", settings->endpoint->origin()}});
-  return std::move(settings).value_or(telemetry::TraceSettings());
+  if (!settings) {
+    log.warning("Traces are off", {{"error", settings.error().message}});
+    return {};
+  }
+  for (const std::string& warning : settings->warnings)
+    log.warning("A trace setting is ignored", {{"error", warning}});
+  if (settings->endpoint) log.info("Sending traces", {{"collector", settings->endpoint->origin()}});
+  return *std::move(settings);
 }
 
 // An exporter with connections of its own. `context` and `tracer` outlive it.

@@ -2,6 +2,7 @@
 #include "protocol/telemetry/otlp.h"
 
 #include <bit>
+#include <charconv>
 #include <cstdint>
 #include <string_view>
 #include <utility>
@@ -9,6 +10,7 @@
 #include <fmt/format.h>
 
 #include "base/document/json_fields.h"
+#include "base/document/protobuf_wire.h"
 #include "base/text/utf8.h"
 
 namespace dynamod::telemetry {
@@ -121,6 +123,7 @@ Message span_message(const Span& span) {
   Message message;
   message.id({1, "traceId"}, {span.context.trace.high, span.context.trace.low});
   message.id({2, "spanId"}, {span.context.span});
+  if (!span.context.state.empty()) message.text({3, "traceState"}, span.context.state);
   if (span.parent != 0) message.id({4, "parentSpanId"}, {span.parent});
   message.text({5, "name"}, span.name);
   message.integer({6, "kind"}, std::to_underlying(span.kind));
@@ -151,12 +154,52 @@ std::string export_request(std::span<const Span> spans, const Attributes& attrib
   return request.encode();
 }
 
+Result<> merge_partial_success(std::string_view message, PartialSuccess& partial) {
+  for (WireReader reader(message); !reader.done();) {
+    TRY(const WireField field, reader.next());
+    if (field.number == 1 && field.type == WireType::kVarint)
+      partial.rejected_spans = static_cast<std::int64_t>(field.integer) < 0 ? 0 : field.integer;
+    if (field.number == 2 && field.type == WireType::kBytes) partial.message = field.bytes;
+  }
+  return {};
+}
+
+Result<PartialSuccess> read_protobuf_response(std::string_view body) {
+  PartialSuccess partial;
+  for (WireReader reader(body); !reader.done();) {
+    TRY(const WireField field, reader.next());
+    if (field.number == 1) CHECK_OK(merge_partial_success(field.bytes, partial));
+  }
+  return partial;
+}
+
+// Protobuf's JSON has a 64-bit integer as a string or as a number.
+Result<PartialSuccess> read_json_response(std::string_view body) {
+  TRY(const json::value response, decode_json(body));
+  PartialSuccess partial{.message = string_at(response, "partialSuccess.errorMessage")};
+  if (const json::value* count = find_json(response, "partialSuccess.rejectedSpans")) {
+    const std::string digits =
+        count->is_string() ? std::string(count->get_string()) : encode_json(*count);
+    std::from_chars(digits.data(), digits.data() + digits.size(), partial.rejected_spans);
+  }
+  return partial;
+}
+
 }  // namespace
 
 std::string encode_spans(std::span<const Span> spans, const Attributes& resource,
                          OtlpEncoding encoding) {
   return encoding == OtlpEncoding::kJson ? export_request<JsonMessage>(spans, resource)
                                          : export_request<ProtobufMessage>(spans, resource);
+}
+
+PartialSuccess read_partial_success(std::string_view body, OtlpEncoding encoding) {
+  constexpr std::size_t kMessageBytesMax = 300;
+  PartialSuccess partial =
+      (encoding == OtlpEncoding::kJson ? read_json_response(body) : read_protobuf_response(body))
+          .value_or(PartialSuccess());
+  partial.message = std::string(cut_utf8(replace_invalid_utf8(partial.message), kMessageBytesMax));
+  return partial;
 }
 
 }  // namespace dynamod::telemetry

@@ -1,4 +1,4 @@
-// The `traceparent` header of W3C Trace Context.
+// The `traceparent` and `tracestate` headers of W3C Trace Context.
 #pragma once
 
 #include <cstdint>
@@ -6,9 +6,12 @@
 #include <string>
 #include <string_view>
 
+#include "http/message.h"
+
 namespace dynamod::telemetry {
 
 inline constexpr std::string_view kTraceparentHeader = "traceparent";
+inline constexpr std::string_view kTracestateHeader = "tracestate";
 
 struct TraceId {
   std::uint64_t high = 0;
@@ -24,7 +27,9 @@ struct TraceContext {
   TraceId trace = {};
   std::uint64_t span = 0;
   bool is_sampled = false;
+  std::string state = {};  // the caller's `tracestate`
 
+  // The value of `traceparent`.
   [[nodiscard]] std::string header() const;
 
   friend bool operator==(const TraceContext&, const TraceContext&) = default;
@@ -32,5 +37,12 @@ struct TraceContext {
 
 // Nothing for an invalid header, which the standard says to ignore.
 [[nodiscard]] std::optional<TraceContext> parse_traceparent(std::string_view header);
+
+// Returns the list without its blanks and empty members, or "" if it is invalid. Whole members are
+// dropped from a list of more than 512 bytes.
+[[nodiscard]] std::string parse_tracestate(std::string_view header);
+
+// Reads both headers. Nothing without a valid `traceparent`.
+[[nodiscard]] std::optional<TraceContext> read_trace_context(const http::Headers& headers);
 
 }  // namespace dynamod::telemetry

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/system/env.h"
 #include "base/text/url.h"
@@ -20,18 +21,19 @@ enum class OtlpEncoding : std::uint8_t { kProtobuf, kJson };
 struct TraceSettings {
   std::optional<Url> endpoint = {};  // nothing: traces are off
   OtlpEncoding encoding = OtlpEncoding::kProtobuf;
-  http::Headers headers = {};         // they may be secrets
-  std::string certificate_file = {};  // "" for the system's authorities
-  Duration timeout = std::chrono::seconds(10);
+  http::Headers headers = {};                                  // they may be secrets
+  std::string certificate_file = {};                           // "" for the system's authorities
+  std::optional<Duration> timeout = std::chrono::seconds(10);  // of one request; nothing: no limit
   Duration interval = std::chrono::milliseconds(500);
   std::size_t queued_max = 8192;
   Attributes resource = {};
   double sampled_share = 1;
   bool follows_parent = true;
+  std::vector<std::string> warnings = {};  // one for each variable that is ignored
 };
 
-// `service` is the default of OTEL_SERVICE_NAME. Error kInvalid names the variable, and quotes no
-// secret.
+// `service` is the default of OTEL_SERVICE_NAME. Error kInvalid if the endpoint, its protocol or
+// the headers cannot be used. Errors and warnings name the variable, and quote no value.
 [[nodiscard]] Result<TraceSettings> read_trace_settings(const Env& env, std::string_view service);
 
 }  // namespace dynamod::telemetry

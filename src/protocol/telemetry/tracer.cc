@@ -49,7 +49,7 @@ TraceId new_trace_id(Rng& rng) {
 OpenSpan::OpenSpan(Services services, TraceContext parent, std::string name, Span::Kind kind)
     : services_(services),
       started_(services.clock.now()),
-      span_{.context = {parent.trace, nonzero(services.rng), true},
+      span_{.context = {parent.trace, nonzero(services.rng), true, std::move(parent.state)},
             .parent = parent.span,
             .name = std::move(name),
             .kind = kind,
@@ -65,11 +65,12 @@ std::unique_ptr<OpenSpan> OpenSpan::child(std::string name, Span::Kind kind) con
 }
 
 void OpenSpan::add_child(std::string name, SteadyTime start, SteadyTime end) const {
-  services_.tracer.add({.context = {span_.context.trace, nonzero(services_.rng), true},
-                        .parent = span_.context.span,
-                        .name = std::move(name),
-                        .start = wall_time(start),
-                        .end = wall_time(end)});
+  services_.tracer.add(
+      {.context = {span_.context.trace, nonzero(services_.rng), true, span_.context.state},
+       .parent = span_.context.span,
+       .name = std::move(name),
+       .start = wall_time(start),
+       .end = wall_time(end)});
 }
 
 void OpenSpan::set(std::string_view key, AttributeValue value) {

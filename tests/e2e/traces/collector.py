@@ -41,7 +41,7 @@ class Collector:
         self.url = f"http://127.0.0.1:{self.http_port}"
         self.file = directory / "spans.json"
         ports = {"http": self.http_port, "grpc": self.grpc_port}
-        config = {
+        self._config = {
             "receivers": {
                 "otlp": {"protocols": {name: {"endpoint": f"127.0.0.1:{port}"} for name, port in ports.items()}}
             },
@@ -51,9 +51,12 @@ class Collector:
                 "telemetry": {"metrics": {"level": "none"}},
             },
         }
-        self.process = Process(
-            "collector", [_PROGRAM, f"--config=yaml:{json.dumps(config)}"], directory / "collector.log"
-        )
+        self.start()
+
+    def start(self) -> None:
+        """Also after its process has ended. It then forgets the earlier spans."""
+        command = [_PROGRAM, f"--config=yaml:{json.dumps(self._config)}"]
+        self.process = Process("collector", command, self.file.with_name("collector.log"))
         self.process.wait_until(self._listens, WAIT_SECONDS, "its port")
 
     def spans(self, trace_id: str) -> list[Span]:

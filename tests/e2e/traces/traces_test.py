@@ -110,6 +110,34 @@ def test_a_hung_or_dead_collector_changes_no_answer(tmp_path, collector, fault):
         assert has_given_up()
 
 
+def test_spans_with_their_trace_state_outlast_a_collectors_restart(tmp_path, collector):
+    trace = "0123456789abcdef" * 2
+    with TracedFleet(tmp_path, collector.url) as fleet:
+        fleet.declare("one", "All")
+        fleet.wait_until_listed("one")
+        collector.process.kill()
+        request = urllib.request.Request(
+            f"http://{fleet.gateway}:8000/v1/completions",
+            json.dumps({"model": "one", "prompt": "hello"}).encode(),
+            {"Content-Type": "application/json", "traceparent": f"00-{trace}-{'1' * 16}-01", "tracestate": "a=1,b=2"},
+        )
+        with urllib.request.urlopen(request, timeout=WAIT_SECONDS) as answer:
+            answer.read()
+        fleet.process.wait_until(
+            lambda: "Spans are dropped" in fleet.kubectl("logs", "deployment/fleet-gateway"),
+            WAIT_SECONDS,
+            "the warning",
+        )
+        collector.start()
+
+        def states():
+            return {span.label(): span.fields.get("traceState") for span in collector.spans(trace)}
+
+        names = {"POST /v1/completions", "attempt", "agent"}
+        collector.process.wait_until(lambda: names <= states().keys(), WAIT_SECONDS, f"the spans {names}")
+    assert (states()["POST /v1/completions"], states()["attempt"]) == ("a=1,b=2", "a=1,b=2")
+
+
 @pytest.fixture
 def vllm(tmp_path, collector):
     tiny_model.write_model(tmp_path / "model", only_words=True)

@@ -17,8 +17,7 @@ WaitRecord::WaitRecord(const Context& context, telemetry::Tracer* tracer,
     : clock_(context.clock),
       has_gateway_(request.headers.find(placement::kReportStagesHeader).has_value()) {
   if (tracer == nullptr || !tracer->is_on()) return;
-  const std::optional<TraceContext> parent = telemetry::parse_traceparent(
-      request.headers.find(telemetry::kTraceparentHeader).value_or(""));
+  const std::optional<TraceContext> parent = telemetry::read_trace_context(request.headers);
   const TraceContext above = parent ? *parent : TraceContext{telemetry::new_trace_id(context.rng)};
   if (!tracer->samples(above.trace, parent)) return;
   span_ = std::make_shared<telemetry::OpenSpan>(

@@ -135,7 +135,7 @@ def test_spans_with_their_trace_state_outlast_a_collectors_restart(tmp_path, col
 
         names = {"POST /v1/completions", "attempt", "agent"}
         collector.process.wait_until(lambda: names <= states().keys(), WAIT_SECONDS, f"the spans {names}")
-    assert (states()["POST /v1/completions"], states()["attempt"]) == ("a=1,b=2", "a=1,b=2")
+    assert {states()[name] for name in names} == {"a=1,b=2"}
 
 
 @pytest.fixture

@@ -5,7 +5,7 @@
 #include <array>
 
 #include "base/text/host_names.h"
-#include "protocol/engines/cpu_lora.h"
+#include "protocol/engines/kernels/cpu_lora.h"
 
 namespace dynamod::engine {
 
@@ -23,7 +23,8 @@ CpuLoraCheck::CpuLoraCheck(const Files& files, const Url& engine)
                       return files.exists(path);
                     })) {}
 
-std::string CpuLoraCheck::warning(std::string_view version, const worker::EngineSignals& signals) const {
+std::string CpuLoraCheck::warning(std::string_view version,
+                                  const worker::EngineSignals& signals) const {
   return engines::cpu_lora_warning({.version = version,
                                     .has_cpu_block_size = signals.has_cpu_block_size,
                                     .is_corrected = signals.has_cpu_correction,

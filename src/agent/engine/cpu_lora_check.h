@@ -1,12 +1,13 @@
-// Collects the evidence on whether a running vLLM has the fault of protocol/engines/cpu_lora.h.
+// Collects the evidence on whether a running vLLM has the fault of
+// protocol/engines/kernels/cpu_lora.h.
 #pragma once
 
 #include <string>
 #include <string_view>
 
-#include "protocol/worker/engine_signals.h"
 #include "base/system/files.h"
 #include "base/text/url.h"
+#include "protocol/worker/engine_signals.h"
 
 namespace dynamod::engine {
 
@@ -16,7 +17,8 @@ class CpuLoraCheck {
   CpuLoraCheck(const Files& files, const Url& engine);
 
   // A sentence with the remedy, or "". `version` is vLLM's own text, or "" if it reports none.
-  [[nodiscard]] std::string warning(std::string_view version, const worker::EngineSignals& signals) const;
+  [[nodiscard]] std::string warning(std::string_view version,
+                                    const worker::EngineSignals& signals) const;
 
  private:
   bool may_have_gpu_;

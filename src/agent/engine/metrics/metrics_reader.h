@@ -9,20 +9,20 @@
 #include <utility>
 
 #include "agent/engine/metrics/read_budget.h"
-#include "protocol/worker/engine_signals.h"
 #include "base/broadcast.h"
 #include "base/task_group.h"
 #include "base/text/url.h"
 #include "http/transport.h"
 #include "protocol/engines/watch_rules.h"
+#include "protocol/worker/engine_signals.h"
 
 namespace dynamod::engine {
 
 struct MetricsReading {
   SteadyTime time = {};  // when it was requested
   Result<int> status = 404;
-  worker::EngineSignals signals = {};     // empty unless the status is 200
-  Result<std::string> page = {};  // for scrapers
+  worker::EngineSignals signals = {};  // empty unless the status is 200
+  Result<std::string> page = {};       // for scrapers
 
   [[nodiscard]] bool has_page() const { return status && *status == 200; }
 };

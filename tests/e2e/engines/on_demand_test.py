@@ -120,6 +120,7 @@ def image_map(kind: str, more_variables: dict) -> dict:
         variables["PYTHONPATH"] = str(HERE / "sglang_cpu")
     else:
         programs = environment.ensure_vllm(environment.NEWEST_VLLM if kind == "vllm" else environment.VLLM)
+        variables["PYTHONPATH"] = str(environment.ensure_correction())
     engine = {"pattern": WORKERS[kind][0] + "*", "virtualenv": str(programs.parent), "env": variables}
     return {"images": [engine, {"pattern": "dynamod*", "entrypoint": [str(DYNAMOD)], "env": variables}]}
 
@@ -256,8 +257,8 @@ def check(fleet: Fleet, reference: Reference, count: int) -> None:
         assert 0 < len(get_json(f"http://{address}:9090/v1/loras")["resident"]) <= HOST_SLOTS
     assert [model["metadata"]["resourceVersion"] for model in fleet.get("dynamomodels")] == versions
 
-    # Alone, because vLLM's CPU backend applies an adapter to base model requests that share a batch with one.
-    assert fleet.ask(BASE) == reference.base_answer
+    traffic.expected[BASE] = {reference.base_answer}
+    traffic.run([BASE] * 20 + names[:20])
 
     # An update: either version while it lasts, then the new one only.
     updated, new_answer = "team/a0", reference.answers[-1]

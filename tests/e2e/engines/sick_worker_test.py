@@ -137,7 +137,6 @@ def asleep(worker: Worker):
 def full(worker: Worker):
     """Direct clients, which the gateway does not see, keep every place in the engine's queue taken."""
     with urllib.request.urlopen(worker.engine_url("/v1/models"), timeout=60) as answer:
-        # An adapter, because vLLM's CPU backend mixes up batches that also have the base model.
         name = next(model["id"] for model in json.load(answer)["data"] if model["id"] != BASE)
     body = {"model": name, "prompt": " hello", "max_tokens": 100, "ignore_eos": True}
     is_full, is_over = threading.Event(), threading.Event()

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "agent/engine/metrics/page_copy.h"
-#include "protocol/worker/engine_signals.h"
 #include "base/result.h"
+#include "protocol/worker/engine_signals.h"
 #include "protocol/worker/metric_lines.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

@@ -8,8 +8,8 @@
 #include <string_view>
 
 #include "agent/engine/engine_http.h"
-#include "protocol/worker/engine_signals.h"
 #include "protocol/engines/watch_rules.h"
+#include "protocol/worker/engine_signals.h"
 
 namespace dynamod::agent {
 

@@ -153,6 +153,8 @@ void Admission::end_wait(FairQueue::Handle entry, Ticket::State state) {
 }
 
 void Admission::apply_window() {
+  using enum placement::EngineSize;
+  queue_.set_engine_size(window_.is_unlimited() ? kUnknown : kKnown);
   window_metric_.set(window_.is_unlimited() ? 0 : static_cast<double>(window_.size()));
   start_requests();
 }

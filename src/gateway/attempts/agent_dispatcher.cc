@@ -106,14 +106,9 @@ Task<AttemptOrShortage> AgentDispatcher::attempt(WorkerQuery query, SteadyTime h
   std::expected<Assignment, Shortage> chosen = choose_worker(query);
   if (!chosen) co_return std::unexpected(chosen.error());
   std::optional<Assignment> assignment(*std::move(chosen));
-  if (!takes_turn(*assignment)) {
-    if (const std::optional<Duration> patience = exchange_.ticket->overload())
-      co_return Attempt{AttemptResult::kDeclined, overload_answer(*patience), assignment->worker()};
-    queued_.emplace(*std::move(assignment), exchange_.target.model);
-    co_return std::unexpected(Shortage::kTurn);
-  }
   std::optional<Result<Answer>> sent;
   for (unsigned moves = 0; !sent; ++moves) {
+    if (!takes_turn(*assignment)) co_return wait_or_refuse(*std::move(assignment));
     Async<Answer> call = send(*assignment, hold_end);
     if (!assignment->is_backlog() || moves == kMovesMax) {
       sent.emplace(co_await std::move(call));
@@ -159,6 +154,13 @@ std::expected<Assignment, Shortage> AgentDispatcher::choose_worker(WorkerQuery q
   if (made.background_copy) start_copy(*std::move(made.background_copy));
   DYN_ASSERT(made.request);
   return *std::move(made.request);
+}
+
+AttemptOrShortage AgentDispatcher::wait_or_refuse(Assignment assignment) {
+  if (const std::optional<Duration> patience = exchange_.ticket->overload())
+    return Attempt{AttemptResult::kDeclined, overload_answer(*patience), assignment.worker()};
+  queued_.emplace(std::move(assignment), exchange_.target.model);
+  return std::unexpected(Shortage::kTurn);
 }
 
 // A wait for a load says nothing about the engine, so such a request passes the queue by.

@@ -26,6 +26,7 @@ class AgentDispatcher final : public Dispatcher {
   [[nodiscard]] std::expected<Assignment, Shortage> choose_worker(WorkerQuery query);
   // For a worker whose agent does not shed load. Returns false if the request may not go there now.
   [[nodiscard]] bool takes_turn(const Assignment& assignment);
+  [[nodiscard]] AttemptOrShortage wait_or_refuse(Assignment assignment);
   void on_sent() override;
 
   void on_interim(const http::Headers& headers) override;

@@ -54,7 +54,9 @@ FrontendFleet frontend_fleet(const BaseWorkers& base, const Model* model) {
 
 GatewayQueue::Window frontend_window(const FrontendFleet& fleet, const GatewayOptions& options) {
   using enum GatewayQueue::Holding;
-  return {fleet.window, options.no_fair_queue ? kUnderOverload : kAlways};
+  using enum placement::EngineSize;
+  return {fleet.window, options.no_fair_queue ? kUnderOverload : kAlways,
+          fleet.window == SIZE_MAX ? kUnknown : kKnown};
 }
 
 }  // namespace dynamod::gateway

@@ -24,7 +24,7 @@ GatewayQueue::Ticket::Ticket(const Context& context, std::shared_ptr<GatewayQueu
   const std::scoped_lock lock(shared.mutex_);
   // The time is read under the lock, so that the queue sees it advance in order.
   const SteadyTime now = added_at_ = context_.clock.now();
-  if (window && std::exchange(shared.window_, *window) != *window) shared.divide_window();
+  if (window && std::exchange(shared.window_, *window) != *window) shared.apply_window();
   overload_ = shared.queue_.overload_of(request.tenant, now);
   if (overload_) {
     state_ = State::kRefused;
@@ -82,14 +82,14 @@ void GatewayQueue::Ticket::end(placement::Ending ending) {
 void GatewayQueue::set_window(Window window, SteadyTime now) {
   const std::scoped_lock lock(mutex_);
   window_ = window;
-  divide_window();
+  apply_window();
   start_requests(now);
 }
 
 void GatewayQueue::set_other_demands(std::vector<std::uint32_t> others, SteadyTime now) {
   const std::scoped_lock lock(mutex_);
   other_demands_ = std::move(others);
-  divide_window();
+  apply_window();
   start_requests(now);
 }
 
@@ -123,7 +123,8 @@ bool GatewayQueue::is_holding(SteadyTime now) const {
   return window_.holding == Holding::kAlways || (departures_ && departures_->is_overloaded(now));
 }
 
-void GatewayQueue::divide_window() {
+void GatewayQueue::apply_window() {
+  queue_.set_engine_size(window_.engine);
   share_ = window_.size == SIZE_MAX ? SIZE_MAX : placement::own_share(window_.size, other_demands_);
 }
 

@@ -34,6 +34,7 @@ class GatewayQueue {
   struct Window {
     std::size_t size = SIZE_MAX;  // for a frontend, that of all gateways together
     Holding holding = Holding::kUnderOverload;
+    placement::EngineSize engine = placement::EngineSize::kKnown;
 
     friend bool operator==(const Window&, const Window&) = default;
   };
@@ -107,7 +108,7 @@ class GatewayQueue {
  private:
   // All of these need the lock.
   [[nodiscard]] bool is_holding(SteadyTime now) const;
-  void divide_window();
+  void apply_window();
   void release_silent(SteadyTime now);
   void note_ending(placement::Ending::Kind kind, Duration stay, SteadyTime now);
   void start_requests(SteadyTime now);

@@ -36,6 +36,10 @@ WorkerStates unprotected_workers(const BaseWorkers& base) {
   return found;
 }
 
+GatewayQueue::Window window_of(const StandbyWindow& window) {
+  return {.size = window.size(), .engine = window.engine_size()};
+}
+
 }  // namespace
 
 QueueUpkeep::QueueUpkeep(const Context& context, SharedState& shared, http::Transport& agents)
@@ -87,7 +91,7 @@ void QueueUpkeep::review_worker(const WorkerPtr& worker, BaseWorkers::WorkerStat
       .active_adapters = state.active_adapters,
       .batch_slots = state.batch_slots};
   if (now - watch->read_at >= kGaugesLifetime) watch->window.estimate(load, now);
-  queue.set_window({.size = watch->window.size()}, now);
+  queue.set_window(window_of(watch->window), now);
   if (now >= watch->next_read_at && !std::exchange(watch->is_reading, true))
     tasks_.spawn("read a worker's gauges", read_gauges(worker, watch, load));
 }
@@ -107,7 +111,7 @@ Async<> QueueUpkeep::read_gauges(WorkerPtr worker, std::shared_ptr<Watch> watch,
   const Duration pause = watch->window.size() == SIZE_MAX ? kRoomyEnginePause : Duration::zero();
   watch->next_read_at = began + std::max(pause, kReadingTimeParts * (now - began));
   watch->is_reading = false;
-  worker->queue->set_window({.size = watch->window.size()}, now);
+  worker->queue->set_window(window_of(watch->window), now);
   co_return Result<>();
 }
 
@@ -117,8 +121,9 @@ Async<worker::EngineSignals> QueueUpkeep::fetch_signals(WorkerPtr worker) {
                                   .response_bytes_max = worker::kMetricsPageBytesMax};
   CO_TRY(http::Response page,
          co_await agents_.send(worker->pod.address, std::move(request), options));
-  if (page.status != 200) co_return fail(Error::Kind::kUnavailable, "the engine has no metrics");
+  if (page.status >= 500) co_return fail(Error::Kind::kUnavailable, "the engine does not answer");
   worker::EngineSignals signals;
+  if (page.status != 200) co_return signals;  // Its metrics are off.
   worker::MetricLines::Visitor add = [&signals](std::string_view line) { signals.add_line(line); };
   CO_CHECK(co_await worker::read_metric_lines(std::move(page.body), std::move(add)));
   co_return signals;

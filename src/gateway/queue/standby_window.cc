@@ -37,6 +37,7 @@ std::optional<bool> StandbyWindow::update(const worker::EngineSignals& signals, 
   const worker::EngineCounters counters = signals.counters();
   const bool has_worked = std::exchange(last_counters_, counters) != counters;
   const bool has_moved = std::exchange(last_gauges_, gauges) != gauges || has_worked;
+  engine_size_ = gauges ? placement::EngineSize::kKnown : placement::EngineSize::kUnknown;
   if (gauges) discount_slot_waits(*gauges, load);
   if (!gauges || (gauges->waiting == 0 && !load.has_backlog)) {
     window_.reset();

@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "protocol/placement/queue/admission_window.h"
+#include "protocol/placement/queue/engine_pace.h"
 #include "protocol/worker/engine_signals.h"
 
 namespace dynamod::gateway {
@@ -24,6 +25,9 @@ class StandbyWindow {
   // Returns SIZE_MAX until the gauges show a queue, and again once the engine has room for all.
   [[nodiscard]] std::size_t size() const { return window_ ? window_->size() : SIZE_MAX; }
 
+  // It is taken to be known until a reading has lacked the gauges.
+  [[nodiscard]] placement::EngineSize engine_size() const { return engine_size_; }
+
   // Returns whether the engine's token counters have changed, or nothing if it has none.
   std::optional<bool> update(const worker::EngineSignals& signals, const Load& load,
                              SteadyTime now);
@@ -36,6 +40,7 @@ class StandbyWindow {
   std::optional<placement::AdmissionWindow> window_;
   std::optional<placement::EngineQueue> last_gauges_;
   worker::EngineCounters last_counters_;
+  placement::EngineSize engine_size_ = placement::EngineSize::kKnown;
 };
 
 }  // namespace dynamod::gateway

@@ -43,7 +43,7 @@ void BatchCap::note_answer(const Run& run, const EnginePace& pace, std::size_t r
   const double lead = (pace.is_slowed() ? kSlowedAnswerTarget : kAnswerTarget) - used_;
   const double growth = std::max(4 * calm_for > timeout_ ? lead : 0, kCapGrowthMin);
   // A small batch is never held back, so the cap grows from what really runs.
-  size_ = std::max(*size_, static_cast<double>(std::min(running, kSmallBatchMax))) + growth;
+  size_ = std::max(*size_, static_cast<double>(std::min(running, pace.uncapped_batch()))) + growth;
 }
 
 }  // namespace dynamod::placement

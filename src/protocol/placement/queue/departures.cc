@@ -9,7 +9,7 @@ namespace dynamod::placement {
 namespace {
 
 // A cancelled group falls into one round, while timeouts go on in all of them.
-constexpr int kRoundsPerPatience = 16;
+constexpr int kRoundsPerStay = 16;
 constexpr unsigned kOverloadedRounds = 4;
 // The rate of starts is measured over at most this many.
 constexpr std::size_t kMeasuredStartsMax = 1024;
@@ -18,8 +18,6 @@ constexpr std::size_t kMeasuredStartsMax = 1024;
 constexpr std::size_t kStandingQueueMin = 9;
 // Clients that wait get this many patiences to show themselves before the first refusal.
 constexpr int kPatiencesBeforeRefusal = 2;
-// After one has, nothing is refused for this many, because a refusal could hit its next request.
-constexpr int kPatiencesAfterPatientClient = 60;
 // This many requests are let in for each that starts, so that there is always a fresh one, also for
 // an adapter that has just got a batch slot.
 constexpr int kArrivalsPerStart = 3;
@@ -29,6 +27,7 @@ constexpr int kArrivalsPerStart = 3;
 void Departures::note_departure(Duration stay, SteadyTime now) {
   const Memory memory{stay, now + (2 * stay)};
   last_at_ = now;
+  usual_stay_ += usual_stay_ == Duration::zero() ? stay : (stay - usual_stay_) / 8;
   if (memory.until >= lasting_stay_.until) lasting_stay_ = memory;
   if (now >= longest_stay_.until || stay >= longest_stay_.time) longest_stay_ = memory;
   end_round_if_due(now);
@@ -38,7 +37,7 @@ void Departures::note_departure(Duration stay, SteadyTime now) {
 // The budget is a token bucket that holds one round. Arrivals beyond it leave no further debt.
 void Departures::note_arrival(SteadyTime now) {
   const Duration cost = std::min(time_to_start(1, now) / kArrivalsPerStart, patience(now));
-  arrivals_paid_at_ = std::clamp(arrivals_paid_at_, now, now + round_length(now)) + cost;
+  arrivals_paid_at_ = std::clamp(arrivals_paid_at_, now, now + round_length()) + cost;
 }
 
 void Departures::note_start(Duration queued, SteadyTime now) {
@@ -80,25 +79,25 @@ bool Departures::is_hopeless(std::size_t waiting, SteadyTime now) const {
   if (waiting < kStandingQueueMin || !is_overloaded(now)) return false;
   const Duration known = patience(now);
   if (last_at_ - first_at_ < kPatiencesBeforeRefusal * known) return false;
-  // If the patience has grown beyond that wait, its client may be one of those that give up.
-  if (now < patient_wait_.until && patient_wait_.time > known) return false;
-  return time_to_start(waiting, now) > known && arrivals_paid_at_ > now + round_length(now);
+  // A refusal could hit the next request of a client that waits. But if the patience has grown
+  // beyond its wait, that client may be one of those that give up.
+  if (patient_wait_ > known) return false;
+  return time_to_start(waiting, now) > known && arrivals_paid_at_ > now + round_length();
 }
 
-Duration Departures::round_length(SteadyTime now) const {
-  return patience(now) / kRoundsPerPatience;
+Duration Departures::round_length() const {
+  return usual_stay_ / kRoundsPerStay;
 }
 
 // A round lasts until the first event after its time, so none is empty, even on a slow engine.
 void Departures::end_round_if_due(SteadyTime now) {
-  if (bad_rounds_ >= kOverloadedRounds || now - round_.began_at <= round_length(now)) return;
+  if (bad_rounds_ >= kOverloadedRounds || now - round_.began_at <= round_length()) return;
   const Round ended = std::exchange(round_, {.began_at = now});
   bad_rounds_ = 2 * ended.departures >= ended.answers ? bad_rounds_ + 1 : 0;
 }
 
 void Departures::note_wait(Duration wait, SteadyTime now) {
-  if (is_outlasted_by(wait, now))
-    patient_wait_ = {wait, now + (kPatiencesAfterPatientClient * patience(now))};
+  if (is_outlasted_by(wait, now)) patient_wait_ = std::max(patient_wait_, wait);
 }
 
 }  // namespace dynamod::placement

@@ -28,9 +28,13 @@ class Departures {
   // Returns zero if no departure is remembered.
   [[nodiscard]] Duration patience(SteadyTime now) const;
 
+  // Returns the mean of the last few stays, which one long stay does not mask as it does the
+  // patience.
+  [[nodiscard]] Duration usual_stay() const { return usual_stay_; }
+
   // Becomes true when one client has left for every two answers, steadily for a quarter of the
-  // patience, and stays true while there is a patience. A stopped script or a cancelled group is a
-  // single event, and does not count however large it is.
+  // usual stay, and stays true while there is a patience. A stopped script or a cancelled group is
+  // a single event, and does not count however large it is.
   [[nodiscard]] bool is_overloaded(SteadyTime now) const;
 
   // Whether a client that has waited for `wait` is more patient than those that leave.
@@ -57,7 +61,7 @@ class Departures {
     std::size_t answers = 0;
   };
 
-  [[nodiscard]] Duration round_length(SteadyTime now) const;
+  [[nodiscard]] Duration round_length() const;
   void end_round_if_due(SteadyTime now);
   void note_wait(Duration wait, SteadyTime now);
 
@@ -65,7 +69,8 @@ class Departures {
   SteadyTime last_at_ = {};
   Memory longest_stay_;
   Memory lasting_stay_;  // the stay that is remembered the longest
-  Memory patient_wait_;  // of the latest request that has outlasted the patience
+  Duration usual_stay_ = {};
+  Duration patient_wait_ = {};  // the longest that has outlasted the patience
   Round round_;
   unsigned bad_rounds_ = 0;           // in a row
   std::deque<SteadyTime> starts_;     // within the last patience

@@ -74,6 +74,14 @@ TEST_F(DeparturesTest, SteadyDeparturesAreAnOverloadUntilTheyAreForgotten) {
   EXPECT_FALSE(seen_.is_overloaded(now_ + (2 * kTimeout)));
 }
 
+TEST_F(DeparturesTest, OneLongStayDoesNotMaskShortTimeouts) {
+  seen_.note_departure(1min, now_);
+  flood(kTimeout / 2);
+  EXPECT_TRUE(seen_.is_overloaded(now_));
+  EXPECT_LT(seen_.usual_stay(), kTimeout + 100ms);
+  EXPECT_EQ(seen_.patience(now_), 1min);
+}
+
 TEST_F(DeparturesTest, ASlowEngineNeedsNoMinimalRate) {
   for (int count = 0; count < 5; ++count) seen_.note_departure(1min, now_ += 20s);
   EXPECT_TRUE(seen_.is_overloaded(now_));
@@ -94,15 +102,13 @@ TEST_F(DeparturesTest, AShortQueueIsNeverHopeless) {
   EXPECT_TRUE(refuses(9));
 }
 
-TEST_F(DeparturesTest, OnePatientClientSuspendsRefusalsForALongTime) {
+TEST_F(DeparturesTest, OnePatientClientEndsTheRefusalsForThisOverload) {
   flood(3 * kTimeout);
   seen_.note_start(kTimeout, now_);
   EXPECT_TRUE(refuses(1000));
   seen_.note_start(kTimeout * 5 / 4, now_);
-  flood(59 * kTimeout);
+  flood(100 * kTimeout);
   EXPECT_FALSE(refuses(1000));
-  flood(2 * kTimeout);
-  EXPECT_TRUE(refuses(1000));
 }
 
 TEST_F(DeparturesTest, AWaitIsNotPatientOnceOthersHaveLeftLaterStill) {

@@ -17,8 +17,10 @@ using namespace std::chrono_literals;
 // The time of a token in a small batch is known after this many, and assumed until then.
 constexpr double kMeasuredTokensMin = 100;
 constexpr double kAssumedTokenSeconds = 0.01;
-// A batch that is growing from kSmallBatchMax still counts as small.
-constexpr std::size_t kMeasuredSmallBatchMax = kSmallBatchMax + 8;
+// An engine of unknown size may run only this many requests at a time.
+constexpr std::size_t kSmallEngineSequences = 4;
+// With fewer, the time of a stream is mostly that of its prefill.
+constexpr double kStreamTokensMin = 16;
 // The prefill of this many tokens takes about as long as one token of output.
 constexpr double kPromptTokensPerOutputToken = 256;
 
@@ -37,35 +39,45 @@ void EnginePace::Average::add(double value, double its_weight) {
   weight = (weight * 15 / 16) + its_weight;
 }
 
-void EnginePace::note_answer(const Run& run, double output_tokens, double prompt_tokens) {
+void EnginePace::note_answer(const Run& run, Tokens tokens) {
   answered_at_ = run.ended_at;
   silent_since_ = SteadyTime::max();
   tries_small_batch_ = false;
   if (was_stalled(run)) return;
-  const double seconds = to_seconds(run.time());
   answered_.add(1);
-  answer_seconds_.add(seconds);
+  answer_seconds_.add(to_seconds(run.time()));
   long_answer_ = std::max(run.time(), long_answer_ - (long_answer_ / 64));
-  if (output_tokens == 0) return;
-  const double tokens = output_tokens + (prompt_tokens / kPromptTokensPerOutputToken);
-  token_seconds_.add(seconds, tokens);
-  measured_batch_ = run.batch;
-  if (run.batch <= kMeasuredSmallBatchMax) small_batch_token_seconds_.add(seconds, tokens);
+  measure(run, tokens);
 }
 
-BatchVerdict EnginePace::note_departure(const Run& run, Duration stay) {
+void EnginePace::measure(const Run& run, Tokens tokens) {
+  if (tokens.output == 0) return;
+  const double seconds = to_seconds(run.time());
+  const double work = tokens.output + (tokens.prompt / kPromptTokensPerOutputToken);
+  token_seconds_.add(seconds, work);
+  measured_batch_ = run.batch;
+  // A batch that is just growing from a small one still counts as small.
+  if (4 * run.batch <= 5 * quick_batch()) small_batch_token_seconds_.add(seconds, work);
+}
+
+BatchVerdict EnginePace::note_departure(const Run& run, Tokens tokens, Duration stay) {
   if (was_stalled(run)) {
     const bool ends_trial = std::exchange(tries_small_batch_, false);
     return ends_trial ? BatchVerdict::kSmallIsNoUse : BatchVerdict::kUnrelated;
   }
   answered_.add(0);
+  // A stream shows its pace even if it does not finish, and then no trial is needed to learn it.
+  const bool shows_pace = tokens.output >= kStreamTokensMin;
+  if (shows_pace) measure(run, tokens);
+  if (shows_pace && !is_slowed()) return BatchVerdict::kUnrelated;
   const Duration difference = std::chrono::abs(stay - std::exchange(last_stay_, stay));
   equal_stays_.add(32 * difference <= stay ? 1 : 0);
 
   silent_since_ = std::min(silent_since_, std::max(run.began_at, answered_at_));
   const Duration usual_gap = do_most_time_out() ? kSilenceWithTimeoutsMin : kSilenceMin;
   if (run.ended_at - silent_since_ >= std::max(run.time(), usual_gap)) return judge_silence(run);
-  const bool is_too_slow = run.batch > kSmallBatchMax && is_slowed() && has_waited_long_enough(run);
+  const bool is_too_slow = run.batch > quick_batch() && is_slowed() && has_waited_long_enough(run);
+  if (is_too_slow) is_small_batch_slow_ = 4 * run.batch <= 5 * kSmallBatchMax;
   return is_too_slow ? BatchVerdict::kTooSlow : BatchVerdict::kUnrelated;
 }
 
@@ -76,13 +88,24 @@ void EnginePace::note_progress(bool has_moved, SteadyTime now) {
   stall_ = now - *moved_at_;
 }
 
+void EnginePace::set_engine_size(EngineSize size) {
+  if (std::exchange(size_, size) == EngineSize::kKnown && size == EngineSize::kUnknown)
+    small_batch_token_seconds_ = {};
+}
+
 // Close to a small batch the slowdown cannot be large, so less of it is asked for. An assumed pace
 // gets a wide margin.
 bool EnginePace::is_slowed() const {
   const std::optional<double> small = small_batch_token_seconds();
   if (!small) return token_seconds_.mean() > 3 * kAssumedTokenSeconds;
-  const double growth = (static_cast<double>(measured_batch_) / kSmallBatchMax) - 1;
+  const double growth =
+      (static_cast<double>(measured_batch_) / static_cast<double>(quick_batch())) - 1;
   return token_seconds_.mean() > std::clamp(1 + (growth / 4), 1.1, 1.5) * *small;
+}
+
+// Returns the number of requests that are certain to cost little more time than one.
+std::size_t EnginePace::quick_batch() const {
+  return size_ == EngineSize::kKnown ? kSmallBatchMax : kSmallEngineSequences;
 }
 
 bool EnginePace::was_stalled(const Run& run) const {

@@ -10,8 +10,12 @@
 
 namespace dynamod::placement {
 
-// An engine is never held to fewer requests than this, which cost little more time than one.
+// A GPU runs this many requests nearly as quickly as one.
 inline constexpr std::size_t kSmallBatchMax = 32;
+
+// Whether the owner of a queue knows how many requests the engine runs at a time. If it does not,
+// the others wait inside the engine, which looks like a slow batch.
+enum class EngineSize : std::uint8_t { kKnown, kUnknown };
 
 // A request's time in the engine, which has just ended.
 struct Run {
@@ -20,6 +24,12 @@ struct Run {
   std::size_t batch = 0;  // the engine's requests at its start, or at its end if those are more
 
   [[nodiscard]] Duration time() const { return ended_at - began_at; }
+};
+
+// Of a run.
+struct Tokens {
+  double prompt = 0;
+  double output = 0;  // 0 if there are none, or if they are unknown
 };
 
 // What a client that has left during its run says about the batch.
@@ -33,13 +43,19 @@ enum class BatchVerdict : std::uint8_t {
 // How quickly one engine, or the fleet behind one frontend, has answered lately.
 class EnginePace {
  public:
-  // `output_tokens` is 0 if the answer has none, or if they are unknown.
-  void note_answer(const Run& run, double output_tokens, double prompt_tokens);
+  void note_answer(const Run& run, Tokens tokens);
   // `stay` includes the time in the queue.
-  [[nodiscard]] BatchVerdict note_departure(const Run& run, Duration stay);
+  [[nodiscard]] BatchVerdict note_departure(const Run& run, Tokens tokens, Duration stay);
   // Whether the engine has done any work since the last call. Runs that a stall has held up say
   // nothing about the batch.
   void note_progress(bool has_moved, SteadyTime now);
+
+  void set_engine_size(EngineSize size);
+
+  // Caps hold nothing back while the engine has fewer requests than this.
+  [[nodiscard]] std::size_t uncapped_batch() const {
+    return is_small_batch_slow_ ? quick_batch() : kSmallBatchMax;
+  }
 
   // Whether tokens take clearly longer than in a small batch.
   [[nodiscard]] bool is_slowed() const;
@@ -60,6 +76,8 @@ class EnginePace {
     double weight = 0;
   };
 
+  void measure(const Run& run, Tokens tokens);
+  [[nodiscard]] std::size_t quick_batch() const;
   [[nodiscard]] bool was_stalled(const Run& run) const;
   [[nodiscard]] std::optional<double> small_batch_token_seconds() const;
   [[nodiscard]] bool has_fixed_timeout() const;
@@ -67,9 +85,11 @@ class EnginePace {
   [[nodiscard]] BatchVerdict judge_silence(const Run& run);
   [[nodiscard]] bool has_waited_long_enough(const Run& run) const;
 
+  EngineSize size_ = EngineSize::kKnown;
+  bool is_small_batch_slow_ = false;  // clients have timed out in one, so the engine is smaller
   Average token_seconds_;
   Average small_batch_token_seconds_;
-  std::size_t measured_batch_ = 0;  // of the latest answer in token_seconds_
+  std::size_t measured_batch_ = 0;  // of the latest run in token_seconds_
   Average answer_seconds_;
   Duration long_answer_ = {};
   Average answered_;     // the share of the runs that end with an answer

@@ -22,14 +22,14 @@ class EnginePaceTest : public ::testing::Test {
   void answer(int count, Duration time, std::size_t batch) {
     for (; count > 0; --count) {
       const placement::Run ended = run(time, batch);
-      pace_.note_answer(ended, 100, 0);
+      pace_.note_answer(ended, {.output = 100});
       cap_.note_answer(ended, pace_, batch);
     }
   }
 
   BatchVerdict leave(Duration time, std::size_t batch) {
     const placement::Run ended = run(time, batch);
-    const BatchVerdict verdict = pace_.note_departure(ended, time);
+    const BatchVerdict verdict = pace_.note_departure(ended, {}, time);
     cap_.note_departure(ended, verdict, batch);
     return verdict;
   }
@@ -115,6 +115,22 @@ TEST_F(EnginePaceTest, AShortGapInTheCountersHidesNoOverload) {
   pace_.note_progress(true, now_);
   pace_.note_progress(false, now_ += 2s);
   EXPECT_EQ(time_out(20s, 900), kNoAnswers);
+}
+
+TEST_F(EnginePaceTest, StreamsThatShowAGoodPaceNeedNoTrial) {
+  for (int count = 0; count < 1000; ++count)
+    ASSERT_EQ(pace_.note_departure(run(2s, 200), {.output = 100}, 2s), kUnrelated);
+}
+
+TEST_F(EnginePaceTest, OnlyAnEngineOfUnknownSizeIsHeldBelowASmallBatch) {
+  for (const EngineSize size : {EngineSize::kKnown, EngineSize::kUnknown}) {
+    pace_ = {};
+    pace_.set_engine_size(size);
+    answer(20, 1s, 2);
+    answer(20, 3s, 20);
+    leave(4s, 20);
+    EXPECT_EQ(pace_.uncapped_batch(), size == EngineSize::kKnown ? 32 : 4);
+  }
 }
 
 TEST_F(EnginePaceTest, TheCapGrowsQuicklyWhileAnswersAreEarlyAndSlowlyNearTheTimeout) {

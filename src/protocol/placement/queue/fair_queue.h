@@ -46,7 +46,7 @@ struct Ending {
   };
 
   Kind kind = Kind::kOther;
-  std::uint64_t output_tokens = 0;  // of an answer; 0 if it has none or they are unknown
+  std::uint64_t output_tokens = 0;  // so far; 0 if it has none or they are unknown
 };
 
 class FairQueue {
@@ -62,6 +62,7 @@ class FairQueue {
     // It is set when a client gives up under load. Both end with the tenant's patience.
     std::optional<Departures> departures = std::nullopt;
     BatchCap cap = {};
+    double own_stops = 0;  // the share of its streams that clients close for reasons of their own
   };
 
   struct Adapter {
@@ -140,6 +141,8 @@ class FairQueue {
   // As EnginePace::note_progress(), for an owner that can see the engine's counters.
   void note_progress(bool has_moved, SteadyTime now) { pace_.note_progress(has_moved, now); }
 
+  void set_engine_size(EngineSize size) { pace_.set_engine_size(size); }
+
   // The newest waiting request of the tenant that has the most. There must be one.
   [[nodiscard]] Handle newest_of_largest();
 
@@ -180,6 +183,7 @@ class FairQueue {
 
   // These are in fair_queue_overload.cc.
   void learn(const Entry& entry, Ending ending, SteadyTime now);
+  [[nodiscard]] static bool is_served(const Entry& entry, Ending ending, SteadyTime now);
   static void forget_old_departures(Tenant& tenant, SteadyTime now);
   [[nodiscard]] static bool is_overloaded(const Tenant& tenant, SteadyTime now);
   [[nodiscard]] static bool has_outlasted(const Entry& entry, SteadyTime now);

@@ -1,6 +1,7 @@
 // The part of FairQueue that learns from clients that give up, and decides what follows for their
 // tenant.
 #include <algorithm>
+#include <chrono>
 
 #include "protocol/placement/queue/fair_queue.h"
 
@@ -40,8 +41,9 @@ void FairQueue::learn(const Entry& entry, Ending ending, SteadyTime now) {
                 .ended_at = now,
                 .batch = std::max(batch(), entry.batch_at_start)};
   const Duration stay = now - entry.added_at;
-  if (ending.kind == Ending::Kind::kAnswered) {
-    pace_.note_answer(run, static_cast<double>(ending.output_tokens), entry.tokens);
+  const Tokens tokens{entry.tokens, static_cast<double>(ending.output_tokens)};
+  if (is_served(entry, ending, now)) {
+    pace_.note_answer(run, tokens);
     tenant.cap.note_answer(run, pace_, tenant.started);
     // A stream's client may have a timeout only for the first token.
     if (tenant.departures)
@@ -49,7 +51,7 @@ void FairQueue::learn(const Entry& entry, Ending ending, SteadyTime now) {
     return;
   }
   if (const bool has_queued = 4 * (stay - run.time()) >= stay; !has_queued) {
-    const BatchVerdict verdict = pace_.note_departure(run, stay);
+    const BatchVerdict verdict = pace_.note_departure(run, tokens, stay);
     tenant.cap.note_departure(run, verdict, tenant.started);
     // A request that started far beyond the present window has probably waited inside the engine.
     const bool has_waited_in_engine = entry.batch_at_start / 2 > window_;
@@ -59,6 +61,31 @@ void FairQueue::learn(const Entry& entry, Ending ending, SteadyTime now) {
   }
   if (!tenant.departures) tenant.departures.emplace(now);
   tenant.departures->note_departure(stay, now);
+}
+
+// Some clients close every stream when they have read enough. Behind a steady queue that looks like
+// a timeout. Once the newest request goes first, they differ: they leave long before the patience
+// is over, or long after. That finding lasts until the tenant's clients behave differently.
+bool FairQueue::is_served(const Entry& entry, Ending ending, SteadyTime now) {
+  Tenant& tenant = entry.tenant->second;
+  if (ending.kind == Ending::Kind::kAnswered) {
+    tenant.own_stops -= tenant.own_stops / 16;
+    return true;
+  }
+  if (!entry.is_stream || ending.output_tokens == 0) return false;
+  const bool was_found = tenant.own_stops > 0.5;
+  if (!tenant.departures) return was_found;
+  const Duration usual = tenant.departures->usual_stay();
+  const bool is_timeout = 32 * std::chrono::abs(now - entry.added_at - usual) <= usual;
+  tenant.own_stops += ((is_timeout ? 0 : 1) - tenant.own_stops) / 16;
+  if (tenant.own_stops <= 0.5) return false;
+  if (!was_found) {
+    // The departures so far were taken for timeouts.
+    tenant.own_stops = 1;
+    tenant.departures.reset();
+    tenant.cap = {};
+  }
+  return true;
 }
 
 void FairQueue::forget_old_departures(Tenant& tenant, SteadyTime now) {
@@ -77,16 +104,16 @@ bool FairQueue::has_outlasted(const Entry& entry, SteadyTime now) {
 }
 
 bool FairQueue::is_capped(const Tenant& tenant, SteadyTime now) const {
-  return tenant.cap.is_reached_by(tenant.started) && batch() >= kSmallBatchMax &&
+  return tenant.cap.is_reached_by(tenant.started) && batch() >= pace_.uncapped_batch() &&
          is_overloaded(tenant, now);
 }
 
 // Returns how long a request may queue and still be answered in time, with a margin. It may be
 // negative.
 Duration FairQueue::slack_of(const Tenant& tenant, SteadyTime now) const {
-  const Duration patience = tenant.departures ? tenant.departures->patience(now) : Duration::zero();
-  if (!pace_.has_answered_since(now - patience)) return Duration::zero();
-  return std::min(patience / 2, patience - (pace_.long_answer() * 5 / 4));
+  const Duration stay = tenant.departures ? tenant.departures->usual_stay() : Duration::zero();
+  if (!pace_.has_answered_since(now - stay)) return Duration::zero();
+  return std::min(stay / 2, stay - (pace_.long_answer() * 5 / 4));
 }
 
 bool FairQueue::is_queue_short(const Tenant& tenant, SteadyTime now) const {

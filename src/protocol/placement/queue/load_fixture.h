@@ -23,6 +23,7 @@ struct LoadClients {
   unsigned adapters = 1;
   double cancel_every = 1e9;  // a quarter of their requests is cancelled
   std::string tenant = "a";
+  bool closes_streams = false;  // when it has read enough, before the engine ends them
 };
 
 struct Load {
@@ -113,8 +114,9 @@ class LoadModel {
     const bool is_answered = call.made == call.tokens;
     const bool is_cancelled = now_ >= group.next_cancel && random_() % 4 == 0;
     if (!is_answered && !is_cancelled && now_ < call.deadline) return false;
-    const Ending ending{is_answered ? Ending::Kind::kAnswered : Ending::Kind::kClientLeft,
-                        call.made};
+    const bool has_ended = is_answered && !load_.clients[call.group].closes_streams;
+    const Ending ending{has_ended ? Ending::Kind::kAnswered : Ending::Kind::kClientLeft,
+                        is_answered ? call.made : 0};
     queue_.remove(call.handle, mode_ == Mode::kShedding ? ending : Ending(), time());
     --group.open;
     if (now_ < load_.counted.first || is_cancelled) return true;
@@ -141,7 +143,10 @@ class LoadModel {
       if (now_ >= load_.counted.first) ++groups_[index].seen.refused;
       return;
     }
-    const FairQueue::Request request{.tenant = clients.tenant, .adapter = adapter, .tokens = 100};
+    const FairQueue::Request request{.tenant = clients.tenant,
+                                     .adapter = adapter,
+                                     .tokens = 100,
+                                     .is_stream = clients.closes_streams};
     calls_.push_back({index, queue_.add(request, time()), now_ + timeout, tokens});
     ++groups_[index].open;
   }

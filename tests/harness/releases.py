@@ -11,6 +11,8 @@ from pathlib import Path
 from .paths import CACHE, REPOSITORY
 
 PREVIOUS = "e9cfcf49"
+# The last release whose agents and gateways cannot publish adapters.
+BEFORE_PUBLISHING = "0dfa4170"
 
 
 def program_of(commit: str) -> Path:

@@ -25,9 +25,9 @@ ROUNDS = 10
 class Fleet(CopyingFleet):
     """Its processes start through a link, which points to the old program at first."""
 
-    def __init__(self, directory):
+    def __init__(self, directory, old):
         self.link = directory / "dynamod"
-        self.link.symlink_to(OLD)
+        self.link.symlink_to(old)
         super().__init__(directory, REPOSITORY / "examples/adapters/hello", workers=2, program=self.link)
 
     def upload(self, prefix):
@@ -93,8 +93,8 @@ def traffic(fleet, expected):
 
 
 @pytest.fixture
-def fleet(tmp_path):
-    with Fleet(tmp_path) as made:
+def fleet(request, tmp_path):
+    with Fleet(tmp_path, getattr(request, "param", OLD)) as made:
         yield made
 
 
@@ -136,7 +136,7 @@ def test_each_part_is_upgraded_beside_the_old_others(fleet):
     with traffic(fleet, expected):
         fleet.replace_pod(fleet.pods("worker")[0])
     assert set(fleet.programs("agent").values()) == {OLD, DYNAMOD.resolve()}
-    # The old agent reports neither its queue nor its speeds, and still gets its share.
+    # The old agent's requests pass a queue in the gateway, and it still gets its share.
     shares = Counter(fleet.ask(BASE) for _ in range(40))
     assert len(shares) == fleet.workers
     assert min(shares.values()) >= shares.total() / 4
@@ -149,6 +149,7 @@ def test_each_part_is_upgraded_beside_the_old_others(fleet):
             fleet.plugin("rollout", "undo", name)
 
 
+@pytest.mark.parametrize("fleet", [releases.program_of(releases.BEFORE_PUBLISHING)], indirect=True, ids=["0.2.0"])
 def test_publishing_waits_for_new_gateways_and_uses_only_new_agents(fleet):
     def publish():
         connection = http.client.HTTPConnection(fleet.addresses("gateway")[0], 8000, timeout=WAIT_SECONDS)

@@ -152,6 +152,7 @@ struct Carrier::Call {
   std::string added_key;  // the agent's key, if it is in `headers`
   std::string response_tag;
   std::string move_id;
+  bool has_moved = false;
   Upload body;
   http::Reservation memory;  // for the open request
   StageReporter* stages = nullptr;
@@ -261,6 +262,7 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
             .added_key = adds_key ? options_.api_key() : "",
             .response_tag = is_direct ? "" : request.headers.get(placement::kResponseTagHeader),
             .move_id = request.headers.get(placement::kMoveHeader),
+            .has_moved = !is_direct && request.headers.find(placement::kQueuedHeader),
             .body = Upload(*std::move(body), stages),
             .memory = *std::move(memory),
             .stages = &stages,
@@ -404,11 +406,11 @@ std::shared_ptr<Admission::Ticket> Carrier::enter_queue(const Call& call, const 
       .adapter = adapter,
       .tokens = static_cast<double>(inference::estimated_tokens(bytes)),
       .has_caused_load = lease.load() != LoadKind::kHit,
-      .is_stream = call.facts.is_stream};
+      .is_stream = call.facts.is_stream,
+      .has_waited = call.has_moved || call.queued > Duration::zero()};
   const Admission::Ticket::Details details{
       .prompt_tokens = inference::estimated_tokens(call.prompt.size_bytes),
-      .move_id = call.move_id,
-      .has_waited = call.queued > Duration::zero()};
+      .move_id = call.move_id};
   return std::make_shared<Admission::Ticket>(*services_.admission, request, details);
 }
 

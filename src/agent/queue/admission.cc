@@ -33,9 +33,9 @@ constexpr Duration kSampleLifetime = 500ms;
 Admission::Ticket::Ticket(Admission& admission, const FairQueue::Request& request, Details details)
     : admission_(admission),
       arrived_(admission.clock_.now()),
+      overload_(admission.queue_.overload_of(request, arrived_)),
       details_(std::move(details)),
       is_stream_(request.is_stream) {
-  if (!details_.has_waited) overload_ = admission_.queue_.overload_of(request.tenant, arrived_);
   if (overload_) {
     state_ = State::kRefused;
     admission_.shed_metric_.add();

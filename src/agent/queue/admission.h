@@ -41,7 +41,6 @@ class Admission {
       // The estimate of the whole prompt. What the engine counts beyond it is charged too.
       std::uint64_t prompt_tokens = 0;
       std::string move_id = {};  // the value of placement::kMoveHeader, or ""
-      bool has_waited = false;   // it has been in the queue before, so overload does not refuse it
     };
 
     Ticket(Admission& admission, const FairQueue::Request& request, Details details);

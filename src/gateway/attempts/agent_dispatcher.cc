@@ -106,6 +106,7 @@ Task<AttemptOrShortage> AgentDispatcher::attempt(WorkerQuery query, SteadyTime h
   std::expected<Assignment, Shortage> chosen = choose_worker(query);
   if (!chosen) co_return std::unexpected(chosen.error());
   std::optional<Assignment> assignment(*std::move(chosen));
+  const SteadyTime began = services_.clock.now();
   std::optional<Result<Answer>> sent;
   for (unsigned moves = 0; !sent; ++moves) {
     if (!takes_turn(*assignment)) co_return wait_or_refuse(*std::move(assignment));
@@ -123,6 +124,7 @@ Task<AttemptOrShortage> AgentDispatcher::attempt(WorkerQuery query, SteadyTime h
       sent.emplace(fail(Error::Kind::kUnavailable, "its body was dropped while it moved"));
     } else {
       exchange_.ticket.reset();
+      moved_after_ = services_.clock.now() - began;
       assignment.emplace(watch.take_move());
     }
   }
@@ -169,8 +171,10 @@ bool AgentDispatcher::takes_turn(const Assignment& assignment) {
   if (exchange_.ticket || worker.sheds_load || assignment.is_loading() ||
       !inference::runs_model(exchange_.route->operation))
     return true;
+  placement::FairQueue::Request request = queue_request();
+  request.has_waited = moved_after_.has_value();
   exchange_.ticket = std::make_unique<GatewayQueue::Ticket>(services_, worker.queue,
-                                                            queue_request(), std::nullopt);
+                                                            std::move(request), std::nullopt);
   return exchange_.ticket->has_turn();
 }
 
@@ -181,6 +185,10 @@ Async<Answer> AgentDispatcher::send(const Assignment& assignment, SteadyTime hol
   const bool may_move = assignment.is_backlog() && worker->sheds_load;
   move_id_ = may_move ? fmt::format("{:016x}", services_.rng.next()) : "";
   if (may_move) request.headers.add(std::string(placement::kMoveHeader), move_id_);
+  if (moved_after_) {
+    request.headers.add(std::string(placement::kQueuedHeader),
+                        std::to_string(*moved_after_ / std::chrono::milliseconds(1)));
+  }
   assignment_ = &assignment;
   hold_end_ = hold_end;
   is_sent_ = false;

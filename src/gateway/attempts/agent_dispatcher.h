@@ -37,6 +37,7 @@ class AgentDispatcher final : public Dispatcher {
   [[nodiscard]] Attempt interpret(Answer answer, SteadyTime hold_end) const;
 
   std::optional<Queued> queued_;
+  std::optional<Duration> moved_after_;  // set once it has moved
   // Of the current call.
   std::string move_id_;  // "" unless its agent should be told of a move
   const Assignment* assignment_ = nullptr;

@@ -25,7 +25,7 @@ GatewayQueue::Ticket::Ticket(const Context& context, std::shared_ptr<GatewayQueu
   // The time is read under the lock, so that the queue sees it advance in order.
   const SteadyTime now = added_at_ = context_.clock.now();
   if (window && std::exchange(shared.window_, *window) != *window) shared.apply_window();
-  overload_ = shared.queue_.overload_of(request.tenant, now);
+  overload_ = shared.queue_.overload_of(request, now);
   if (overload_) {
     state_ = State::kRefused;
     return;

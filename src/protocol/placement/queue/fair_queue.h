@@ -102,7 +102,8 @@ class FairQueue {
     bool has_caused_load = false;
     std::size_t running_max = SIZE_MAX;  // for its adapter, from now on
     bool is_stream = false;
-    std::size_t slots = 1;  // for its adapter: in front of a fleet, it takes one on each holder
+    std::size_t slots = 1;    // for its adapter: in front of a fleet, it takes one on each holder
+    bool has_waited = false;  // it has given up a place in a queue, so overload does not refuse it
   };
 
   // What the queue does about overload.
@@ -120,10 +121,9 @@ class FairQueue {
 
   void set_batch_slots(std::uint32_t batch_slots) { batch_slots_ = batch_slots; }
 
-  // If a new request of `tenant` should be refused, returns how long that tenant's clients wait. It
+  // If the new request should be refused, returns how long its tenant's clients wait. It
   // never is unless several of the tenant's requests wait, and the engine has no room for them.
-  [[nodiscard]] std::optional<Duration> overload_of(const std::string& tenant,
-                                                    SteadyTime now) const;
+  [[nodiscard]] std::optional<Duration> overload_of(const Request& request, SteadyTime now) const;
   // The request waits until start_next() returns it. A tenant that had none waiting starts level
   // with those that have, so idle time earns no credit.
   [[nodiscard]] Handle add(const Request& request, SteadyTime now);

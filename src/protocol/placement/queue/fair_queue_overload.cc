@@ -9,9 +9,9 @@ namespace dynamod::placement {
 
 // Two kinds of standing queue are not refused. Requests that only lack a batch slot are needed when
 // their adapter's turn comes. An engine that answers nothing may be paused, and answer them later.
-std::optional<Duration> FairQueue::overload_of(const std::string& tenant, SteadyTime now) const {
-  const auto found = tenants_.find(tenant);
-  if (found == tenants_.end()) return std::nullopt;
+std::optional<Duration> FairQueue::overload_of(const Request& request, SteadyTime now) const {
+  const auto found = tenants_.find(request.tenant);
+  if (found == tenants_.end() || request.has_waited) return std::nullopt;
   const Tenant& known = found->second;
   if (!known.departures || !known.departures->is_hopeless(known.waiting, now)) return std::nullopt;
   const Duration patience = known.departures->patience(now);

@@ -56,7 +56,7 @@ class OverloadedQueueTest : public ::testing::Test {
   }
 
   bool is_refused(const std::string& tenant = "a") {
-    return queue_.overload_of(tenant, now_).has_value();
+    return queue_.overload_of({tenant}, now_).has_value();
   }
 
   FairQueue queue_{0};
@@ -82,7 +82,7 @@ TEST_F(OverloadedQueueTest, MovesAndErrorsChangeNothing) {
 
 TEST_F(OverloadedQueueTest, ARequestThatOutlastsTheOthersGoesNextAndEndsTheRefusals) {
   flood(5 * kTimeout);
-  EXPECT_EQ(queue_.overload_of("a", now_), kTimeout);
+  EXPECT_EQ(queue_.overload_of({"a"}, now_), kTimeout);
   (void)add();
   flood(kTimeout + 400ms);
   EXPECT_EQ(next_age(), 0s);
@@ -99,6 +99,7 @@ TEST_F(OverloadedQueueTest, OtherTenantsKeepTheirOrderAndAreNotRefused) {
   EXPECT_TRUE(is_refused("a"));
   EXPECT_FALSE(is_refused("b"));
   EXPECT_FALSE(is_refused("c"));
+  EXPECT_FALSE(queue_.overload_of({.tenant = "a", .has_waited = true}, now_));
   while (running_.front()->tenant->first != "b") (void)next_age();
   EXPECT_EQ(running_.front(), first);
 }

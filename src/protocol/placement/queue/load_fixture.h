@@ -139,7 +139,7 @@ class LoadModel {
     const double timeout = between(clients.timeout, std::max(clients.timeout, clients.timeout_max));
     const auto tokens = static_cast<std::uint64_t>(clients.tokens * between(0.7, 1.3));
     const std::string adapter = std::to_string(random_() % clients.adapters);
-    if (queue_.overload_of(clients.tenant, time())) {
+    if (queue_.overload_of({clients.tenant}, time())) {
       if (now_ >= load_.counted.first) ++groups_[index].seen.refused;
       return;
     }

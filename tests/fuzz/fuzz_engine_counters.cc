@@ -12,6 +12,7 @@
 #include "protocol/worker/metric_lines.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  using namespace dynamod;
   using namespace dynamod::engine;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   const worker::EngineSignals all = worker::read_engine_signals(text);

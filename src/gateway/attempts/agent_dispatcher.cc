@@ -101,12 +101,12 @@ class AgentDispatcher::BacklogWatch {
 };
 
 Task<AttemptOrShortage> AgentDispatcher::attempt(WorkerQuery query, SteadyTime hold_end) {
+  if (!first_attempt_at_) first_attempt_at_ = services_.clock.now();
   query.prompt = &exchange_.prompt;
   query.is_movable = exchange_.streams_first_token;
   std::expected<Assignment, Shortage> chosen = choose_worker(query);
   if (!chosen) co_return std::unexpected(chosen.error());
   std::optional<Assignment> assignment(*std::move(chosen));
-  const SteadyTime began = services_.clock.now();
   std::optional<Result<Answer>> sent;
   for (unsigned moves = 0; !sent; ++moves) {
     if (!takes_turn(*assignment)) co_return wait_or_refuse(*std::move(assignment));
@@ -124,7 +124,6 @@ Task<AttemptOrShortage> AgentDispatcher::attempt(WorkerQuery query, SteadyTime h
       sent.emplace(fail(Error::Kind::kUnavailable, "its body was dropped while it moved"));
     } else {
       exchange_.ticket.reset();
-      moved_after_ = services_.clock.now() - began;
       assignment.emplace(watch.take_move());
     }
   }
@@ -165,6 +164,13 @@ AttemptOrShortage AgentDispatcher::wait_or_refuse(Assignment assignment) {
   return std::unexpected(Shortage::kTurn);
 }
 
+// A refusal for overload must be prompt, so a request that has waited is queued instead.
+std::optional<Duration> AgentDispatcher::earlier_wait() const {
+  const SteadyTime now = services_.clock.now();
+  const Duration waited = now - first_attempt_at_.value_or(now);
+  return waited >= kBacklogCheckInterval ? std::optional(waited) : std::nullopt;
+}
+
 // A wait for a load says nothing about the engine, so such a request passes the queue by.
 bool AgentDispatcher::takes_turn(const Assignment& assignment) {
   const Worker& worker = *assignment.worker();
@@ -172,7 +178,7 @@ bool AgentDispatcher::takes_turn(const Assignment& assignment) {
       !inference::runs_model(exchange_.route->operation))
     return true;
   placement::FairQueue::Request request = queue_request();
-  request.has_waited = moved_after_.has_value();
+  request.has_waited = earlier_wait().has_value();
   exchange_.ticket = std::make_unique<GatewayQueue::Ticket>(services_, worker.queue,
                                                             std::move(request), std::nullopt);
   return exchange_.ticket->has_turn();
@@ -185,9 +191,9 @@ Async<Answer> AgentDispatcher::send(const Assignment& assignment, SteadyTime hol
   const bool may_move = assignment.is_backlog() && worker->sheds_load;
   move_id_ = may_move ? fmt::format("{:016x}", services_.rng.next()) : "";
   if (may_move) request.headers.add(std::string(placement::kMoveHeader), move_id_);
-  if (moved_after_) {
+  if (const std::optional<Duration> waited = earlier_wait()) {
     request.headers.add(std::string(placement::kQueuedHeader),
-                        std::to_string(*moved_after_ / std::chrono::milliseconds(1)));
+                        std::to_string(*waited / std::chrono::milliseconds(1)));
   }
   assignment_ = &assignment;
   hold_end_ = hold_end;

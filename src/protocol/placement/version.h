@@ -87,8 +87,8 @@ inline constexpr std::string_view kRefusalElsewhere = "elsewhere";
 inline constexpr std::string_view kRefusalFailed = "failed";    // 502: it cannot be loaded
 inline constexpr std::string_view kRefusalRevoked = "revoked";  // 404: the model is deleted
 // With a refusal: the milliseconds that the request had waited in the agent's queue, which are not
-// part of its hold. On a request that has moved: those that it had waited at other workers. It gave
-// up a place for the move, so overload does not refuse it.
+// part of its hold. On a request that has moved or is retried: those that it has waited elsewhere.
+// Overload does not refuse such a request.
 inline constexpr std::string_view kQueuedHeader = "x-dynamod-queued-ms";
 
 // With every refusal, since the release after 0.2.0: its Refusal::Cause (refusal.h).

@@ -49,7 +49,7 @@ std::optional<placement::EngineQueue> read_engine_queue(std::string_view metrics
   return read_engine_signals(metrics).queue();
 }
 
-TEST(placement::EngineQueue, IsEmptyWhileAnyRankHasNone) {
+TEST(EngineQueue, IsEmptyWhileAnyRankHasNone) {
   EXPECT_EQ(read_engine_queue("vllm:num_requests_running{engine=\"0\"} 4\n"
                               "vllm:num_requests_waiting{engine=\"0\"} 9\n"
                               "vllm:num_requests_running{engine=\"1\"} 10\n"
@@ -57,14 +57,14 @@ TEST(placement::EngineQueue, IsEmptyWhileAnyRankHasNone) {
             (placement::EngineQueue{23, 0}));
 }
 
-TEST(placement::EngineQueue, CountsARankOnceForAllItsStagesAndPriorities) {
+TEST(EngineQueue, CountsARankOnceForAllItsStagesAndPriorities) {
   EXPECT_EQ(read_engine_queue("sglang:num_queue_reqs{pp_rank=\"0\",priority=\"\"} 3\n"
                               "sglang:num_queue_reqs{pp_rank=\"0\",priority=\"1\"} 2\n"
                               "sglang:num_queue_reqs{pp_rank=\"1\",priority=\"\"} 3\n"),
             (placement::EngineQueue{0, 3}));
 }
 
-TEST(placement::EngineQueue, TakesTheShortestForEachRankAndLeavesOutThoseThatLackASlot) {
+TEST(EngineQueue, TakesTheShortestForEachRankAndLeavesOutThoseThatLackASlot) {
   EXPECT_EQ(read_engine_queue("vllm:num_requests_running 1\n"), std::nullopt);
   EXPECT_EQ(read_engine_queue("sglang:num_queue_reqs{dp_rank=\"0\"} 2.0\n"
                               "sglang:num_queue_reqs{dp_rank=\"1\"} 3.0\n"
@@ -76,7 +76,7 @@ TEST(placement::EngineQueue, TakesTheShortestForEachRankAndLeavesOutThoseThatLac
             (placement::EngineQueue{0, 2}));
 }
 
-TEST(placement::EngineQueue, TheAgentsQueueIsAddedOnceToEachWaitingGauge) {
+TEST(EngineQueue, TheAgentsQueueIsAddedOnceToEachWaitingGauge) {
   const auto page = [](const std::string& all, const std::string& capacity) {
     return "# HELP vllm:num_requests_waiting 1\nvllm:num_requests_running 8.0\n"
            "vllm:num_requests_waiting{model=\"a } b\"} " +
@@ -89,7 +89,7 @@ TEST(placement::EngineQueue, TheAgentsQueueIsAddedOnceToEachWaitingGauge) {
   EXPECT_EQ(add_to_waiting_gauges(page("2.0", "1"), 40), page("42.0", "41.0"));
 }
 
-TEST(placement::EngineQueue, TextAfterTheValueIsNoLabel) {
+TEST(EngineQueue, TextAfterTheValueIsNoLabel) {
   const auto queue = read_engine_queue(
       "vllm:num_requests_waiting 1\nvllm:num_requests_waiting_by_reason 7 reason=\"capacity\"\n");
   EXPECT_EQ(queue.value_or(placement::EngineQueue{}).waiting, 1);

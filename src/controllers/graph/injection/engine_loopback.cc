@@ -8,6 +8,7 @@
 #include "controllers/graph/render/pod_parts.h"
 #include "kinds/graph/pod_template.h"
 #include "protocol/engines/command_edit.h"
+#include "protocol/placement/capabilities.h"
 
 namespace dynamod::controllers::graph {
 

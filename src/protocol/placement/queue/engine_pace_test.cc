@@ -39,7 +39,7 @@ class EnginePaceTest : public ::testing::Test {
     return leave(time, batch);
   }
 
-  std::size_t cap() const {
+  [[nodiscard]] std::size_t cap() const {
     std::size_t size = 0;
     while (size < kNoCap && !cap_.is_reached_by(size)) ++size;
     return size;

@@ -27,6 +27,7 @@ NGINX = Path("/usr/sbin/nginx")
 BASE_MODEL = "bench/base"
 GATEWAY, AGENT, BOTH = "gateway", "agent", "gateway and agent"
 NGINX_PORT = 8001
+BATCH_SLOTS = ("--batch-slots=8",)
 START_LIMIT_SECONDS = 120
 READY_MODELS_PER_SECOND_MIN = 20
 
@@ -140,7 +141,7 @@ class Site(ExitStack):
         """Sites with different numbers can run at once, but only one with nginx."""
         super().__init__()
         directory.mkdir(parents=True)
-        self.program = program
+        self.program = self.agent_program = program
         self.workers = Base(BASE_MODEL, 10 * number, engines)
         first = 8100 + 100 * number
         self.api_port, self.gateway_port, self.metrics_port, self.operator_port = range(first, first + 4)
@@ -198,7 +199,7 @@ class Site(ExitStack):
         api.create("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", definition)
         return api
 
-    def start_agents(self, api: Kube) -> list[Process]:
+    def start_agents(self, api: Kube, options: Sequence[str] = BATCH_SLOTS) -> list[Process]:
         """One for each engine, each with a pod. They share a cache, so an evicted adapter is on disk for all."""
         api.create("/api/v1/namespaces", {"metadata": {"name": BENCH}})
         accounts = f"/api/v1/namespaces/{BENCH}/serviceaccounts"
@@ -213,10 +214,11 @@ class Site(ExitStack):
             address = self.workers.address(number)
             flags = ["--engine=vllm", f"--engine-url=http://127.0.0.1:{port}", f"--base-model={BASE_MODEL}"]
             flags += [f"--host={address}", "--cache-dir=cache", "--no-base-search"]
-            flags += ["--host-slots=32", "--batch-slots=8", "--versioned-names"]
+            flags += ["--host-slots=32", "--versioned-names", *options]
             flags += ["--agent-auth", f"--operator-account={BENCH}/operator", "--gateway-account=gateway"]
             flags += [f"--kubeconfig={self.kubeconfig}", f"--namespace={BENCH}"]
-            agents.append(self.serve(f"agent-{number}", f"http://{address}:9090/health", self.program, "agent", *flags))
+            health_url = f"http://{address}:9090/health"
+            agents.append(self.serve(f"agent-{number}", health_url, self.agent_program, "agent", *flags))
             pods.append(kubelet.create_worker_pod(self.workers.pod(number), address, BASE_MODEL))
         api.create(f"/apis/discovery.k8s.io/v1/namespaces/{BENCH}/endpointslices", endpoint_slice(pods))
         return agents
@@ -245,9 +247,9 @@ class Site(ExitStack):
         ]
         subprocess.run([TOOLS / "model_load", "create", *flags], check=True, stdout=subprocess.DEVNULL)
 
-    def start_dynamod(self, name: str, sources: str, models: int) -> Proxy:
+    def start_dynamod(self, name: str, sources: str, models: int, agent_flags: Sequence[str] = BATCH_SLOTS) -> Proxy:
         """All of its processes, in front of engines that are running."""
-        agents = self.start_agents(self.start_api_server())
+        agents = self.start_agents(self.start_api_server(), agent_flags)
         gateway = self.start_gateway()
         if models:
             self.start_operator()

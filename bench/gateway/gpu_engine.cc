@@ -256,6 +256,11 @@ int main(int argc, char** argv) {
   app.add_option("--port", options.port)->required();
   app.add_option("--base-model", options.base)->required();
   app.add_option("--cache-tokens", options.gpu.cache_tokens);
+  app.add_option("--sequences", options.gpu.sequences);
+  app.add_option("--batch-slots", options.gpu.batch_slots);
+  app.add_option("--step-us", options.gpu.step_us, "the time of a step without tokens");
+  app.add_option("--token-us", options.gpu.token_us, "for each token that a step computes");
+  app.add_option("--context-us", options.gpu.context_us, "for each token that a step reads");
   app.add_flag("--sparse", options.is_sparse, "stream only the first and the last token");
   app.add_flag("--instant", options.is_instant, "answer at once, or stream a token every 10 ms");
   CLI11_PARSE(app, argc, argv);

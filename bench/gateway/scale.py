@@ -41,7 +41,6 @@ class Scenario:
     engines: int = 1
     adapters: int = 0
     engine_flags: tuple[str, ...] = ()
-    may_fail: bool = False
 
 
 def mean(run: Run) -> float:
@@ -67,7 +66,6 @@ SCENARIOS = {
     "long": Scenario("long answers in a full KV cache: tokens a second", "--clients=400 --prompt=300 --output=700 --spread=0.5", 45, tokens, 15, engine_flags=("--cache-tokens=150000",)),
     "contexts": Scenario("900 unstreamed prompts of 128 kB: the number that run", "--clients=900 --count=900 --ramp=5 --shared=32000 --prompt=20 --output=1000000 --whole=1", 25, lambda run: run.running, engines=4, engine_flags=ROOMY),
     "memory": Scenario("3,000 open streams: KiB for each", "--clients=3000 --count=3000 --ramp=4 --prompt=100 --output=1000000", 12, lambda run: run.kibibytes / run.running, engines=4, engine_flags=ROOMY),
-    "overload": Scenario("ten times the capacity, with clients that wait 20 s: answers a second", "--rate=210 --prompt=1000 --output=150 --spread=0.3 --whole=1 --patience=20", 130, lambda run: run.outcomes.get("200", 0) / 50, 80, may_fail=True),
 }  # fmt: skip
 
 
@@ -120,7 +118,8 @@ def run(name: str, way: Way, scenario: Scenario, seed: int) -> Run:
         after, grown = way.counters(), way.kibibytes() - memory
         report = json.loads(client.communicate()[0])
     outcomes = report.pop("outcomes")
-    if set(outcomes) - {"200"} and not scenario.may_fail:
+    del report["answered_tokens"]
+    if set(outcomes) - {"200"}:
         raise SystemExit(f"{name}: unexpected answers {outcomes} for {scenario.title}")
     rates = {key: (after[key] - before[key]) / measured for key in after}
     return Run(report, outcomes, rates, after["vllm:num_requests_running"], grown)

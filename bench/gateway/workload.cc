@@ -25,7 +25,7 @@ constexpr std::size_t kQuestionTokens = 100;
 
 struct Workload {
   std::string url;
-  std::vector<std::string> models;  // their popularity follows Zipf's law
+  std::vector<std::string> models;  // their popularity follows Zipf's law, unless `is_even`
   double rate = 0;                  // conversations a second, as a Poisson process; or else
   std::size_t clients = 0;          // each starts one when its last has ended
   double ramp = 0;                  // seconds over which the clients start
@@ -37,8 +37,10 @@ struct Workload {
   double output = 100;
   double spread = 0;  // sigma of the lognormal distribution of both
   int turns = 1;
-  double think = 0;     // mean seconds between turns
-  double patience = 0;  // seconds after which a client gives up; 0 is never
+  double think = 0;      // mean seconds between turns
+  double patience = 0;   // seconds after which a client gives up; 0 is never
+  int retries = 0;       // after a timeout or a 429, as OpenAI's SDK makes them
+  bool is_even = false;  // models are equally popular, and sizes uniform within `spread`
   bool is_whole = false;
   bool names_session = false;
   std::uint64_t seed = 0;
@@ -61,11 +63,12 @@ class Clients {
         transport_(transport),
         url_(std::move(url)),
         load_(std::move(load)),
+        began_at_(clock.now()),
         counted_from_(clock.now() + from_seconds(load_.warm_up)),
         tasks_(executor) {
     std::vector<double> weights;
     while (weights.size() < load_.models.size())
-      weights.push_back(1.0 / static_cast<double>(weights.size() + 1));
+      weights.push_back(load_.is_even ? 1 : 1.0 / static_cast<double>(weights.size() + 1));
     popularity_ = {weights.begin(), weights.end()};
   }
 
@@ -91,6 +94,7 @@ class Clients {
     return {{"mean_ms", sum / static_cast<double>(first_tokens_.size())},
             {"p90_ms", percentile(90)},
             {"p99_ms", percentile(99)},
+            {"answered_tokens", json::value_from(answered_tokens_)},
             {"outcomes", json::value_from(outcomes_)}};
   }
 
@@ -133,7 +137,9 @@ class Clients {
     std::mt19937_64 random((load_.seed << 32U) + number + 1);
     const auto size = [this, &random](double mean) {
       const double factor =
-          std::exp(load_.spread * (std::normal_distribution()(random) - (load_.spread / 2)));
+          load_.is_even
+              ? 1 + (load_.spread * std::uniform_real_distribution(-1.0, 1.0)(random))
+              : std::exp(load_.spread * (std::normal_distribution()(random) - (load_.spread / 2)));
       return static_cast<std::size_t>(std::max(mean * std::min(factor, 8.0), 1.0));
     };
     const std::string& model = load_.models[popularity_(random)];
@@ -141,24 +147,43 @@ class Clients {
     add_text(prompt, size(load_.prompt), random);
     for (int turn = 1;; ++turn) {
       const std::size_t output = size(load_.output);
-      http::Request request{
-          .method = "POST",
-          .target = "/v1/chat/completions",
-          .headers = {{"Authorization", "Bearer sk-bench"}, {"Content-Type", "application/json"}},
-          .body = http::text_body(fmt::format(
-              R"({{"messages":[{{"role":"user","content":"{}"}}],"max_tokens":{},"stream":{},"model":"{}"}})",
-              prompt, output, !load_.is_whole, model))};
-      if (load_.names_session)
-        request.headers.set("x-session-id",
-                            load_.models.size() > 1 ? model : std::to_string(number));
-      const Result<int> status = co_await ask(std::move(request));
+      const std::string body = fmt::format(
+          R"({{"messages":[{{"role":"user","content":"{}"}}],"max_tokens":{},"stream":{},"model":"{}"}})",
+          prompt, output, !load_.is_whole, model);
+      const std::string session = load_.models.size() > 1 ? model : std::to_string(number);
+      const Result<int> status = co_await ask_with_retries(body, session);
       if (is_over_) co_return fail(Error::Kind::kCancelled, "the time is over");
       const char* failure = !status && status.error().is_timeout() ? "abandoned" : "broken";
       if (clock_.now() >= counted_from_) ++outcomes_[status ? std::to_string(*status) : failure];
+      if (status == 200) count_answer(output);
       if (turn == load_.turns || status != 200) co_return Result<>();
       add_text(prompt, output + kQuestionTokens, random);
       co_await clock_.sleep_for(
           from_seconds(load_.think * std::exponential_distribution()(random)));
+    }
+  }
+
+  void count_answer(std::size_t tokens) {
+    const auto second =
+        static_cast<std::size_t>((clock_.now() - began_at_) / std::chrono::seconds(1));
+    answered_tokens_.resize(second + 1);
+    answered_tokens_[second] += tokens;
+  }
+
+  // The pauses are the SDK's backoff, and the Retry-After for clients that wait about 5 s.
+  Async<int> ask_with_retries(std::string body, std::string session) {
+    for (int retry = 0;; ++retry) {
+      http::Request request{
+          .method = "POST",
+          .target = "/v1/chat/completions",
+          .headers = {{"Authorization", "Bearer sk-bench"}, {"Content-Type", "application/json"}},
+          .body = http::text_body(body)};
+      if (load_.names_session) request.headers.set("x-session-id", session);
+      const Result<int> status = co_await ask(std::move(request));
+      const bool has_timed_out = !status && status.error().is_timeout();
+      if (retry == load_.retries || is_over_ || (!has_timed_out && status != 429)) co_return status;
+      const double pause = has_timed_out ? 0.5 * std::pow(2, retry) : 3;
+      co_await clock_.sleep_for(from_seconds(pause));
     }
   }
 
@@ -180,12 +205,14 @@ class Clients {
   http::Transport& transport_;
   Url url_;
   Workload load_;
+  SteadyTime began_at_;
   SteadyTime counted_from_;
   std::discrete_distribution<std::size_t> popularity_;
   std::size_t begun_ = 0;
   bool is_over_ = false;
   std::vector<double> first_tokens_;
   std::map<std::string, std::size_t> outcomes_;
+  std::vector<std::size_t> answered_tokens_;  // of the answers that have ended in each second
   TaskGroup tasks_;
 };
 
@@ -222,6 +249,8 @@ int main(int argc, char** argv) {
   app.add_option("--turns", load.turns)->check(CLI::PositiveNumber);
   app.add_option("--think", load.think, "mean seconds between turns");
   app.add_option("--patience", load.patience, "seconds after which a client gives up");
+  app.add_option("--retries", load.retries, "after a timeout or a 429");
+  app.add_option("--even", load.is_even, "equally popular models, and sizes within the spread");
   app.add_option("--whole", load.is_whole, "do not stream");
   app.add_option("--names-session", load.names_session,
                  "x-session-id is the model or conversation");

@@ -58,7 +58,8 @@ def test_the_reference_lists_every_metric():
     in_code = {name for text in sources for name in re.findall(r'"(dynamo(?:d|_operator)_[a-z_]+)"', text)}
     listed = set(re.findall(r"^\| `(dynamo\w+)`", (ROOT / "docs/reference/metrics.md").read_text(), re.M))
     prefixes = {text for text in in_code if text.endswith("_") and any(name.startswith(text) for name in listed)}
-    assert in_code - prefixes == listed
+    python_modules = {"dynamod_cpu_lora"}
+    assert in_code - prefixes - python_modules == listed
 
 
 def test_the_reference_lists_every_annotation_and_label():

@@ -88,7 +88,7 @@ void SimNet::close(const std::string& address) {
 }
 
 void SimNet::break_connections(const std::string& address) {
-  const auto connections = std::exchange(hosts_[address].connections, {});
+  const auto connections = hosts_[address].connections;  // They stay open() until their callers end.
   for (const auto& weak : connections) {
     if (const auto connection = weak.lock()) connection->snap();
   }

@@ -173,6 +173,9 @@ void ColdFleet::kill_agent(const std::string& pod) {
   if (!one.agent) return;
   cluster.net.close(address_of(pod));
   (void)cluster.loop.await(one.agent->server.abandon());
+  // An answer that is still on its way refers to the agent's file server.
+  EXPECT_TRUE(cluster.loop.run_until([&] { return cluster.net.open(address_of(pod)) == 0; },
+                                     std::chrono::seconds(1)));
   cluster.loop.settle();
   one.agent.reset();
 }

@@ -58,8 +58,17 @@ jobs:
       artifact: site
       path: build/site
 
+  checks:
+    needs: version
+    permissions:
+      contents: read
+    uses: ./.github/workflows/debian.yml
+    with:
+      command: .ci/run
+      privileged: true
+
   registry:
-    needs: [version, dist, site] # Nothing is published unless everything was built.
+    needs: [version, dist, site, checks] # Nothing is published unless everything was built and tested.
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     permissions:

@@ -10,7 +10,7 @@ add_executable(sim_test
 target_include_directories(sim_test PRIVATE ${CMAKE_SOURCE_DIR}/tests)
 target_link_libraries(sim_test PRIVATE dynamod_controllers_model dynamod_testing GTest::gmock_main)
 dynamod_compile(sim_test)
-# The longest test program runs in shards, which start first, so that no processor is idle at the end.
+# This long test program runs in shards, which start early, so that no processor is idle at the end.
 foreach(shard RANGE 3)
   add_test(NAME sim/operator/${shard} COMMAND sim_test)
   set_tests_properties(sim/operator/${shard} PROPERTIES

@@ -12,6 +12,6 @@ target_link_libraries(gateway_sim_test PRIVATE
   GTest::gmock_main)
 dynamod_compile(gateway_sim_test)
 add_test(NAME sim/gateway COMMAND gateway_sim_test)
-# One seed keeps `make test` short. Run the program itself for more.
-set_tests_properties(sim/gateway PROPERTIES TIMEOUT 900 ENVIRONMENT DYNAMOD_SIM_SEEDS=1)
+# One seed keeps `make test` short. Run the program itself for more. It is the longest test, so it starts first.
+set_tests_properties(sim/gateway PROPERTIES TIMEOUT 900 COST 200 ENVIRONMENT DYNAMOD_SIM_SEEDS=1)
 dynamod_core_test(gateway_sim_test sim/gateway)

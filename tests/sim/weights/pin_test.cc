@@ -1,7 +1,10 @@
 // The life of a base model's object: its pin through overwrites, edits and restores, and its end.
+#include <utility>
+
 #include <fmt/format.h>
 
 #include "base/document/json_fields.h"
+#include "kinds/names.h"
 #include "sim/weights/cold_fleet.h"
 
 namespace dynamod::sim {
@@ -64,6 +67,7 @@ TEST_P(Pins, APodThatNamesAnAdapterLeavesItsStatusAlone) {
   cluster.run_for(1min);
   EXPECT_EQ(pod_condition("w-0"), "False WeightsNotFound");
   EXPECT_FALSE(cluster.model("model")->status.weights);
+  EXPECT_FALSE(cluster.model("model")->metadata.has_finalizer(kinds::kWeightsFinalizer));
 }
 
 TEST_P(Pins, AWrongSourceCanBeCorrectedUntilItIsPinned) {
@@ -82,11 +86,14 @@ TEST_P(Pins, AnOverwrittenSourceChangesNothing) {
   add_pod();
   ASSERT_TRUE(all_start());
   for (const std::string& pod : pod_names()) delete_pod(pod);
+  // The first pod has read the model, and the second has copied it. Probes add a few bytes.
+  EXPECT_EQ(std::exchange(bucket.shard_bytes, 0) / all_shard_bytes(), 1);
   const std::string late = add_pod();
   ASSERT_TRUE(reaches("DigestMismatch"));
   cluster.run_for(30min);
   EXPECT_FALSE(is_ready(late));
-  EXPECT_LE(bucket.shard_bytes, 6 * all_shard_bytes());  // the retries become rare
+  // The last pod tries once, and again after pauses of 15 s, 2 min and 16 min.
+  EXPECT_LE(bucket.shard_bytes / all_shard_bytes(), 4);
   EXPECT_EQ(weights().digest, pinned.digest);
   EXPECT_EQ(weights().revision, pinned.revision);
 }

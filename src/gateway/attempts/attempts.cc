@@ -181,7 +181,9 @@ Task<std::optional<Answer>> Attempts::on_shortage(Shortage shortage) {
   const bool is_canarys_error =
       error_ && error_result_ == AttemptResult::kBroken && !policy_.has_missed_load();
   if (may_fall_back() && !is_canarys_error) {
-    exchange_.record.fail_canary();
+    // An overload says nothing about the canary.
+    if (!error_ || !placement::is_overload_refusal(error_->response.headers))
+      exchange_.record.fail_canary();
     exchange_.target.choice = VersionChoice::kStable;
     co_return std::nullopt;
   }

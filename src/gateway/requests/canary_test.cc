@@ -233,6 +233,15 @@ TEST_F(GatewayCanaryTest, AnEnginesErrorFallsBackIfNoOtherWorkerCanLoadTheCanary
   EXPECT_EQ(counts("canary"), "1 1 0");
 }
 
+TEST_F(GatewayCanaryTest, AnOverloadIsNoErrorOfTheCanary) {
+  start();
+  Reply overloaded = refusal(429, "busy");
+  overloaded.headers.add("x-dynamod-cause", "overloaded");
+  worker_.replies = {overloaded};
+  EXPECT_EQ(outcome(chat("a")), "200 stable");
+  EXPECT_EQ(counts("canary"), "0 0 0");
+}
+
 TEST_F(GatewayCanaryTest, AnAbortTakesEffectWithoutTheOperator) {
   start();
   Reply late = refusal(503, "elsewhere");

@@ -45,7 +45,7 @@ class RelayedBody final : public http::PouringBody {
     if (!is_stream_) options_.prefill.reset();
     // The engine has done its work, whether or not the client reads the rest.
     if (!is_stream_ && answer.status < 300 && !options_.keep_lease) end_ticket_as(kAnswered);
-    if (answer.status >= 300 || options_.keep_lease) end_ticket_as(kOther);
+    if (options_.keep_lease) end_ticket_as(kOther);
     if (is_stream_ && options_.is_direct) route_ = options_.route;
     const AnswerFormat format = is_stream_ ? AnswerFormat::kEvents : AnswerFormat::kJson;
     // The gateway reads the usage for the bill. Here only the fair queue needs it.

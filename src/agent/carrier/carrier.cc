@@ -12,10 +12,12 @@
 #include "agent/carrier/stage_reporter.h"
 #include "agent/carrier/wait_record.h"
 #include "agent/progress/probe_gate.h"
+#include "base/text/number.h"
 #include "base/with_timeout.h"
 #include "http/buffered_body.h"
 #include "http/client/content_length.h"
 #include "protocol/engines/watch_rules.h"
+#include "protocol/inference/client_id.h"
 #include "protocol/inference/prompt_reader.h"
 #include "protocol/inference/request_body.h"
 #include "protocol/inference/response_id.h"
@@ -61,6 +63,14 @@ std::expected<CarriedRequest, ApiError> read_wanted(
   }
   if (!field) wanted->model.clear();
   return *std::move(wanted);
+}
+
+// Direct calls and gateways of older releases name no client.
+placement::ClientId read_client(const http::Request& request, std::string_view model,
+                                bool is_stream) {
+  const auto named = parse_number<placement::ClientId>(
+      request.headers.find(placement::kClientHeader).value_or(""));
+  return named ? *named : inference::identify_client(request, model, is_stream);
 }
 
 http::Response adapter_not_applied(const inference::Route& route) {
@@ -153,6 +163,7 @@ struct Carrier::Call {
   std::string response_tag;
   std::string move_id;
   bool has_moved = false;
+  placement::ClientId client = 0;
   Upload body;
   http::Reservation memory;  // for the open request
   StageReporter* stages = nullptr;
@@ -252,6 +263,7 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
   const bool is_unbatchable = engines::is_unbatchable(options_.kind, body->bytes);
   const bool adds_key =
       !is_direct && options_.direct_calls == DirectCalls::kServed && options_.api_key;
+  const placement::ClientId client = read_client(request, wanted->model, facts->is_stream);
   Call call{.route = route,
             .is_direct = is_direct,
             .wanted = *std::move(wanted),
@@ -263,6 +275,7 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
             .response_tag = is_direct ? "" : request.headers.get(placement::kResponseTagHeader),
             .move_id = request.headers.get(placement::kMoveHeader),
             .has_moved = !is_direct && request.headers.find(placement::kQueuedHeader),
+            .client = client,
             .body = Upload(*std::move(body), stages),
             .memory = *std::move(memory),
             .stages = &stages,
@@ -295,7 +308,7 @@ Task<http::Response> Carrier::forward(Call* call) {
     if (options_.engine.scheme == "https") call->stages->enter(placement::Stage::kAtEngine);
     Result<http::Response> answer = co_await send(*call, turn->engine_model, adapter);
     const bool has_failed =
-        answer ? answer->status >= 400 : answer.error().kind != Error::Kind::kCancelled;
+        answer ? answer->status >= 300 : answer.error().kind != Error::Kind::kCancelled;
     if (turn->options.ticket && has_failed)
       turn->options.ticket->end_as(placement::Ending::Kind::kOther);
     if (answer && answer->status >= 400) {
@@ -407,7 +420,8 @@ std::shared_ptr<Admission::Ticket> Carrier::enter_queue(const Call& call, const 
       .tokens = static_cast<double>(inference::estimated_tokens(bytes)),
       .has_caused_load = lease.load() != LoadKind::kHit,
       .is_stream = call.facts.is_stream,
-      .has_waited = call.has_moved || call.queued > Duration::zero()};
+      .has_waited = call.has_moved || call.queued > Duration::zero(),
+      .client = call.client};
   const Admission::Ticket::Details details{
       .prompt_tokens = inference::estimated_tokens(call.prompt.size_bytes),
       .move_id = call.move_id};

@@ -34,8 +34,7 @@ Admission::Ticket::Ticket(Admission& admission, const FairQueue::Request& reques
     : admission_(admission),
       arrived_(admission.clock_.now()),
       overload_(admission.queue_.overload_of(request, arrived_)),
-      details_(std::move(details)),
-      is_stream_(request.is_stream) {
+      details_(std::move(details)) {
   if (overload_) {
     state_ = State::kRefused;
     admission_.shed_metric_.add();
@@ -145,7 +144,7 @@ void Admission::start_requests() {
 void Admission::end_wait(FairQueue::Handle entry, Ticket::State state) {
   Ticket& ticket = *waiting_.extract(entry->id).mapped();
   ticket.state_ = state;
-  if (state == Ticket::State::kAdmitted && ticket.is_stream_) {
+  if (state == Ticket::State::kAdmitted && entry->is_stream) {
     ticket.stream_.emplace(streams_);
     ticket.silent_stream_.emplace(silent_streams_);
   }
@@ -223,13 +222,9 @@ Task<Duration> Admission::sample() {
     co_return kAfterFailurePause;
   }
   const std::optional<placement::EngineQueue> gauges = reading->signals.queue();
-  const worker::EngineCounters counters = reading->signals.counters();
-  const bool has_moved =
-      has_output_ || gauges != last_gauges_ || counters.tokens != last_counters_.tokens;
-  if (counters.tokens) queue_.note_progress(has_output_ || counters != last_counters_, now);
-  has_output_ = false;
-  last_gauges_ = gauges;
-  last_counters_ = counters;
+  const auto [has_moved, has_worked] =
+      movement_.update(reading->signals, std::exchange(has_output_, false));
+  if (has_worked) queue_.note_progress(*has_worked, now);
   sampled_at_ = now;
   window_.update({gauges, has_moved, in_flight, has_backlog()}, now);
   is_growing_ = gauges && gauges->waiting == 0;

@@ -19,6 +19,7 @@
 #include "protocol/inference/usage_reader.h"
 #include "protocol/placement/queue/admission_window.h"
 #include "protocol/placement/queue/fair_queue.h"
+#include "protocol/worker/engine_movement.h"
 
 namespace dynamod::agent {
 
@@ -74,7 +75,6 @@ class Admission {
     std::optional<Duration> overload_;
     placement::Ending ending_{placement::Ending::Kind::kClientLeft};
     Details details_;
-    bool is_stream_;
     std::optional<CountGuard<std::size_t>> stream_;  // both once it is admitted
     std::optional<CountGuard<std::size_t>> silent_stream_;
     double charged_ = 0;  // by note_output()
@@ -116,8 +116,7 @@ class Admission {
   placement::AdmissionWindow window_;
   std::map<std::uint64_t, Ticket*> waiting_;  // by the entry's ID
   std::map<std::string, Ticket*, std::less<>> movable_;
-  std::optional<placement::EngineQueue> last_gauges_;
-  worker::EngineCounters last_counters_;
+  worker::EngineMovement movement_;
   SteadyTime sampled_at_{};  // or when the sampling began
   std::size_t streams_ = 0;  // in the engine
   std::size_t silent_streams_ = 0;

@@ -101,7 +101,6 @@ class AgentDispatcher::BacklogWatch {
 };
 
 Task<AttemptOrShortage> AgentDispatcher::attempt(WorkerQuery query, SteadyTime hold_end) {
-  if (!first_attempt_at_) first_attempt_at_ = services_.clock.now();
   query.prompt = &exchange_.prompt;
   query.is_movable = exchange_.streams_first_token;
   std::expected<Assignment, Shortage> chosen = choose_worker(query);
@@ -164,23 +163,14 @@ AttemptOrShortage AgentDispatcher::wait_or_refuse(Assignment assignment) {
   return std::unexpected(Shortage::kTurn);
 }
 
-// A refusal for overload must be prompt, so a request that has waited is queued instead.
-std::optional<Duration> AgentDispatcher::earlier_wait() const {
-  const SteadyTime now = services_.clock.now();
-  const Duration waited = now - first_attempt_at_.value_or(now);
-  return waited >= kBacklogCheckInterval ? std::optional(waited) : std::nullopt;
-}
-
 // A wait for a load says nothing about the engine, so such a request passes the queue by.
 bool AgentDispatcher::takes_turn(const Assignment& assignment) {
   const Worker& worker = *assignment.worker();
   if (exchange_.ticket || worker.sheds_load || assignment.is_loading() ||
       !inference::runs_model(exchange_.route->operation))
     return true;
-  placement::FairQueue::Request request = queue_request();
-  request.has_waited = earlier_wait().has_value();
   exchange_.ticket = std::make_unique<GatewayQueue::Ticket>(services_, worker.queue,
-                                                            std::move(request), std::nullopt);
+                                                            queue_request(), std::nullopt);
   return exchange_.ticket->has_turn();
 }
 
@@ -240,6 +230,8 @@ http::Request AgentDispatcher::prepare(const Worker& worker, Duration hold) cons
   http::Request request = upstream_request();
   add_carry_headers(request.headers, exchange_.target, Fetch::kAllowed, hold);
   add_tenant_headers(request.headers, exchange_.tenant.get());
+  if (worker.sheds_load)
+    request.headers.add(std::string(placement::kClientHeader), std::to_string(client()));
   request.headers.add(std::string(placement::kReportStagesHeader),
                       std::string(placement::kStagesInBody));
   if (const auto& names = services_.shared.options.forward_headers; !names.empty()) {

@@ -27,9 +27,6 @@ class AgentDispatcher final : public Dispatcher {
   // For a worker whose agent does not shed load. Returns false if the request may not go there now.
   [[nodiscard]] bool takes_turn(const Assignment& assignment);
   [[nodiscard]] AttemptOrShortage wait_or_refuse(Assignment assignment);
-  // Returns how long the request has waited for workers or at others, unless that was only a
-  // moment.
-  [[nodiscard]] std::optional<Duration> earlier_wait() const;
   void on_sent() override;
 
   void on_interim(const http::Headers& headers) override;
@@ -40,7 +37,6 @@ class AgentDispatcher final : public Dispatcher {
   [[nodiscard]] Attempt interpret(Answer answer, SteadyTime hold_end) const;
 
   std::optional<Queued> queued_;
-  std::optional<SteadyTime> first_attempt_at_;
   // Of the current call.
   std::string move_id_;  // "" unless its agent should be told of a move
   const Assignment* assignment_ = nullptr;

@@ -2,15 +2,20 @@
 #include "gateway/attempts/dispatcher.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "gateway/attempts/agent_answer.h"
 #include "gateway/requests/headers.h"
+#include "protocol/inference/client_id.h"
 #include "protocol/placement/refusal.h"
 
 namespace dynamod::gateway {
 
 namespace {
+
+// A refusal for overload must be prompt, so a request that has waited this long is queued instead.
+constexpr Duration kPromptRefusalLimit = std::chrono::milliseconds(250);
 
 Async<> add_copy(DispatchServices* services, Target target, TenantPtr tenant,
                  Assignment assignment) {
@@ -54,6 +59,16 @@ Duration Dispatcher::time_until(SteadyTime end) const {
   return std::max(end - services_.clock.now(), Duration::zero());
 }
 
+std::optional<Duration> Dispatcher::earlier_wait() const {
+  const Duration waited = services_.clock.now() - began_at_;
+  return waited >= kPromptRefusalLimit ? std::optional(waited) : std::nullopt;
+}
+
+placement::ClientId Dispatcher::client() const {
+  return inference::identify_client(exchange_.request, exchange_.target.name(),
+                                    exchange_.is_stream);
+}
+
 placement::FairQueue::Request Dispatcher::queue_request() const {
   const Target& target = exchange_.target;
   const Tenant* tenant = exchange_.tenant.get();
@@ -61,7 +76,9 @@ placement::FairQueue::Request Dispatcher::queue_request() const {
           .weight = tenant != nullptr ? tenant->weight : 1,
           .adapter = target.model ? target.model->version.uid + target.model->version.source : "",
           .tokens = static_cast<double>(inference::estimated_tokens(exchange_.prompt.size_bytes)),
-          .is_stream = exchange_.is_stream};
+          .is_stream = exchange_.is_stream,
+          .has_waited = earlier_wait().has_value(),
+          .client = client()};
 }
 
 Answer Dispatcher::overload_answer(Duration patience) const {

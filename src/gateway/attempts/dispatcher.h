@@ -47,7 +47,10 @@ class Dispatcher : protected CallObserver {
   // All outlive it. `background` runs the calls that outlive the request; `services` outlives those
   // too.
   Dispatcher(DispatchServices& services, Exchange& exchange, TaskGroup& background)
-      : services_(services), exchange_(exchange), background_(background) {}
+      : services_(services),
+        exchange_(exchange),
+        background_(background),
+        began_at_(services.clock.now()) {}
 
   [[nodiscard]] bool on_comment() override;
 
@@ -56,6 +59,10 @@ class Dispatcher : protected CallObserver {
 
   [[nodiscard]] http::Request upstream_request(http::Splice edit = {}) const;
   [[nodiscard]] Duration time_until(SteadyTime end) const;
+  // Returns how long the request has waited for workers, for loads or in other queues, unless that
+  // was only a moment.
+  [[nodiscard]] std::optional<Duration> earlier_wait() const;
+  [[nodiscard]] placement::ClientId client() const;
   // For a GatewayQueue.
   [[nodiscard]] placement::FairQueue::Request queue_request() const;
   // The refusal of such a queue, in the form that an agent gives its own.
@@ -68,6 +75,9 @@ class Dispatcher : protected CallObserver {
   DispatchServices& services_;
   Exchange& exchange_;
   TaskGroup& background_;
+
+ private:
+  SteadyTime began_at_;
 };
 
 // For placement::kEnsurePath.

@@ -145,10 +145,10 @@ void GatewayQueue::release_silent(SteadyTime now) {
 void GatewayQueue::note_ending(placement::Ending::Kind kind, Duration stay, SteadyTime now) {
   using enum placement::Ending::Kind;
   if (departures_ && departures_->patience(now) == Duration::zero()) departures_.reset();
-  if (departures_ && kind == kAnswered) departures_->note_answer(Duration::zero(), now);
+  if (departures_ && kind == kAnswered) departures_->note_answer({}, Duration::zero(), now);
   if (kind != kClientLeft) return;
   if (!departures_) departures_.emplace(now);
-  departures_->note_departure(stay, now);
+  departures_->note_departure({}, stay, now);
 }
 
 void GatewayQueue::start_requests(SteadyTime now) {

@@ -3,7 +3,6 @@
 #include "gateway/queue/standby_window.h"
 
 #include <algorithm>
-#include <utility>
 
 namespace dynamod::gateway {
 
@@ -34,9 +33,7 @@ void discount_slot_waits(placement::EngineQueue& queue, const StandbyWindow::Loa
 std::optional<bool> StandbyWindow::update(const worker::EngineSignals& signals, const Load& load,
                                           SteadyTime now) {
   std::optional<placement::EngineQueue> gauges = queue_with_agent(signals);
-  const worker::EngineCounters counters = signals.counters();
-  const bool has_worked = std::exchange(last_counters_, counters) != counters;
-  const bool has_moved = std::exchange(last_gauges_, gauges) != gauges || has_worked;
+  const auto [has_moved, has_worked] = movement_.update(signals, false);
   engine_size_ = gauges ? placement::EngineSize::kKnown : placement::EngineSize::kUnknown;
   if (gauges) discount_slot_waits(*gauges, load);
   if (!gauges || (gauges->waiting == 0 && !load.has_backlog)) {
@@ -46,7 +43,7 @@ std::optional<bool> StandbyWindow::update(const worker::EngineSignals& signals, 
   } else if (gauges->waiting > placement::reserve_for(gauges->running)) {
     window_.emplace().update({gauges, true, load.in_flight, load.has_backlog}, now);
   }
-  return counters.tokens ? std::optional(has_worked) : std::nullopt;
+  return has_worked;
 }
 
 void StandbyWindow::note_silence(SteadyTime now) {

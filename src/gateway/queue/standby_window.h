@@ -8,7 +8,7 @@
 
 #include "protocol/placement/queue/admission_window.h"
 #include "protocol/placement/queue/engine_pace.h"
-#include "protocol/worker/engine_signals.h"
+#include "protocol/worker/engine_movement.h"
 
 namespace dynamod::gateway {
 
@@ -38,8 +38,7 @@ class StandbyWindow {
 
  private:
   std::optional<placement::AdmissionWindow> window_;
-  std::optional<placement::EngineQueue> last_gauges_;
-  worker::EngineCounters last_counters_;
+  worker::EngineMovement movement_;
   placement::EngineSize engine_size_ = placement::EngineSize::kKnown;
 };
 

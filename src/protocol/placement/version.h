@@ -59,6 +59,9 @@ inline constexpr std::string_view kResponseTagHeader = "x-dynamod-response-tag";
 // model, with weight 1.
 inline constexpr std::string_view kTenantHeader = "x-dynamod-tenant";
 inline constexpr std::string_view kWeightHeader = "x-dynamod-weight";
+// The gateway's inference::identify_client() in decimal, because an agent cannot see the client's
+// address.
+inline constexpr std::string_view kClientHeader = "x-dynamod-client";
 // On a request that may move to another worker: a random ID for kMovesPath (capabilities.h).
 inline constexpr std::string_view kMoveHeader = "x-dynamod-move";
 

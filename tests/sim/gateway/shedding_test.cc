@@ -70,6 +70,19 @@ TEST_P(SheddingSim, PatientClientsAmongImpatientOnesAreAllAnswered) {
   EXPECT_EQ(seen["patient"].lost(), 0);
 }
 
+TEST_P(SheddingSim, AProgramThatJoinsARefusedTenantIsAnswered) {
+  const Client client = impatient();
+  offer(client, 7 * capacity(), (5 * client.patience) + 10s);
+  run_for(5 * client.patience);
+  seen.clear();
+  offer({.tenant = "loud", .streams = client.streams, .group = "job", .user_agent = "job"},
+        capacity() / 2, 10s);
+  finish();
+  EXPECT_GT(seen["loud"].refused, 0);
+  EXPECT_GT(seen["job"].answered, 15);
+  EXPECT_EQ(seen["job"].lost(), 0);
+}
+
 DYNAMOD_SIM_WORKLOAD(SheddingSim);
 
 // The order of arrival serves all of these, so none may lose an answer.

@@ -114,10 +114,11 @@ Async<int> LoadTest::exchange(Client client) {
                           {"max_tokens", kTokensPerSecond},
                           {"ignore_eos", true}};
   const std::string id = fmt::format("{}-{}-{}", client.mark, client.tenant, ++sent_);
-  http::Request request{"POST",
-                        "/v1/completions",
-                        {{"x-api-key", client.tenant}, {"x-request-id", id}},
-                        http::text_body(encode_json(body))};
+  http::Request request{
+      "POST",
+      "/v1/completions",
+      {{"x-api-key", client.tenant}, {"x-request-id", id}, {"user-agent", client.user_agent}},
+      http::text_body(encode_json(body))};
   const GatewayProcess* chosen = all[environment.below(all.size())];
   const Url gateway = url_of(chosen->address());
   RequestEntry entry(environment, client.model, chosen->name());

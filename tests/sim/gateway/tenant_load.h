@@ -26,6 +26,7 @@ class LoadTest : public ClusterTest {
     std::string model = "all";
     Duration patience_max = {};  // if set, each request has a random patience up to this
     int retries = 0;             // as an SDK makes them
+    std::string user_agent = "sdk";
   };
 
   // What a group's clients have seen, for each attempt.

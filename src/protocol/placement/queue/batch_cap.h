@@ -23,9 +23,10 @@ class BatchCap {
 
  private:
   std::optional<double> size_;
-  Duration timeout_ = {};  // the run of the latest client that has lowered the cap
+  Duration timeout_ = {};  // the stay of the latest client that has lowered the cap
   SteadyTime lowered_at_ = {};
-  double used_ = 0;  // the part of that timeout which the recent answers took
+  unsigned answers_ = 0;  // that `used_` is the mean of
+  double used_ = 0;       // the part of that timeout which the recent answers took
 };
 
 }  // namespace dynamod::placement

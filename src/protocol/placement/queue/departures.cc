@@ -2,6 +2,7 @@
 #include "protocol/placement/queue/departures.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 namespace dynamod::placement {
@@ -10,9 +11,13 @@ namespace {
 
 // A cancelled group falls into one round, while timeouts go on in all of them.
 constexpr int kRoundsPerStay = 16;
+constexpr Duration kRoundMax = std::chrono::milliseconds(500);
 constexpr unsigned kOverloadedRounds = 4;
 // The rate of starts is measured over at most this many.
 constexpr std::size_t kMeasuredStartsMax = 1024;
+
+constexpr double kAveragedRequests = 32;
+constexpr double kPatientAnswersMin = 0.5;
 
 // Fewer requests are no standing queue.
 constexpr std::size_t kStandingQueueMin = 9;
@@ -24,9 +29,18 @@ constexpr int kArrivalsPerStart = 3;
 
 }  // namespace
 
-void Departures::note_departure(Duration stay, SteadyTime now) {
+void Departures::note_departure(ClientId client, Duration stay, SteadyTime now) {
+  // Patient requests wait for the patience. If each one that is cancelled or late raised it, they
+  // would soon all wait for their own timeout.
+  if (is_overloaded(now) && is_outlasted_by(stay, now)) {
+    patient_answers_ -= patient_answers_ / kAveragedRequests;
+    if (patient_answers_ > kPatientAnswersMin) return;
+  }
+  Client& known = record_of(client);
+  newcomers_ += ((known.has_left_lately(stay, now) ? 0 : 1) - newcomers_) / kAveragedRequests;
+  known.note_departure(stay, now);
+  all_clients_.note_departure(stay, now);
   const Memory memory{stay, now + (2 * stay)};
-  last_at_ = now;
   usual_stay_ += usual_stay_ == Duration::zero() ? stay : (stay - usual_stay_) / 8;
   if (memory.until >= lasting_stay_.until) lasting_stay_ = memory;
   if (now >= longest_stay_.until || stay >= longest_stay_.time) longest_stay_ = memory;
@@ -40,15 +54,16 @@ void Departures::note_arrival(SteadyTime now) {
   arrivals_paid_at_ = std::clamp(arrivals_paid_at_, now, now + round_length()) + cost;
 }
 
-void Departures::note_start(Duration queued, SteadyTime now) {
-  note_wait(queued, now);
+void Departures::note_start(ClientId client, Duration queued, SteadyTime now) {
+  note_wait(client, queued, now);
   starts_.push_back(now);
   while (starts_.size() > kMeasuredStartsMax || starts_.front() < now - patience(now))
     starts_.pop_front();
 }
 
-void Departures::note_answer(Duration wait, SteadyTime now) {
-  note_wait(wait, now);
+void Departures::note_answer(ClientId client, Duration wait, SteadyTime now) {
+  if (is_outlasted_by(wait, now)) patient_answers_ += (1 - patient_answers_) / kAveragedRequests;
+  note_wait(client, wait, now);
   end_round_if_due(now);
   ++round_.answers;
 }
@@ -64,7 +79,7 @@ bool Departures::is_overloaded(SteadyTime now) const {
 
 // The margin allows for timeouts that began a moment before the request reached the queue.
 bool Departures::is_outlasted_by(Duration wait, SteadyTime now) const {
-  return 8 * wait > 9 * patience(now);
+  return 16 * wait > 17 * patience(now);
 }
 
 Duration Departures::time_to_start(std::size_t waiting, SteadyTime now) const {
@@ -75,18 +90,41 @@ Duration Departures::time_to_start(std::size_t waiting, SteadyTime now) const {
   return (now - since) / starts * static_cast<Duration::rep>(waiting);
 }
 
-bool Departures::is_hopeless(std::size_t waiting, SteadyTime now) const {
-  if (waiting < kStandingQueueMin || !is_overloaded(now)) return false;
-  const Duration known = patience(now);
-  if (last_at_ - first_at_ < kPatiencesBeforeRefusal * known) return false;
-  // A refusal could hit the next request of a client that waits. But if the patience has grown
-  // beyond its wait, that client may be one of those that give up.
-  if (patient_wait_ > known) return false;
-  return time_to_start(waiting, now) > known && arrivals_paid_at_ > now + round_length();
+bool Departures::is_hopeless(ClientId client, std::size_t waiting, SteadyTime now) const {
+  return waiting >= kStandingQueueMin && is_overloaded(now) && keeps_leaving(client, now) &&
+         time_to_start(waiting, now) > patience(now) && arrivals_paid_at_ > now + round_length();
+}
+
+Departures::Client& Departures::record_of(ClientId client) {
+  Client* const known = clients_.find(client);
+  return known != nullptr ? *known : clients_.put(client);
+}
+
+// A flood of clients that each ask only now and then is judged as one client.
+bool Departures::keeps_leaving(ClientId client, SteadyTime now) const {
+  const Client* const known = clients_.peek(client);
+  return (known != nullptr && known->keeps_leaving(patience(now), now)) ||
+         (newcomers_ > 0.5 && all_clients_.keeps_leaving(patience(now), now));
+}
+
+void Departures::Client::note_departure(Duration stay, SteadyTime now) {
+  if (!has_left_lately(stay, now)) leaves_since = now;
+  left_at = now;
+  if (stay >= patient_wait) patient_wait = {};
+}
+
+bool Departures::Client::has_left_lately(Duration patience, SteadyTime now) const {
+  return left_at >= now - (kPatiencesBeforeRefusal * patience);
+}
+
+// Several programs can have one ID, so a single patient request speaks for all of them.
+bool Departures::Client::keeps_leaving(Duration patience, SteadyTime now) const {
+  return patient_wait == Duration::zero() && has_left_lately(patience, now) &&
+         left_at - leaves_since >= kPatiencesBeforeRefusal * patience;
 }
 
 Duration Departures::round_length() const {
-  return usual_stay_ / kRoundsPerStay;
+  return std::min(usual_stay_ / kRoundsPerStay, kRoundMax);
 }
 
 // A round lasts until the first event after its time, so none is empty, even on a slow engine.
@@ -96,8 +134,10 @@ void Departures::end_round_if_due(SteadyTime now) {
   bad_rounds_ = 2 * ended.departures >= ended.answers ? bad_rounds_ + 1 : 0;
 }
 
-void Departures::note_wait(Duration wait, SteadyTime now) {
-  if (is_outlasted_by(wait, now)) patient_wait_ = std::max(patient_wait_, wait);
+void Departures::note_wait(ClientId client, Duration wait, SteadyTime now) {
+  if (!is_outlasted_by(wait, now)) return;
+  for (Client* known : {&record_of(client), &all_clients_})
+    known->patient_wait = std::max(known->patient_wait, wait);
 }
 
 }  // namespace dynamod::placement

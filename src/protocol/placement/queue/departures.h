@@ -3,11 +3,16 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 
+#include "base/lru_map.h"
 #include "base/system/clock.h"
 
 namespace dynamod::placement {
+
+// Stands for the program that has sent a request; see inference::identify_client().
+using ClientId = std::uint64_t;
 
 // A request's *stay* is its time in the queue and in the engine. The *patience* is the longest stay
 // of the clients that have left lately. Its owner drops the object once the patience is zero.
@@ -16,14 +21,15 @@ class Departures {
   // `now` is the time of the first departure, which the caller then reports.
   explicit Departures(SteadyTime now) : first_at_(now), round_{.began_at = now} {}
 
-  // A client has left after `stay`. It is remembered for twice that time.
-  void note_departure(Duration stay, SteadyTime now);
+  // A client has left after `stay`. It is remembered for twice that time, unless it is one of a few
+  // that leave after outlasting the others.
+  void note_departure(ClientId client, Duration stay, SteadyTime now);
   // A request enters the queue.
   void note_arrival(SteadyTime now);
   // A request goes to the engine, after `queued` in the queue.
-  void note_start(Duration queued, SteadyTime now);
+  void note_start(ClientId client, Duration queued, SteadyTime now);
   // A request was answered, and its client is known to have waited for at least `wait`.
-  void note_answer(Duration wait, SteadyTime now);
+  void note_answer(ClientId client, Duration wait, SteadyTime now);
 
   // Returns zero if no departure is remembered.
   [[nodiscard]] Duration patience(SteadyTime now) const;
@@ -33,8 +39,8 @@ class Departures {
   [[nodiscard]] Duration usual_stay() const { return usual_stay_; }
 
   // Becomes true when one client has left for every two answers, steadily for a quarter of the
-  // usual stay, and stays true while there is a patience. A stopped script or a cancelled group is
-  // a single event, and does not count however large it is.
+  // usual stay or for 2 s, and stays true while there is a patience. A stopped script or a
+  // cancelled group is a single event, and does not count however large it is.
   [[nodiscard]] bool is_overloaded(SteadyTime now) const;
 
   // Whether a client that has waited for `wait` is more patient than those that leave.
@@ -44,10 +50,10 @@ class Departures {
   // none has started lately.
   [[nodiscard]] Duration time_to_start(std::size_t waiting, SteadyTime now) const;
 
-  // Whether a new request should be refused while `waiting` others wait. It should if the overload
-  // has lasted, no client has shown that it waits longer, the queue cannot start within the
-  // patience, and enough fresh requests have just arrived.
-  [[nodiscard]] bool is_hopeless(std::size_t waiting, SteadyTime now) const;
+  // Whether a new request should be refused while `waiting` others wait. It should if its own
+  // client keeps giving up and has never shown that it waits longer, the queue cannot start within
+  // the patience, and enough fresh requests have just arrived.
+  [[nodiscard]] bool is_hopeless(ClientId client, std::size_t waiting, SteadyTime now) const;
 
  private:
   struct Memory {
@@ -55,22 +61,39 @@ class Departures {
     SteadyTime until = SteadyTime::min();
   };
 
+  struct Client {
+    SteadyTime leaves_since = {};
+    SteadyTime left_at = SteadyTime::min();
+    Duration patient_wait = {};  // the longest that has outlasted the patience
+
+    void note_departure(Duration stay, SteadyTime now);
+    [[nodiscard]] bool has_left_lately(Duration patience, SteadyTime now) const;
+    [[nodiscard]] bool keeps_leaving(Duration patience, SteadyTime now) const;
+  };
+
+  // Their records take about as much memory as one open request.
+  static constexpr std::size_t kClientsMax = 512;
+
   struct Round {
     SteadyTime began_at;
     std::size_t departures = 0;
     std::size_t answers = 0;
   };
 
+  [[nodiscard]] Client& record_of(ClientId client);
+  [[nodiscard]] bool keeps_leaving(ClientId client, SteadyTime now) const;
   [[nodiscard]] Duration round_length() const;
   void end_round_if_due(SteadyTime now);
-  void note_wait(Duration wait, SteadyTime now);
+  void note_wait(ClientId client, Duration wait, SteadyTime now);
 
   SteadyTime first_at_;
-  SteadyTime last_at_ = {};
+  LruMap<ClientId, Client> clients_{kClientsMax};
+  Client all_clients_;
+  double newcomers_ = 0;  // the share of the departures whose client had not left lately
   Memory longest_stay_;
   Memory lasting_stay_;  // the stay that is remembered the longest
   Duration usual_stay_ = {};
-  Duration patient_wait_ = {};  // the longest that has outlasted the patience
+  double patient_answers_ = 1;  // the share of the outlasting requests that are answered
   Round round_;
   unsigned bad_rounds_ = 0;           // in a row
   std::deque<SteadyTime> starts_;     // within the last patience

@@ -21,10 +21,11 @@ class DeparturesTest : public ::testing::Test {
 
   void run(Duration time, Tick tick) {
     for (const SteadyTime end = now_ + time; now_ < end; now_ += 100ms) {
-      for (int count = 0; count < tick.departures; ++count) seen_.note_departure(kTimeout, now_);
+      for (int count = 0; count < tick.departures; ++count)
+        seen_.note_departure(client_, kTimeout, now_);
       for (int count = 0; count < tick.answers; ++count) {
-        seen_.note_start(0s, now_);
-        seen_.note_answer(1s, now_);
+        seen_.note_start(client_, 0s, now_);
+        seen_.note_answer(client_, 1s, now_);
       }
       for (int count = 0; count < tick.arrivals; ++count) seen_.note_arrival(now_);
     }
@@ -34,19 +35,20 @@ class DeparturesTest : public ::testing::Test {
 
   // Whether a burst of arrivals is cut short.
   bool refuses(std::size_t waiting) {
-    for (int count = 0; count < 100 && !seen_.is_hopeless(waiting, now_); ++count)
+    for (int count = 0; count < 100 && !seen_.is_hopeless(client_, waiting, now_); ++count)
       seen_.note_arrival(now_);
-    return seen_.is_hopeless(waiting, now_);
+    return seen_.is_hopeless(client_, waiting, now_);
   }
 
+  ClientId client_ = 1;
   SteadyTime now_ = SteadyTime() + 1h;
   Departures seen_{now_};
 };
 
 TEST_F(DeparturesTest, ThePatienceIsTheLongestStayThatIsRemembered) {
-  seen_.note_departure(10s, now_);
-  seen_.note_departure(2s, now_ + 1s);
-  seen_.note_departure(3s, now_ + 19s);
+  seen_.note_departure(client_, 10s, now_);
+  seen_.note_departure(client_, 2s, now_ + 1s);
+  seen_.note_departure(client_, 3s, now_ + 19s);
   EXPECT_EQ(seen_.patience(now_ + 19s), 10s);
   EXPECT_EQ(seen_.patience(now_ + 20s), 3s);
   EXPECT_EQ(seen_.patience(now_ + 25s), 0s);
@@ -75,7 +77,7 @@ TEST_F(DeparturesTest, SteadyDeparturesAreAnOverloadUntilTheyAreForgotten) {
 }
 
 TEST_F(DeparturesTest, OneLongStayDoesNotMaskShortTimeouts) {
-  seen_.note_departure(1min, now_);
+  seen_.note_departure(client_, 1min, now_);
   flood(kTimeout / 2);
   EXPECT_TRUE(seen_.is_overloaded(now_));
   EXPECT_LT(seen_.usual_stay(), kTimeout + 100ms);
@@ -83,7 +85,7 @@ TEST_F(DeparturesTest, OneLongStayDoesNotMaskShortTimeouts) {
 }
 
 TEST_F(DeparturesTest, ASlowEngineNeedsNoMinimalRate) {
-  for (int count = 0; count < 5; ++count) seen_.note_departure(1min, now_ += 20s);
+  for (int count = 0; count < 5; ++count) seen_.note_departure(client_, 1min, now_ += 20s);
   EXPECT_TRUE(seen_.is_overloaded(now_));
 }
 
@@ -93,7 +95,7 @@ TEST_F(DeparturesTest, OnlyALastingOverloadWithALongQueueIsHopeless) {
   flood(200ms);
   EXPECT_FALSE(refuses(30)) << "they start within the patience";
   EXPECT_TRUE(refuses(50));
-  EXPECT_FALSE(seen_.is_hopeless(50, now_ + 100ms)) << "a fresh request is needed";
+  EXPECT_FALSE(seen_.is_hopeless(client_, 50, now_ + 100ms)) << "a fresh request is needed";
 }
 
 TEST_F(DeparturesTest, AShortQueueIsNeverHopeless) {
@@ -104,18 +106,56 @@ TEST_F(DeparturesTest, AShortQueueIsNeverHopeless) {
 
 TEST_F(DeparturesTest, OnePatientClientEndsTheRefusalsForThisOverload) {
   flood(3 * kTimeout);
-  seen_.note_start(kTimeout, now_);
+  seen_.note_start(client_, kTimeout, now_);
   EXPECT_TRUE(refuses(1000));
-  seen_.note_start(kTimeout * 5 / 4, now_);
+  seen_.note_start(client_, kTimeout * 5 / 4, now_);
   flood(100 * kTimeout);
   EXPECT_FALSE(refuses(1000));
 }
 
 TEST_F(DeparturesTest, AWaitIsNotPatientOnceOthersHaveLeftLaterStill) {
-  seen_.note_departure(1s, now_);
-  seen_.note_answer(2s, now_);
+  seen_.note_departure(client_, 1s, now_);
+  seen_.note_answer(client_, 2s, now_);
   flood(3 * kTimeout);
   EXPECT_TRUE(refuses(1000));
+}
+
+TEST_F(DeparturesTest, OnlyAClientThatKeepsLeavingItselfIsRefused) {
+  flood(3 * kTimeout);
+  client_ = 2;
+  EXPECT_FALSE(refuses(1000));
+  flood(kTimeout);
+  EXPECT_FALSE(refuses(1000));
+  flood(2 * kTimeout);
+  EXPECT_TRUE(refuses(1000));
+  client_ = 1;
+  EXPECT_FALSE(refuses(1000)) << "it has not left for a while";
+  flood(kTimeout);
+  EXPECT_FALSE(refuses(1000));
+}
+
+TEST_F(DeparturesTest, AFloodOfClientsThatEachAskOnceIsJudgedAsOne) {
+  for (; client_ < 1500; ++client_) seen_.note_departure(client_, kTimeout, now_ += 10ms);
+  EXPECT_TRUE(refuses(1000));
+  seen_.note_start(0, 2 * kTimeout, now_);
+  EXPECT_FALSE(refuses(1000));
+}
+
+TEST_F(DeparturesTest, APatientClientDoesNotEndTheRefusalsOfAnother) {
+  flood(3 * kTimeout);
+  seen_.note_start(2, 2 * kTimeout, now_);
+  EXPECT_TRUE(refuses(1000));
+}
+
+TEST_F(DeparturesTest, PatientRequestsRaiseThePatienceOnlyIfMostOfThemLeave) {
+  flood(kTimeout);
+  for (int count = 0; count < 400; ++count) {
+    if (count % 3 == 0) seen_.note_departure(2, 6s, now_);
+    seen_.note_answer(2, 6s, now_);
+  }
+  EXPECT_EQ(seen_.patience(now_), kTimeout);
+  for (int count = 0; count < 30; ++count) seen_.note_departure(2, 6s, now_);
+  EXPECT_EQ(seen_.patience(now_), 6s);
 }
 
 }  // namespace

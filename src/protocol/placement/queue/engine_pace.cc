@@ -17,6 +17,9 @@ using namespace std::chrono_literals;
 // The time of a token in a small batch is known after this many, and assumed until then.
 constexpr double kMeasuredTokensMin = 100;
 constexpr double kAssumedTokenSeconds = 0.01;
+// The first answers are the shortest ones. Until this many clients have left, outwaiting them shows
+// nothing.
+constexpr std::uint64_t kDeparturesBeforeGuess = 64;
 // An engine of unknown size may run only this many requests at a time.
 constexpr std::size_t kSmallEngineSequences = 4;
 // With fewer, the time of a stream is mostly that of its prefill.
@@ -24,8 +27,6 @@ constexpr double kStreamTokensMin = 16;
 // The prefill of this many tokens takes about as long as one token of output.
 constexpr double kPromptTokensPerOutputToken = 256;
 
-// Shorter gaps in an engine's counters are normal.
-constexpr Duration kStallMin = 1s;
 // Shorter gaps between answers are chance. Unless clients time out, they may also be long answers.
 constexpr Duration kSilenceWithTimeoutsMin = 4s;
 constexpr Duration kSilenceMin = 30s;
@@ -34,20 +35,30 @@ constexpr int kTimeoutsBetweenTries = 16;
 
 }  // namespace
 
+bool is_same_timeout(Duration stay, Duration other) {
+  return 32 * std::chrono::abs(stay - other) <= stay;
+}
+
 void EnginePace::Average::add(double value, double its_weight) {
   sum = (sum * 15 / 16) + value;
   weight = (weight * 15 / 16) + its_weight;
 }
 
 void EnginePace::note_answer(const Run& run, Tokens tokens) {
+  pause_.note_answer(run, recent_answers());
   answered_at_ = run.ended_at;
   silent_since_ = SteadyTime::max();
   tries_small_batch_ = false;
-  if (was_stalled(run)) return;
+  if (pause_.has_held_up(run)) return;
   answered_.add(1);
   answer_seconds_.add(to_seconds(run.time()));
+  answers_per_second_.add(static_cast<double>(run.batch_at_start), to_seconds(run.time()));
   long_answer_ = std::max(run.time(), long_answer_ - (long_answer_ / 64));
   measure(run, tokens);
+}
+
+PauseWatch::Answers EnginePace::recent_answers() const {
+  return {answered_at_, mean_answer_seconds(), answers_per_second_.mean()};
 }
 
 void EnginePace::measure(const Run& run, Tokens tokens) {
@@ -56,22 +67,25 @@ void EnginePace::measure(const Run& run, Tokens tokens) {
   const double work = tokens.output + (tokens.prompt / kPromptTokensPerOutputToken);
   token_seconds_.add(seconds, work);
   measured_batch_ = run.batch;
+  // A token's time grows at most in proportion to the batch.
+  const double batches = static_cast<double>(run.batch) / static_cast<double>(quick_batch());
+  token_seconds_min_ = std::max(token_seconds_min_, token_seconds_.mean() / std::max(batches, 1.0));
   // A batch that is just growing from a small one still counts as small.
   if (4 * run.batch <= 5 * quick_batch()) small_batch_token_seconds_.add(seconds, work);
 }
 
-BatchVerdict EnginePace::note_departure(const Run& run, Tokens tokens, Duration stay) {
-  if (was_stalled(run)) {
+BatchVerdict EnginePace::note_departure(const Run& run, Tokens tokens) {
+  if (pause_.has_held_up(run)) {
     const bool ends_trial = std::exchange(tries_small_batch_, false);
     return ends_trial ? BatchVerdict::kSmallIsNoUse : BatchVerdict::kUnrelated;
   }
   answered_.add(0);
+  ++departures_;
   // A stream shows its pace even if it does not finish, and then no trial is needed to learn it.
   const bool shows_pace = tokens.output >= kStreamTokensMin;
   if (shows_pace) measure(run, tokens);
   if (shows_pace && !is_slowed()) return BatchVerdict::kUnrelated;
-  const Duration difference = std::chrono::abs(stay - std::exchange(last_stay_, stay));
-  equal_stays_.add(32 * difference <= stay ? 1 : 0);
+  equal_stays_.add(is_same_timeout(run.stay(), std::exchange(last_stay_, run.stay())) ? 1 : 0);
 
   silent_since_ = std::min(silent_since_, std::max(run.began_at, answered_at_));
   const Duration usual_gap = do_most_time_out() ? kSilenceWithTimeoutsMin : kSilenceMin;
@@ -79,13 +93,6 @@ BatchVerdict EnginePace::note_departure(const Run& run, Tokens tokens, Duration 
   const bool is_too_slow = run.batch > quick_batch() && is_slowed() && has_waited_long_enough(run);
   if (is_too_slow) is_small_batch_slow_ = 4 * run.batch <= 5 * kSmallBatchMax;
   return is_too_slow ? BatchVerdict::kTooSlow : BatchVerdict::kUnrelated;
-}
-
-void EnginePace::note_progress(bool has_moved, SteadyTime now) {
-  if (has_moved || !moved_at_) moved_at_ = now;
-  if (now - *moved_at_ < kStallMin) return;
-  stalled_at_ = now;
-  stall_ = now - *moved_at_;
 }
 
 void EnginePace::set_engine_size(EngineSize size) {
@@ -108,16 +115,11 @@ std::size_t EnginePace::quick_batch() const {
   return size_ == EngineSize::kKnown ? kSmallBatchMax : kSmallEngineSequences;
 }
 
-bool EnginePace::was_stalled(const Run& run) const {
-  return stalled_at_ >= run.began_at && 3 * stall_ >= run.time();
-}
-
 std::optional<double> EnginePace::small_batch_token_seconds() const {
   if (small_batch_token_seconds_.weight < kMeasuredTokensMin) return std::nullopt;
   return small_batch_token_seconds_.mean();
 }
 
-// Timeouts end requests at the same age, and people and editors do not.
 bool EnginePace::has_fixed_timeout() const {
   return 3 * equal_stays_.mean() > 1;
 }
@@ -147,8 +149,12 @@ BatchVerdict EnginePace::judge_silence(const Run& run) {
 // If the slowdown is only assumed, the client must have waited for as long as any answer took.
 bool EnginePace::has_waited_long_enough(const Run& run) const {
   const std::optional<double> small = small_batch_token_seconds();
-  double needed = small || has_fixed_timeout() ? answer_seconds_.mean() : to_seconds(long_answer_);
-  if (do_most_time_out()) needed *= small.value_or(kAssumedTokenSeconds) / token_seconds_.mean();
+  const bool is_guess = !small && !has_fixed_timeout();
+  if (is_guess && departures_ < kDeparturesBeforeGuess) return false;
+  double needed = is_guess ? to_seconds(long_answer_) : answer_seconds_.mean();
+  const double assumed =
+      std::max(kAssumedTokenSeconds, std::min(token_seconds_min_, token_seconds_.mean()));
+  if (do_most_time_out()) needed *= small.value_or(assumed) / token_seconds_.mean();
   return to_seconds(run.time()) >= needed;
 }
 

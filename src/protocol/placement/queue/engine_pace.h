@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "base/system/clock.h"
+#include "protocol/placement/queue/pause_watch.h"
 
 namespace dynamod::placement {
 
@@ -17,14 +18,8 @@ inline constexpr std::size_t kSmallBatchMax = 32;
 // the others wait inside the engine, which looks like a slow batch.
 enum class EngineSize : std::uint8_t { kKnown, kUnknown };
 
-// A request's time in the engine, which has just ended.
-struct Run {
-  SteadyTime began_at = {};
-  SteadyTime ended_at = {};
-  std::size_t batch = 0;  // the engine's requests at its start, or at its end if those are more
-
-  [[nodiscard]] Duration time() const { return ended_at - began_at; }
-};
+// Timeouts end requests at the same age, and people and editors do not.
+[[nodiscard]] bool is_same_timeout(Duration stay, Duration other);
 
 // Of a run.
 struct Tokens {
@@ -44,11 +39,17 @@ enum class BatchVerdict : std::uint8_t {
 class EnginePace {
  public:
   void note_answer(const Run& run, Tokens tokens);
-  // `stay` includes the time in the queue.
-  [[nodiscard]] BatchVerdict note_departure(const Run& run, Tokens tokens, Duration stay);
+
+  // Report every client that leaves here first, also one that was still queued. `run` is the
+  // request that shows best what the engine does.
+  void note_loss(const Run& run) { pause_.note_departure(run, recent_answers()); }
+
+  // Judges a client that has spent most of its stay in the engine.
+  [[nodiscard]] BatchVerdict note_departure(const Run& run, Tokens tokens);
+
   // Whether the engine has done any work since the last call. Runs that a stall has held up say
   // nothing about the batch.
-  void note_progress(bool has_moved, SteadyTime now);
+  void note_progress(bool has_moved, SteadyTime now) { pause_.note_progress(has_moved, now); }
 
   void set_engine_size(EngineSize size);
 
@@ -60,10 +61,17 @@ class EnginePace {
   // Whether tokens take clearly longer than in a small batch.
   [[nodiscard]] bool is_slowed() const;
 
+  // Whether a pause of the engine took much of the time from `since` to `now`.
+  [[nodiscard]] bool was_paused(SteadyTime since, SteadyTime now) const {
+    return pause_.explains(since, now);
+  }
+
   [[nodiscard]] bool has_answered_since(SteadyTime time) const { return answered_at_ >= time; }
 
   // Returns about the longest run of the last hundred answers.
   [[nodiscard]] Duration long_answer() const { return long_answer_; }
+
+  [[nodiscard]] double mean_answer_seconds() const { return answer_seconds_.mean(); }
 
  private:
   // A weighted mean of about the last 16 values.
@@ -76,9 +84,9 @@ class EnginePace {
     double weight = 0;
   };
 
+  [[nodiscard]] PauseWatch::Answers recent_answers() const;
   void measure(const Run& run, Tokens tokens);
   [[nodiscard]] std::size_t quick_batch() const;
-  [[nodiscard]] bool was_stalled(const Run& run) const;
   [[nodiscard]] std::optional<double> small_batch_token_seconds() const;
   [[nodiscard]] bool has_fixed_timeout() const;
   [[nodiscard]] bool do_most_time_out() const;
@@ -89,21 +97,22 @@ class EnginePace {
   bool is_small_batch_slow_ = false;  // clients have timed out in one, so the engine is smaller
   Average token_seconds_;
   Average small_batch_token_seconds_;
+  double token_seconds_min_ = 0;    // A small batch cannot be quicker than this.
   std::size_t measured_batch_ = 0;  // of the latest run in token_seconds_
   Average answer_seconds_;
+  Average answers_per_second_;
   Duration long_answer_ = {};
   Average answered_;     // the share of the runs that end with an answer
   Average equal_stays_;  // the share of the departures whose stay equals the one before
   Duration last_stay_ = {};
+  std::uint64_t departures_ = 0;
 
   SteadyTime answered_at_ = SteadyTime::min();
   SteadyTime silent_since_ = SteadyTime::max();  // requests have run since then without an answer
   bool tries_small_batch_ = false;               // because of that silence
   SteadyTime next_try_at_ = SteadyTime::min();
 
-  std::optional<SteadyTime> moved_at_;
-  SteadyTime stalled_at_ = SteadyTime::min();  // the end of the latest stall, as far as is known
-  Duration stall_ = {};                        // its length
+  PauseWatch pause_;
 };
 
 }  // namespace dynamod::placement

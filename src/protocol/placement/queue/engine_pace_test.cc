@@ -15,7 +15,7 @@ class EnginePaceTest : public ::testing::Test {
  protected:
   placement::Run run(Duration time, std::size_t batch) {
     now_ += 10ms;
-    return {now_ - time, now_, batch};
+    return {now_ - time, now_, batch, batch};
   }
 
   // Of 100 tokens each.
@@ -29,7 +29,7 @@ class EnginePaceTest : public ::testing::Test {
 
   BatchVerdict leave(Duration time, std::size_t batch) {
     const placement::Run ended = run(time, batch);
-    const BatchVerdict verdict = pace_.note_departure(ended, {}, time);
+    const BatchVerdict verdict = pace_.note_departure(ended, {});
     cap_.note_departure(ended, verdict, batch);
     return verdict;
   }
@@ -68,6 +68,10 @@ TEST_F(EnginePaceTest, InASlowedEngineOnlyAClientThatOutwaitsTheUsualAnswerCount
 }
 
 TEST_F(EnginePaceTest, WithoutASmallBatchToCompareWithNoAnswerMayHaveTakenLonger) {
+  answer(1, 2s, 200);
+  answer(1, 5s, 200);
+  for (int count = 0; count < 63; ++count)
+    EXPECT_EQ(leave(6s + (count % 3 * 1s), 200), kUnrelated) << "the first answers are short";
   answer(100, 4s, 200);
   answer(1, 9s, 200);
   EXPECT_EQ(leave(6s, 200), kUnrelated);
@@ -119,7 +123,7 @@ TEST_F(EnginePaceTest, AShortGapInTheCountersHidesNoOverload) {
 
 TEST_F(EnginePaceTest, StreamsThatShowAGoodPaceNeedNoTrial) {
   for (int count = 0; count < 1000; ++count)
-    ASSERT_EQ(pace_.note_departure(run(2s, 200), {.output = 100}, 2s), kUnrelated);
+    ASSERT_EQ(pace_.note_departure(run(2s, 200), {.output = 100}), kUnrelated);
 }
 
 TEST_F(EnginePaceTest, OnlyAnEngineOfUnknownSizeIsHeldBelowASmallBatch) {

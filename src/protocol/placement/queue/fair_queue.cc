@@ -22,6 +22,7 @@ FairQueue::Handle FairQueue::add(const Request& request, SteadyTime now) {
               .adapter = nullptr,
               .tokens = std::max(request.tokens, kRequestTokensMin),
               .is_stream = request.is_stream,
+              .client = request.client,
               .added_at = now};
   Tenant& tenant = entry.tenant->second;
   tenant.weight = std::max(request.weight, 1U);
@@ -169,7 +170,8 @@ FairQueue::Handle FairQueue::start(Handle request, SteadyTime now) {
   Tenant& tenant = request->tenant->second;
   --tenant.waiting;
   ++tenant.started;
-  if (tenant.departures) tenant.departures->note_start(now - request->added_at, now);
+  if (tenant.departures)
+    tenant.departures->note_start(request->client, now - request->added_at, now);
   tenant.waiting_since = now;
   tenant.service = std::max(tenant.service, level_);  // waiting for a slot earns no credit either
   tenant.service += request->tokens / tenant.weight;

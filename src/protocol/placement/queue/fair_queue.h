@@ -63,6 +63,12 @@ class FairQueue {
     std::optional<Departures> departures = std::nullopt;
     BatchCap cap = {};
     double own_stops = 0;  // the share of its streams that clients close for reasons of their own
+    // The engine's time for its recent answers, less that for the requests whose clients have left.
+    Duration net_work = {};
+    Duration last_stay = {};                       // of a client that has left
+    SteadyTime unanswered_at = SteadyTime::min();  // A client last left a silent engine then.
+
+    [[nodiscard]] bool closes_streams() const { return own_stops > 0.5; }
   };
 
   struct Adapter {
@@ -87,6 +93,7 @@ class FairQueue {
     Adapters::value_type* adapter;  // null if it needs no slot
     double tokens;
     bool is_stream;
+    ClientId client;
     SteadyTime added_at;
     State state = State::kWaiting;
     SteadyTime started_at = {};
@@ -104,6 +111,7 @@ class FairQueue {
     bool is_stream = false;
     std::size_t slots = 1;    // for its adapter: in front of a fleet, it takes one on each holder
     bool has_waited = false;  // it has given up a place in a queue, so overload does not refuse it
+    ClientId client = 0;
   };
 
   // What the queue does about overload.
@@ -183,7 +191,9 @@ class FairQueue {
 
   // These are in fair_queue_overload.cc.
   void learn(const Entry& entry, Ending ending, SteadyTime now);
-  [[nodiscard]] static bool is_served(const Entry& entry, Ending ending, SteadyTime now);
+  [[nodiscard]] Run run_of(const Entry& entry, SteadyTime now) const;
+  void learn_from_departure(const Entry& entry, const Run& run, Tokens tokens);
+  static void learn_own_stops(const Entry& entry, Ending ending, SteadyTime now);
   static void forget_old_departures(Tenant& tenant, SteadyTime now);
   [[nodiscard]] static bool is_overloaded(const Tenant& tenant, SteadyTime now);
   [[nodiscard]] static bool has_outlasted(const Entry& entry, SteadyTime now);

@@ -33,6 +33,11 @@ TEST(FairQueueLoad, MostOfTheCapacityReachesClientsThatGiveUp) {
       {"ten times, on 4 sequences",
        {.clients = {{.rate = 20, .timeout = 5}}, .sequences = 4},
        0.95},
+      {"beside long answers",
+       {.clients = {{.rate = 40, .timeout = 5, .tokens = 50, .from = 40},
+                    {.pool = 24, .tokens = 1000}},
+        .counted = {50, 110}},
+       0.9},
       {"24 adapters on 4 slots", {.clients = {on_24}, .batch_slots = 4}, 0.7},
       {"a large batch", on_gpu({{.rate = 48, .timeout = 20, .tokens = 150}}), 0.85},
       {"a large batch, in 6 s", on_gpu({{.rate = 48, .timeout = 6, .tokens = 150}}), 0.66},
@@ -68,6 +73,17 @@ TEST(FairQueueLoad, ClientsThatTheOrderOfArrivalServesLoseNoAnswer) {
        {.clients = {{.pool = 96, .timeout = 12}}, .pause = {5, 30}, .counted = {60, 80}}},
       {"patient clients in a flood",
        {.clients = {{.rate = 1}, {.rate = 40, .timeout = 5}}, .sequences = 8}},
+      {"patient clients that join a flood",
+       {.clients = {{.rate = 1, .from = 25}, {.rate = 40, .timeout = 5}},
+        .sequences = 8,
+        .counted = {20, 70}}},
+      {"a trainer that cancels groups in a flood",
+       {.clients = {{.pool = 16, .timeout = 15, .cancel_every = 5}, {.rate = 40, .timeout = 5}},
+        .sequences = 8,
+        .counted = {20, 120}}},
+      {"editors on a full engine",
+       {.clients = {{.rate = 13, .timeout = 5.5},
+                    {.rate = 15, .timeout = 0.4, .timeout_max = 2.5}}}},
       {"another tenant, beside scarce slots",
        {.clients = {{.rate = 1, .timeout = 20, .tokens = 50, .tenant = "b"},
                     {.rate = 64, .timeout = 5, .tokens = 50, .adapters = 24}},
@@ -78,6 +94,24 @@ TEST(FairQueueLoad, ClientsThatTheOrderOfArrivalServesLoseNoAnswer) {
     const LoadModel::Seen seen = LoadModel(load, kShedding, kLoadSeed).seen(0);
     EXPECT_GT(seen.answered, 20) << name;
     EXPECT_EQ(seen.timed_out + seen.refused, 0) << name;
+  }
+}
+
+TEST(FairQueueLoad, APauseCostsNoMoreAnswersThanInTheOrderOfArrival) {
+  for (const LoadClients& clients :
+       {LoadClients{.rate = 45, .timeout = 8}, LoadClients{.pool = 200, .timeout = 8}}) {
+    for (const bool has_counters : {true, false}) {
+      const Load load{.clients = {clients},
+                      .sequences = 128,
+                      .pause = {10, 25},
+                      .counted = {0, 45},
+                      .has_counters = has_counters};
+      const LoadModel::Seen seen = LoadModel(load, kShedding, kLoadSeed).seen(0);
+      EXPECT_GE(seen.answered, LoadModel(load, kInOrder, kLoadSeed).seen(0).answered)
+          << clients.pool << " " << has_counters;
+      EXPECT_GT(seen.timed_out, 100);
+      EXPECT_EQ(seen.refused, 0);
+    }
   }
 }
 

@@ -84,10 +84,10 @@ TEST_F(OverloadedQueueTest, ARequestThatOutlastsTheOthersGoesNextAndEndsTheRefus
   flood(5 * kTimeout);
   EXPECT_EQ(queue_.overload_of({"a"}, now_), kTimeout);
   (void)add();
-  flood(kTimeout + 400ms);
+  flood(kTimeout + 200ms);
   EXPECT_EQ(next_age(), 0s);
   flood(200ms);
-  EXPECT_EQ(next_age(), kTimeout + 600ms);
+  EXPECT_EQ(next_age(), kTimeout + 400ms);
   flood(5 * kTimeout);
   EXPECT_FALSE(is_refused());
 }
@@ -110,10 +110,15 @@ TEST_F(OverloadedQueueTest, NothingIsRefusedOnceTheEngineHasRoom) {
   EXPECT_FALSE(is_refused());
 }
 
-TEST_F(OverloadedQueueTest, NothingIsRefusedWhileTheEngineIsPaused) {
+TEST_F(OverloadedQueueTest, NothingIsRefusedDuringAPauseOrJustAfterIt) {
   is_paused_ = true;
   flood(10 * kTimeout);
   EXPECT_FALSE(is_refused());
+  is_paused_ = false;
+  flood(kTimeout * 3 / 4);
+  EXPECT_FALSE(is_refused());
+  flood(kTimeout);
+  EXPECT_TRUE(is_refused());
 }
 
 TEST_F(OverloadedQueueTest, TheOrderReturnsWhenTheDeparturesAreForgotten) {

@@ -24,6 +24,7 @@ struct LoadClients {
   double cancel_every = 1e9;  // a quarter of their requests is cancelled
   std::string tenant = "a";
   bool closes_streams = false;  // when it has read enough, before the engine ends them
+  double from = 0;              // The first request of `rate` arrives then.
 };
 
 struct Load {
@@ -34,6 +35,7 @@ struct Load {
   std::uint32_t batch_slots = 0;
   std::pair<double, double> pause = {};
   std::pair<double, double> counted = {20, 50};
+  bool has_counters = true;
 
   [[nodiscard]] double step_for(std::size_t batch) const {
     return step + (step_for_each * static_cast<double>(batch));
@@ -55,7 +57,7 @@ class LoadModel {
   LoadModel(Load load, Mode mode, std::uint64_t seed)
       : load_(std::move(load)), mode_(mode), queue_(load_.batch_slots), random_(seed) {
     for (const LoadClients& clients : load_.clients)
-      groups_.push_back({.next_cancel = clients.cancel_every});
+      groups_.push_back({.next_arrival = clients.from, .next_cancel = clients.cancel_every});
     while (now_ < load_.counted.second) step();
   }
 
@@ -96,7 +98,7 @@ class LoadModel {
   void step() {
     const bool is_paused = now_ >= load_.pause.first && now_ < load_.pause.second;
     now_ += load_.step_for(queue_.running());
-    queue_.note_progress(!is_paused, time());
+    if (load_.has_counters) queue_.note_progress(!is_paused, time());
     for (auto call = calls_.begin(); call != calls_.end();) {
       if (call->is_running && !is_paused) ++call->made;
       call = end_if_due(*call) ? calls_.erase(call) : std::next(call);
@@ -139,14 +141,15 @@ class LoadModel {
     const double timeout = between(clients.timeout, std::max(clients.timeout, clients.timeout_max));
     const auto tokens = static_cast<std::uint64_t>(clients.tokens * between(0.7, 1.3));
     const std::string adapter = std::to_string(random_() % clients.adapters);
-    if (queue_.overload_of({clients.tenant}, time())) {
+    if (queue_.overload_of({.tenant = clients.tenant, .client = index}, time())) {
       if (now_ >= load_.counted.first) ++groups_[index].seen.refused;
       return;
     }
     const FairQueue::Request request{.tenant = clients.tenant,
                                      .adapter = adapter,
                                      .tokens = 100,
-                                     .is_stream = clients.closes_streams};
+                                     .is_stream = clients.closes_streams,
+                                     .client = index};
     calls_.push_back({index, queue_.add(request, time()), now_ + timeout, tokens});
     ++groups_[index].open;
   }

@@ -1,0 +1,89 @@
+// An overload that is taken for a pause is not handled, so a pause has limits in time and in load.
+#include "protocol/placement/queue/pause_watch.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "base/seconds.h"
+
+namespace dynamod::placement {
+
+namespace {
+
+// Shorter gaps in an engine's answers or counters are normal.
+constexpr Duration kPauseMin = std::chrono::seconds(1);
+// Requests that have suddenly become much more work also look like a pause.
+constexpr Duration kPauseMax = std::chrono::minutes(1);
+// An SDK sends a request that times out this many times.
+constexpr std::size_t kSdkAttempts = 3;
+// This many requests more or fewer are chance.
+constexpr double kChanceRequests = 8;
+
+bool is_usual_load(std::size_t requests, Duration time, const PauseWatch::Answers& before) {
+  return static_cast<double>(requests) <=
+         (1.5 * before.per_second * to_seconds(time)) + kChanceRequests;
+}
+
+}  // namespace
+
+void PauseWatch::note_answer(const Run& run, const Answers& before) {
+  begin_if_shown_by(run, before);
+  end(run.ended_at);
+}
+
+void PauseWatch::note_departure(const Run& run, const Answers& before) {
+  begin_if_shown_by(run, before);
+  if (state_ == State::kWorking) return;
+  const Duration length = run.ended_at - began_at_;
+  const bool is_credible =
+      state_ == State::kStopped || is_usual_load(++departures_ / kSdkAttempts, length, before);
+  if (length <= kPauseMax && is_credible) return;
+  // It explains nothing, and the rules for overload get time to work.
+  end(began_at_);
+  worked_at_ = run.ended_at + kPauseMax;
+}
+
+void PauseWatch::note_progress(bool has_moved, SteadyTime now) {
+  if (has_moved) {
+    worked_at_ = now;
+    end(now);
+  }
+  if (has_moved || !moved_at_) moved_at_ = now;
+  if (now - *moved_at_ < kPauseMin) return;
+  gap_ended_at_ = now;
+  gap_ = now - *moved_at_;
+}
+
+bool PauseWatch::has_held_up(const Run& run) const {
+  return explains(run.began_at, run.ended_at) ||
+         (gap_ended_at_ >= run.began_at && 3 * gap_ >= run.time());
+}
+
+bool PauseWatch::explains(SteadyTime since, SteadyTime now) const {
+  const SteadyTime until = state_ == State::kWorking ? ended_at_ : now;
+  return until >= since && 3 * (until - began_at_) >= now - since;
+}
+
+// The evidence is an overdue request. Either it started about when the usual answers stopped,
+// or the counters have stood still for most of its stay.
+void PauseWatch::begin_if_shown_by(const Run& run, const Answers& before) {
+  const SteadyTime since = std::max({before.latest_at, worked_at_, run.began_at});
+  const Duration silence = run.ended_at - since;
+  if (state_ != State::kWorking || silence < kPauseMin) return;
+  if (to_seconds(run.time()) < 1.5 * before.mean_seconds) return;
+  const bool is_stopped = gap_ended_at_ > since && 2 * silence > run.stay() && has_held_up(run);
+  const bool is_silent = run.began_at - run.time() <= before.latest_at &&
+                         before.per_second * to_seconds(silence) >= kChanceRequests &&
+                         is_usual_load(run.batch, run.time(), before);
+  if (!is_stopped && !is_silent) return;
+  state_ = is_stopped ? State::kStopped : State::kSilent;
+  began_at_ = since;
+  departures_ = 0;
+}
+
+void PauseWatch::end(SteadyTime now) {
+  if (std::exchange(state_, State::kWorking) != State::kWorking) ended_at_ = now;
+}
+
+}  // namespace dynamod::placement

@@ -1,0 +1,72 @@
+// Pauses, and the overloads that resemble them.
+#include "protocol/placement/queue/pause_watch.h"
+
+#include <gtest/gtest.h>
+
+namespace dynamod::placement {
+namespace {
+
+using namespace std::chrono_literals;
+
+// Until kLastAnswer, the engine has answered 20 requests a second, each in a second.
+class PauseWatchTest : public ::testing::Test {
+ protected:
+  static constexpr SteadyTime kLastAnswer = SteadyTime() + 1h;
+
+  // Returns whether a pause explains a client that leaves this long after the last answer.
+  bool leave(Duration after, std::size_t batch = 100, Duration queued = {}) {
+    const SteadyTime now = kLastAnswer + after;
+    watch_.note_departure({now - 5s + queued, now, batch, batch, queued}, before_);
+    return watch_.explains(now - 5s, now);
+  }
+
+  PauseWatch::Answers before_{.latest_at = kLastAnswer, .mean_seconds = 1, .per_second = 20};
+  PauseWatch watch_;
+};
+
+TEST_F(PauseWatchTest, ASuddenSilenceExplainsTheRequestsThatWaitedThroughIt) {
+  EXPECT_TRUE(leave(4s));
+  EXPECT_TRUE(leave(19s, 100, 5s));
+  watch_.note_answer({kLastAnswer + 18s, kLastAnswer + 20s}, before_);
+  before_.latest_at = kLastAnswer + 23s;
+  EXPECT_TRUE(leave(23s));
+  before_.latest_at = kLastAnswer + 26s;
+  EXPECT_FALSE(leave(26s));
+}
+
+TEST_F(PauseWatchTest, MoreRequestsThanUsualAreNoPause) {
+  EXPECT_FALSE(leave(4s, 200));
+  EXPECT_TRUE(leave(4s));
+  for (int count = 0; count < 300; ++count) leave(5s);
+  EXPECT_TRUE(leave(5s)) << "these may be retries";
+  for (int count = 0; count < 300; ++count) leave(5s);
+  EXPECT_FALSE(leave(5s));
+}
+
+TEST_F(PauseWatchTest, AnswersThatHaveSlowedDownToTheTimeoutAreNoPause) {
+  before_.mean_seconds = 4;
+  EXPECT_FALSE(leave(4s));
+}
+
+TEST_F(PauseWatchTest, AnEngineWhoseCountersMoveIsNotPaused) {
+  watch_.note_progress(true, kLastAnswer + 3500ms);
+  EXPECT_FALSE(leave(4s));
+}
+
+TEST_F(PauseWatchTest, APauseExplainsNothingAfterAMinute) {
+  EXPECT_TRUE(leave(4s));
+  EXPECT_TRUE(leave(60s));
+  EXPECT_FALSE(leave(61s));
+}
+
+TEST_F(PauseWatchTest, OnlyCountersShowThePauseOfAnEngineThatHasNotAnsweredYet) {
+  before_ = {};
+  EXPECT_FALSE(leave(5s));
+  watch_.note_progress(true, kLastAnswer + 1s);
+  watch_.note_progress(false, kLastAnswer + 5s);
+  EXPECT_FALSE(leave(5s, 100, 3s)) << "a queue has left it too little time";
+  EXPECT_TRUE(leave(5s));
+}
+
+}  // namespace
+}  // namespace dynamod::placement

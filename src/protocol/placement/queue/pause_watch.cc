@@ -30,6 +30,7 @@ bool is_usual_load(std::size_t requests, Duration time, const PauseWatch::Answer
 void PauseWatch::note_answer(const Run& run, const Answers& before) {
   begin_if_shown_by(run, before);
   end(run.ended_at);
+  slow_answer_ = std::max(run.time(), slow_answer_ * 15 / 16);
 }
 
 void PauseWatch::note_departure(const Run& run, const Answers& before) {
@@ -71,7 +72,8 @@ void PauseWatch::begin_if_shown_by(const Run& run, const Answers& before) {
   const SteadyTime since = std::max({before.latest_at, worked_at_, run.began_at});
   const Duration silence = run.ended_at - since;
   if (state_ != State::kWorking || silence < kPauseMin) return;
-  if (to_seconds(run.time()) < 1.5 * before.mean_seconds) return;
+  if (to_seconds(run.time()) < 1.5 * before.mean_seconds || run.time() < slow_answer_ * 4 / 3)
+    return;
   const bool is_stopped = gap_ended_at_ > since && 2 * silence > run.stay() && has_held_up(run);
   const bool is_silent = run.began_at - run.time() <= before.latest_at &&
                          before.per_second * to_seconds(silence) >= kChanceRequests &&

@@ -60,6 +60,7 @@ class PauseWatch {
   void end(SteadyTime now);
 
   State state_ = State::kWorking;
+  Duration slow_answer_ = {};                 // about the longest run of the last few answers
   SteadyTime worked_at_ = SteadyTime::min();  // No pause begins before this.
   std::optional<SteadyTime> moved_at_;
   SteadyTime gap_ended_at_ =

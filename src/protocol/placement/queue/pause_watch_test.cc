@@ -46,6 +46,9 @@ TEST_F(PauseWatchTest, MoreRequestsThanUsualAreNoPause) {
 TEST_F(PauseWatchTest, AnswersThatHaveSlowedDownToTheTimeoutAreNoPause) {
   before_.mean_seconds = 4;
   EXPECT_FALSE(leave(4s));
+  before_.mean_seconds = 2;
+  watch_.note_answer({kLastAnswer - 4500ms, kLastAnswer}, before_);
+  EXPECT_FALSE(leave(4s));
 }
 
 TEST_F(PauseWatchTest, AnEngineWhoseCountersMoveIsNotPaused) {

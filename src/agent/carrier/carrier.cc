@@ -263,7 +263,6 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
   const bool is_unbatchable = engines::is_unbatchable(options_.kind, body->bytes);
   const bool adds_key =
       !is_direct && options_.direct_calls == DirectCalls::kServed && options_.api_key;
-  const placement::ClientId client = read_client(request, wanted->model, facts->is_stream);
   Call call{.route = route,
             .is_direct = is_direct,
             .wanted = *std::move(wanted),
@@ -275,12 +274,12 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
             .response_tag = is_direct ? "" : request.headers.get(placement::kResponseTagHeader),
             .move_id = request.headers.get(placement::kMoveHeader),
             .has_moved = !is_direct && request.headers.find(placement::kQueuedHeader),
-            .client = client,
             .body = Upload(*std::move(body), stages),
             .memory = *std::move(memory),
             .stages = &stages,
             .waits = &waits,
             .is_unbatchable = is_unbatchable};
+  call.client = read_client(request, call.wanted.model, call.facts.is_stream);
   if (!call.added_key.empty()) call.headers.set("Authorization", "Bearer " + call.added_key);
   waits.pass_on(call.headers);
   stages.end_upload();

@@ -85,7 +85,7 @@ Task<Answer> Attempts::run() {
 
 bool Attempts::may_attempt() const {
   return exchange_.target.is_accepted() && !policy_.is_revoked() &&
-         tried_.size() < kWorkersTriedMax && overloaded_ < kOverloadedWorkersMax;
+         tried_.size() < kWorkersTriedMax && overloaded_.size() < kOverloadedWorkersMax;
 }
 
 WorkerQuery Attempts::next_query() const {
@@ -142,8 +142,11 @@ void Attempts::note_failure(Attempt attempt) {
     attempt.assignment->finish();
     if (needs_verdict(result)) unjudged_.push_back(*std::move(attempt.assignment));
   }
-  if (attempt.answer && placement::is_overload_refusal(attempt.answer->response.headers))
-    ++overloaded_;
+  if (attempt.answer && placement::is_overload_refusal(attempt.answer->response.headers)) {
+    overloaded_.push_back(attempt.worker);
+  } else {
+    forget_overload();
+  }
   if (attempt.worker) {
     tried_.push_back(std::move(attempt.worker));
     if (attempt.answer) std::swap(tried_[spent_++], tried_.back());
@@ -152,6 +155,18 @@ void Attempts::note_failure(Attempt attempt) {
     error_ = std::move(attempt.answer);
     error_result_ = result;
   }
+}
+
+bool Attempts::is_refused_for_overload() const {
+  return error_ && placement::is_overload_refusal(error_->response.headers);
+}
+
+// Such a refusal is true only for a moment, so its worker is asked again after a failure or a
+// pause.
+void Attempts::forget_overload() {
+  for (const WorkerPtr& worker : std::exchange(overloaded_, {}))
+    spent_ -= std::erase(tried_, worker);
+  if (is_refused_for_overload()) error_.reset();
 }
 
 Answer Attempts::give_up() {
@@ -180,10 +195,9 @@ Task<std::optional<Answer>> Attempts::on_shortage(Shortage shortage) {
   // worker could not load the canary, the error may be the first worker's own.
   const bool is_canarys_error =
       error_ && error_result_ == AttemptResult::kBroken && !policy_.has_missed_load();
-  if (may_fall_back() && !is_canarys_error) {
-    // An overload says nothing about the canary.
-    if (!error_ || !placement::is_overload_refusal(error_->response.headers))
-      exchange_.record.fail_canary();
+  // Overload refuses both versions alike, so that their error rates stay comparable.
+  if (may_fall_back() && !is_canarys_error && !is_refused_for_overload()) {
+    exchange_.record.fail_canary();
     exchange_.target.choice = VersionChoice::kStable;
     co_return std::nullopt;
   }
@@ -249,7 +263,7 @@ Task<std::optional<Answer>> Attempts::pause(bool has_failed) {
                                                  longest - shortest);
   pause_ = std::min(2 * pause_, kHoldPauseMax);
   tried_.resize(spent_);
-  overloaded_ = 0;
+  forget_overload();
   policy_.note_pause();
   co_return std::nullopt;
 }
@@ -267,7 +281,7 @@ std::optional<Answer> Attempts::refresh_target() {
     unjudged_.clear();
     tried_.clear();
     spent_ = 0;
-    overloaded_ = 0;
+    overloaded_.clear();
   }
   target = *std::move(current);
   exchange_.record.set_version(target);

@@ -37,6 +37,8 @@ class Attempts {
   [[nodiscard]] Answer accept(Attempt attempt);
   void extend_hold(const Attempt& failed, SteadyTime began);
   void note_failure(Attempt attempt);
+  [[nodiscard]] bool is_refused_for_overload() const;
+  void forget_overload();
   [[nodiscard]] Answer give_up();
   // The error of an attempt if there is one, else `own`.
   [[nodiscard]] Answer error_or(const ApiError& own);
@@ -57,7 +59,7 @@ class Attempts {
   // The first `spent_` have answered with an error. The others are tried again after a pause.
   std::vector<WorkerPtr> tried_;
   std::size_t spent_ = 0;
-  unsigned overloaded_ = 0;  // the workers that have refused it for overload since the last pause
+  std::vector<WorkerPtr> overloaded_;  // They have just refused it for overload.
   std::vector<Assignment> unjudged_;
   std::optional<Answer> error_;
   AttemptResult error_result_ = AttemptResult::kUnsent;  // of error_

@@ -233,13 +233,14 @@ TEST_F(GatewayCanaryTest, AnEnginesErrorFallsBackIfNoOtherWorkerCanLoadTheCanary
   EXPECT_EQ(counts("canary"), "1 1 0");
 }
 
-TEST_F(GatewayCanaryTest, AnOverloadIsNoErrorOfTheCanary) {
+TEST_F(GatewayCanaryTest, AnOverloadRefusesTheCanaryLikeTheStableVersion) {
   start();
   Reply overloaded = refusal(429, "busy");
   overloaded.headers.add("x-dynamod-cause", "overloaded");
-  worker_.replies = {overloaded};
-  EXPECT_EQ(outcome(chat("a")), "200 stable");
-  EXPECT_EQ(counts("canary"), "0 0 0");
+  worker_.replies = {overloaded, overloaded};
+  EXPECT_EQ(outcome(chat("a")), "429 canary");
+  EXPECT_EQ(outcome(forcing("stable")), "429 stable");
+  EXPECT_EQ(counts("canary"), counts("stable"));
 }
 
 TEST_F(GatewayCanaryTest, AnAbortTakesEffectWithoutTheOperator) {

@@ -97,6 +97,23 @@ TEST_F(OverloadTest, ARequestThatOneWorkerShedsGoesToOneWithRoom) {
   EXPECT_THAT(scrape(), HasSubstr("shed_requests_total{cause=\"patience\"} 0"));
 }
 
+TEST_F(OverloadTest, AWorkerThatHasShedARequestIsAskedAgainAfterAnotherFails) {
+  Reply overloaded = refusal(429, "busy");
+  overloaded.headers.add("x-dynamod-cause", "overloaded");
+  overloaded.delay = std::chrono::milliseconds(100);
+  Reply lost = refusal(503, "elsewhere");
+  lost.delay = std::chrono::seconds(3);
+  for (int count = 0; count < 2; ++count) add_worker().replies = {overloaded};
+  start();
+  ClientCall& call = begin(chat("base"));
+  loop.run_for(std::chrono::milliseconds(50));
+  const std::size_t first = agents_[0].seen.empty() ? 1 : 0;
+  agents_[1 - first].replies = {lost};
+  EXPECT_EQ(finish(call).status, 200);
+  ASSERT_EQ(agents_[first].seen.size(), 2);
+  EXPECT_TRUE(agents_[first].seen[1].headers.find(placement::kQueuedHeader));
+}
+
 TEST_F(OverloadTest, WithoutKeysTheModelThatFillsTheMemoryIsRefusedFirst) {
   options_.process.memory_bytes = std::uint64_t{16} << 20;
   add_worker().usual = {.delay = kNever};

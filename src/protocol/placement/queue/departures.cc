@@ -37,9 +37,11 @@ void Departures::note_departure(ClientId client, Duration stay, SteadyTime now) 
     if (patient_answers_ > kPatientAnswersMin) return;
   }
   Client& known = record_of(client);
-  newcomers_ += ((known.has_left_lately(stay, now) ? 0 : 1) - newcomers_) / kAveragedRequests;
-  known.note_departure(stay, now);
-  all_clients_.note_departure(stay, now);
+  // A request that has moved here has a short stay, which must not shorten the memory.
+  const Duration wait = std::max(stay, usual_stay_);
+  newcomers_ += ((known.has_left_lately(wait, now) ? 0 : 1) - newcomers_) / kAveragedRequests;
+  known.note_departure(wait, now);
+  all_clients_.note_departure(wait, now);
   const Memory memory{stay, now + (2 * stay)};
   usual_stay_ += usual_stay_ == Duration::zero() ? stay : (stay - usual_stay_) / 8;
   if (memory.until >= lasting_stay_.until) lasting_stay_ = memory;

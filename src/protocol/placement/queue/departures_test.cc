@@ -134,6 +134,12 @@ TEST_F(DeparturesTest, OnlyAClientThatKeepsLeavingItselfIsRefused) {
   EXPECT_FALSE(refuses(1000));
 }
 
+TEST_F(DeparturesTest, AShortStayDoesNotInterruptTheRefusals) {
+  flood(3 * kTimeout);
+  seen_.note_departure(client_, 10ms, now_);
+  EXPECT_TRUE(refuses(1000));
+}
+
 TEST_F(DeparturesTest, AFloodOfClientsThatEachAskOnceIsJudgedAsOne) {
   for (; client_ < 1500; ++client_) seen_.note_departure(client_, kTimeout, now_ += 10ms);
   EXPECT_TRUE(refuses(1000));

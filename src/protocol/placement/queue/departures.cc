@@ -84,6 +84,12 @@ bool Departures::is_outlasted_by(Duration wait, SteadyTime now) const {
   return 16 * wait > 17 * patience(now);
 }
 
+bool Departures::is_patient(ClientId client, SteadyTime now) const {
+  const Client* const known = clients_.peek(client);
+  return known != nullptr && known->patient_wait > Duration::zero() &&
+         !known->has_left_lately(patience(now), now);
+}
+
 Duration Departures::time_to_start(std::size_t waiting, SteadyTime now) const {
   const SteadyTime known_since = starts_.size() == kMeasuredStartsMax ? starts_.front() : first_at_;
   const SteadyTime since = std::max(known_since, now - patience(now));

@@ -46,6 +46,9 @@ class Departures {
   // Whether a client that has waited for `wait` is more patient than those that leave.
   [[nodiscard]] bool is_outlasted_by(Duration wait, SteadyTime now) const;
 
+  // Whether `client` has outlasted the others before, and has not left lately.
+  [[nodiscard]] bool is_patient(ClientId client, SteadyTime now) const;
+
   // Returns how long `waiting` requests take to start at the recent rate, or Duration::max() if
   // none has started lately.
   [[nodiscard]] Duration time_to_start(std::size_t waiting, SteadyTime now) const;

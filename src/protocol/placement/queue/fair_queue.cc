@@ -27,7 +27,10 @@ FairQueue::Handle FairQueue::add(const Request& request, SteadyTime now) {
   Tenant& tenant = entry.tenant->second;
   tenant.weight = std::max(request.weight, 1U);
   forget_old_departures(tenant, now);
-  if (tenant.departures) tenant.departures->note_arrival(now);
+  if (tenant.departures) {
+    tenant.departures->note_arrival(now);
+    entry.is_patient = tenant.departures->is_patient(request.client, now);
+  }
   if (tenant.waiting++ == 0) {
     tenant.service = std::max(tenant.service, level_);
     tenant.waiting_since = now;
@@ -58,17 +61,19 @@ std::optional<FairQueue::Handle> FairQueue::least_served(const Predicate& is_eli
 }
 
 // Under overload, the newest request has the most time left. Two kinds of request still go in their
-// order: those that have outlasted the clients that give up, and those of a queue that is short
+// order: those of patient clients once they are due, and those of a queue that is short
 // enough to start in time. Without the latter, a fixed pool of clients would never recover.
 template <class Predicate>
 FairQueue::Handle FairQueue::choose_for_tenant(Handle oldest, const Predicate& is_eligible,
                                                SteadyTime now) {
   const Tenant& tenant = oldest->tenant->second;
-  if (!is_overloaded(tenant, now) || has_outlasted(*oldest, now)) return oldest;
+  if (!is_overloaded(tenant, now) || is_due(*oldest, now)) return oldest;
   const Duration age_max = is_queue_short(tenant, now) ? slack_of(tenant, now) : Duration::min();
   auto chosen = oldest;
   for (auto entry = oldest; entry != waiting_.end() && now - chosen->added_at > age_max; ++entry) {
-    if (entry->tenant == oldest->tenant && is_eligible(*entry)) chosen = entry;
+    if (entry->tenant != oldest->tenant || !is_eligible(*entry)) continue;
+    chosen = entry;
+    if (entry->is_patient && is_due(*entry, now)) break;
   }
   if (chosen != oldest) ++reordered_;
   return chosen;
@@ -131,7 +136,7 @@ FairQueue::Handle FairQueue::newest_of_largest() {
 }
 
 bool FairQueue::may_start(const Entry& entry, SteadyTime now) const {
-  if (is_capped(entry.tenant->second, now) && !has_outlasted(entry, now)) return false;
+  if (is_capped(entry.tenant->second, now) && !is_due(entry, now)) return false;
   if (entry.adapter == nullptr) return true;
   const Adapter& adapter = entry.adapter->second;
   if (adapter.running >= adapter.running_max) return false;

@@ -95,6 +95,7 @@ class FairQueue {
     bool is_stream;
     ClientId client;
     SteadyTime added_at;
+    bool is_patient = false;  // Its client was known to wait longer than those that give up.
     State state = State::kWaiting;
     SteadyTime started_at = {};
     std::size_t batch_at_start = 0;  // the started requests of all tenants, with this one
@@ -196,7 +197,7 @@ class FairQueue {
   static void learn_own_stops(const Entry& entry, Ending ending, SteadyTime now);
   static void forget_old_departures(Tenant& tenant, SteadyTime now);
   [[nodiscard]] static bool is_overloaded(const Tenant& tenant, SteadyTime now);
-  [[nodiscard]] static bool has_outlasted(const Entry& entry, SteadyTime now);
+  [[nodiscard]] bool is_due(const Entry& entry, SteadyTime now) const;
   [[nodiscard]] bool is_capped(const Tenant& tenant, SteadyTime now) const;
   [[nodiscard]] Duration slack_of(const Tenant& tenant, SteadyTime now) const;
   [[nodiscard]] bool is_queue_short(const Tenant& tenant, SteadyTime now) const;

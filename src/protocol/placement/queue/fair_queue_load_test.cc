@@ -97,6 +97,15 @@ TEST(FairQueueLoad, ClientsThatTheOrderOfArrivalServesLoseNoAnswer) {
   }
 }
 
+// These clients cannot wait for the flood's timeout and then for a whole answer.
+TEST(FairQueueLoad, AClientShowsItsPatienceOnlyOnce) {
+  const Load load{.clients = {{.rate = 2, .timeout = 6.5}, {.rate = 80, .timeout = 5}},
+                  .counted = {30, 70}};
+  const LoadModel::Seen seen = LoadModel(load, kShedding, kLoadSeed).seen(0);
+  EXPECT_GT(seen.answered, 60);
+  EXPECT_EQ(seen.timed_out + seen.refused, 0);
+}
+
 TEST(FairQueueLoad, APauseCostsNoMoreAnswersThanInTheOrderOfArrival) {
   for (const LoadClients& clients :
        {LoadClients{.rate = 45, .timeout = 8}, LoadClients{.pool = 200, .timeout = 8}}) {

@@ -120,9 +120,15 @@ bool FairQueue::is_overloaded(const Tenant& tenant, SteadyTime now) {
   return tenant.departures && tenant.departures->is_overloaded(now);
 }
 
-bool FairQueue::has_outlasted(const Entry& entry, SteadyTime now) {
-  const std::optional<Departures>& departures = entry.tenant->second.departures;
-  return departures && departures->is_outlasted_by(now - entry.added_at, now);
+// A request shows that its client is patient by outlasting the others. The client's next requests
+// need not show it again, and start early enough to be answered within the patience.
+bool FairQueue::is_due(const Entry& entry, SteadyTime now) const {
+  const Tenant& tenant = entry.tenant->second;
+  if (!tenant.departures) return false;
+  const Duration wait = now - entry.added_at;
+  return tenant.departures->is_outlasted_by(wait, now) ||
+         (entry.is_patient && wait >= slack_of(tenant, now) &&
+          tenant.departures->is_patient(entry.client, now));
 }
 
 bool FairQueue::is_capped(const Tenant& tenant, SteadyTime now) const {

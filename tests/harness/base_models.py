@@ -183,7 +183,8 @@ class _Handler(BaseHTTPRequestHandler):
 
     def _list(self, prefix: str) -> None:
         entries = "".join(
-            f"<Contents><Key>{model}/{name}</Key><ETag>{_etag(data)}</ETag><Size>{len(data)}</Size></Contents>"
+            f"<Contents><Key>{model}/{name}</Key><ETag>{_etag(data)}</ETag><Size>{len(data)}</Size>"
+            "<LastModified>2026-01-01T00:00:00.000Z</LastModified></Contents>"
             for model, files in sorted(self.server.latest.items())
             for name, data in sorted(files.items())
             if f"{model}/{name}".startswith(prefix)

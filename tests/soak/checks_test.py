@@ -1,21 +1,104 @@
-"""The soak's checks fail when they should."""
+"""The judge finds each kind of fault, and accepts a healthy record that resembles it."""
+
+from pathlib import Path
 
 import pytest
 
+from excuses import EXCUSES
 from growth import Usage, compare_usage
-from weights import Weights
+from judge import Rule
+from record import Command, End, Period, Record, Reply, Request, Status
+from report import Verdict
+from table import Asked, Clients, Scenario
+
+DOCS = Path(__file__).resolve().parents[2] / "docs"
+ERROR = Reply(End.REFUSED, 500)
+CUT = Reply(End.CUT, 200)
+OVERLOADED = Reply(End.REFUSED, 429, "overloaded")
+
+
+def answer(version):
+    return Reply(End.ANSWERED, 200, text=version)
+
+
+def request(began, reply, seconds=1, **fields):
+    return Request(began, began + seconds, Asked.ALL, "m", reply, **fields)
+
+
+def status(time, *names):
+    return Status(time, time, [{"name": name, "subject": "model"} for name in names], {})
+
+
+def broken_rules(event="update", **seen):
+    """The model is updated from second 10 to 20, and the event's fault lasts from 100 to 140."""
+    shape, [step] = Scenario.parse(f"vllm,one-gateway,own-download,no-frontend,aggregated/{event}")
+    record = Record(shape, steps=[Period(step, 0)], faults=[Period(step, 100, 140)], **seen)
+    for version, since in (("old", 0), ("new", 10)):
+        record.weights.introduce(version, version)
+        record.weights.allow("m", version, since)
+    record.weights.allow_only("m", ["new"], 20)
+    return {finding.rule for finding in Verdict(record).unexpected}
 
 
 @pytest.mark.parametrize(
-    ("digest", "start", "end", "is_right"),
-    [("old", 19, 25, True), ("old", 21, 25, False), ("new", 5, 11, True), ("new", 5, 9, False), ("x", 0, 99, False)],
+    ("event", "seen", "rules"),
+    [
+        ("update", request(19, answer("old"), 6), []),
+        ("update", request(21, answer("old")), [Rule.WEIGHTS]),
+        ("update", request(5, answer("new"), 6), []),
+        ("update", request(5, answer("new")), [Rule.WEIGHTS]),
+        ("update", request(5, answer("other")), [Rule.WEIGHTS]),
+        ("update", request(5, ERROR), [Rule.REQUEST]),
+        ("update", request(5, ERROR, clients=None), [Rule.PUBLISHING]),
+        ("update", request(5, Reply(End.GAVE_UP), clients=Clients.CANCELLING), []),
+        ("update", request(5, Reply(End.GAVE_UP)), [Rule.REQUEST]),
+        ("update", request(5, OVERLOADED, clients=Clients.OVERLOADING), []),
+        ("update", request(5, OVERLOADED), [Rule.REQUEST]),
+        ("kill-engine", request(99.5, CUT, is_stream=True), []),
+        ("kill-engine", request(99.5, CUT), [Rule.REQUEST]),
+        ("kill-engine", request(90, CUT, is_stream=True), [Rule.REQUEST]),
+        ("kill-engine", request(105, CUT, is_stream=True), [Rule.REQUEST]),
+        ("worker-hangs", request(101, answer("new"), 40), []),
+        ("worker-hangs", request(120, answer("new"), 40), [Rule.REQUEST]),
+        ("scale-to-zero", request(101, Reply(End.REFUSED, 503), 30), []),
+        ("scale-to-zero", request(101, Reply(End.REFUSED, 503)), [Rule.REQUEST]),
+    ],
 )
-def test_weights_are_right_only_during_their_period(digest, start, end, is_right):
-    weights = Weights(iter([0, 10, 20]).__next__)
-    weights.allow("m", "old")
-    weights.allow("m", "new")
-    weights.allow_only("m", "new")
-    assert weights.is_right("m", digest, start, end) == is_right
+def test_a_request_breaks_a_rule_unless_an_excuse_covers_exactly_that_case(event, seen, rules):
+    assert broken_rules(event, requests=[seen]) == set(rules)
+
+
+@pytest.mark.parametrize(
+    ("seen", "is_missed"),
+    [
+        (status(35), True),
+        (status(35, "other"), True),
+        (status(35, "m"), False),
+        (status(25), False),
+        (status(43), False),
+    ],
+)
+def test_status_must_name_a_model_that_has_failed_for_30_seconds_and_still_does(seen, is_missed):
+    requests = [request(time, ERROR) for time in range(40)]
+    assert (Rule.UNNAMED in broken_rules(requests=requests, statuses=[seen])) == is_missed
+
+
+@pytest.mark.parametrize(("time", "rules"), [(50, [Rule.ALARM]), (120, []), (160, []), (300, [Rule.ALARM])])
+def test_status_must_be_calm_unless_something_was_broken_lately(time, rules):
+    assert broken_rules(statuses=[status(time, "m")]) == set(rules)
+
+
+@pytest.mark.parametrize(
+    ("exit_code", "should_succeed", "is_right"),
+    [(0, True, True), (1, False, True), (1, True, False), (0, False, False), (None, False, False)],
+)
+def test_a_command_must_end_with_a_true_exit_code(exit_code, should_succeed, is_right):
+    assert (not broken_rules(commands=[Command(1, 2, "set", exit_code, "", should_succeed)])) == is_right
+
+
+@pytest.mark.parametrize("excuse", EXCUSES, ids=lambda excuse: excuse.sentence[:40])
+def test_the_manual_states_each_excuse(excuse):
+    assert excuse.sentence in " ".join((DOCS / excuse.page).read_text().split())
 
 
 @pytest.mark.parametrize(

@@ -1,57 +1,83 @@
-"""Clients that check the weights of every answer. The mock engine names in its text the digest of what it has loaded."""
+"""The users of a fleet during one step: clients, a trainer, and someone who watches `status`."""
 
-import http.client
-import json
-import re
-import time
-from collections import Counter
-from contextlib import closing
+import random
+import threading
+from concurrent.futures import ThreadPoolExecutor
 
-from harness.mock_fleet import CHAT, WAIT_SECONDS, chat
+from calls import ask
+from manifests import SEQUENCES, WORKERS
+from table import Clients
+from weights import WORDS
 
-PAUSE_SECONDS = 0.02
-PROMPTS = 500  # bounded, so that the prefix index is full after the warm-up
-
-
-def ask(gateway, body, version=None, abandon=False):
-    """Returns the digest in the answer, or else what went wrong."""
-    headers = {"Content-Type": "application/json"} | ({"x-dynamod-version": version} if version else {})
-    try:
-        with closing(http.client.HTTPConnection(gateway, 8000, timeout=WAIT_SECONDS)) as connection:
-            connection.request("POST", CHAT, json.dumps(body), headers)
-            if abandon:
-                time.sleep(PAUSE_SECONDS)
-                return "abandoned"
-            response = connection.getresponse()
-            text = response.read().decode()
-    except (OSError, http.client.HTTPException) as error:
-        return type(error).__name__
-    if response.status != 200:
-        return f"{response.status} {json.loads(text)['error']['code']}"
-    if body.get("stream") and ('"error"' in text or "[DONE]" not in text):
-        return "cut stream"
-    digest = re.search("sha256:[0-9a-f]{64}", text)
-    return digest[0] if digest else "sha256:none"
+# Times are in tokens, so that the load is the same at any speed of the engines.
+LONG_ANSWER = 20
+PATIENT_INTERVAL = 2
+GROUP = 10
+OVERLOAD = 2
+TRAINING_STEP_SECONDS = 3
+STATUS_SECONDS = 4
+OPEN_REQUESTS_MAX = 600
 
 
-class Client:
-    def __init__(self, fleet, weights, rng):
-        self._fleet, self._weights, self._rng = fleet, weights, rng
-        self.outcomes = Counter()
+class Users:
+    """A context manager. Its end waits for the open requests."""
 
-    def step(self):
-        time.sleep(PAUSE_SECONDS)
-        rng, start = self._rng, time.monotonic()
-        name = rng.choice(self._weights.served)
-        body = chat(name, stream=rng.random() < 0.5)
-        body["messages"].insert(0, {"role": "system", "content": f"{rng.randrange(PROMPTS)} " * 100})
-        answer = ask(rng.choice(self._fleet.gateways), body, abandon=rng.random() < 0.05)
-        if answer.startswith("sha256:"):
-            outcome = "right" if self._weights.is_right(name, answer, start, time.monotonic()) else "wrong"
-        elif answer == "abandoned" or name not in self._weights.served:
-            return
-        else:
-            outcome = answer
-        self.outcomes[outcome] += 1
-        if outcome != "right":
-            self._fleet.log("request", name, outcome, answer, f"after {time.monotonic() - start:.1f} s")
+    def __init__(self, fleet, models, clients, rng):
+        self._fleet, self._models, self._clients = fleet, models, clients
+        self._seed = rng.random()
+        self._stopped = threading.Event()
+        self._pool = ThreadPoolExecutor(OPEN_REQUESTS_MAX)
+        self._actors, self._requests = [], []
+
+    def __enter__(self):
+        actors = [self._ask_patiently, self._watch_status]
+        actors += [self._train] if self._fleet.shape.has_gateway else []
+        actors += {Clients.CANCELLING: [self._cancel_group], Clients.OVERLOADING: [self._flood]}.get(self._clients, [])
+        self._actors = [self._pool.submit(self._repeat, actor) for actor in actors]
+        return self
+
+    def __exit__(self, *_):
+        self._stopped.set()
+        for tasks in (self._actors, self._requests):
+            for task in tasks:
+                task.result()
+        self._pool.shutdown()
+
+    def _repeat(self, actor):
+        """An actor returns the seconds until its next turn."""
+        rng = random.Random(f"{self._seed} {actor.__name__}")
+        while not self._stopped.wait(actor(rng)):
+            pass
+
+    def _ask_patiently(self, rng):
+        self._send(self._models.choose(rng), tokens=rng.choice([WORDS, WORDS, LONG_ANSWER]), stream=rng.random() < 0.5)
+        return self._seconds(rng.expovariate(1 / PATIENT_INTERVAL))
+
+    def _cancel_group(self, rng):
+        """A script starts long requests, and is stopped halfway."""
+        target, stream, timeout = self._models.choose(rng), rng.random() < 0.5, self._seconds(LONG_ANSWER)
+        for _ in range(GROUP):
+            self._send(target, tokens=2 * LONG_ANSWER, stream=stream, clients=Clients.CANCELLING, timeout=timeout)
+        return timeout * rng.uniform(1.2, 2)
+
+    def _flood(self, rng):
+        options = {"clients": Clients.OVERLOADING, "timeout": self._seconds(2 * LONG_ANSWER)}
+        self._send(self._models.choose(rng), tokens=LONG_ANSWER, stream=rng.random() < 0.5, **options)
+        return self._seconds(rng.expovariate(OVERLOAD * WORKERS * SEQUENCES / LONG_ANSWER))
+
+    def _train(self, _rng):
+        self._models.trainer.publish_step()
+        return TRAINING_STEP_SECONDS
+
+    def _watch_status(self, _rng):
+        self._fleet.status()
+        return STATUS_SECONDS
+
+    def _send(self, model, **options):
+        task = self._pool.submit(ask, self._fleet, model.asked, model.name, **options)
+        model.open_requests.add(task)
+        task.add_done_callback(model.open_requests.discard)
+        self._requests.append(task)
+
+    def _seconds(self, tokens):
+        return tokens * self._fleet.token_seconds

@@ -1,54 +1,180 @@
-"""Three mock workers and two gateways, with fewer slots than models and a cache that fills early."""
+"""One graph on `dynamod up`, with its store, and what a user can do to it."""
 
+import base64
+import http.client
 import json
+import shlex
+import subprocess
+import sys
 import threading
 import time
+from contextlib import suppress
 
-from harness.copying_fleet import CopyingFleet
-from harness.mock_fleet import WAIT_SECONDS
-from harness.paths import REPOSITORY
+import yaml
 
-GATEWAYS = 2
-CACHED_ADAPTERS = 40
-WATCH_HISTORY_BYTES = 32 << 20  # StoreLimits::history_bytes_max
-FILLER_BYTES = 32 << 10
+import manifests
+from harness import debian, releases, workers
+from harness.base_models import base_model
+from harness.kube import ApiError, Kube
+from harness.paths import CACHE, DYNAMOD, REPOSITORY, STAND_INS
+from harness.process import Process
+from harness.up import Up
+from pods import Pod
+from record import Command, Status
+from table import PLAIN, Base, Engine, Entry
+from versions import TINY
+
+WAIT_SECONDS = 240
+COMMAND_SECONDS = 60
+POLL_SECONDS = 0.3
+CACHE_BYTES = 4 << 20  # A soak fills it early.
+_NAMESPACE = "namespaces/dynamo-system"
+NATS = CACHE / "nats-debian"
 
 
-class Fleet(CopyingFleet):
-    def __init__(self, directory):
-        super().__init__(directory, REPOSITORY / "examples/adapters/hello", workers=3)
-        self.api_lock = threading.RLock()  # held while the API server restarts
-        self.gateways = []  # the addresses of those that no fault is about to hit
+def install(shape):
+    """Call it before the fleet loses its network."""
+    if shape.is_dynamo:
+        workers.ensure_environment(shape.engine)
+    if manifests.needs_nats(shape):
+        debian.unpack(NATS, "nats-server")
+    if shape.entry in (Entry.OLD_GATEWAY, Entry.OLD_AGENTS):
+        releases.ensure(releases.PREVIOUS)
 
-    def kubectl(self, *words, stdin=""):
-        with self.api_lock:
-            return super().kubectl(*words, stdin=stdin)
 
-    def wait(self, what, condition):
-        deadline = time.monotonic() + 2 * WAIT_SECONDS
-        while not condition():
-            assert time.monotonic() < deadline, f"no {what}:\n{self.kubectl('get', 'pods,dynamomodels', '-owide')}"
-            time.sleep(0.5)
+class Fleet(Up):
+    """A context manager. It must be alone in its PID namespace."""
 
-    def fill_watch_history(self):
-        """The API server's memory grows until this history has reached its limit."""
-        self.kubectl("create", "configmap", "filler")
-        head = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "filler"}}
-        texts = (str(number).ljust(FILLER_BYTES) for number in range(WATCH_HISTORY_BYTES // FILLER_BYTES))
-        documents = "\n".join(json.dumps(head | {"data": {"text": text}}) for text in texts)
-        self.kubectl("replace", "--validate=false", "-f", "-", stdin=documents)
-
-    def log(self, *words):
-        with (self.folder / "soak.log").open("a") as file:
-            print(time.strftime("%H:%M:%S", time.gmtime()), *words, file=file)
+    def __init__(self, directory, record, versions, token_seconds):
+        super().__init__(directory)
+        self.record, self.shape, self.versions, self.token_seconds = record, record.shape, versions, token_seconds
+        self.graph = manifests.graph(self.shape, versions.run_directory, token_seconds)
+        self.nats = None
+        self._pods = []
+        self._api = None
 
     def set_up(self):
-        super().set_up()
-        self.gateways = self.addresses("gateway")
+        if manifests.needs_nats(self.shape):
+            self.nats = Process("nats", [NATS / "usr/sbin/nats-server", "--addr=127.0.0.1"], self.folder / "nats.log")
+        (self.folder / "images.yaml").write_text(json.dumps({"images": self._images()}))
+        self.start("--image-map=images.yaml")
+        self.wait_printed("Ctrl-C stops everything")
+        config = yaml.safe_load(self.kubeconfig.read_text())
+        cluster, authority = config["clusters"][0]["cluster"], self.folder / "ca.crt"
+        authority.write_bytes(base64.b64decode(cluster["certificate-authority-data"]))
+        self._api = Kube(cluster["server"], authority, token=config["users"][0]["user"]["token"])
+        threading.Thread(target=self._follow_pods, daemon=True).start()
+        keys = json.dumps(manifests.keys_file(self.versions.run_directory))
+        self.kubectl("create", "secret", "generic", "keys", f"--from-literal=keys={keys}")
 
-    def _graph(self):
-        graph = super()._graph()
-        graph["metadata"]["annotations"]["dynamod.dev/gateway-replicas"] = str(GATEWAYS)
-        [main] = graph["spec"]["components"][0]["podTemplate"]["spec"]["containers"]
-        main["args"] += ["--host-slots=6", "--mock-token-rate=200", f"--cache-size={CACHED_ADAPTERS * self.store.size}"]
-        return graph
+    def create_graph(self):
+        if self.shape.base == Base.MANAGED:
+            self.apply(base_model("weights", manifests.BASE, self.versions.upload_base()))
+        self.roll_out()
+
+    def roll_out(self):
+        """Applies `graph`, and waits for its pods."""
+        self.apply(self.graph)
+        self.wait_for_pods()
+
+    def wait_for_pods(self):
+        def is_rolled_out():
+            wanted = sum(one["replicas"] for one in self.graph["spec"]["components"]) + manifests.gateways_of(
+                self.shape
+            )
+            if len(self._pods) != wanted or not all(pod.serves for pod in self._pods):
+                return False
+            graph = self._api.get(f"/apis/nvidia.com/v1beta1/{_NAMESPACE}/dynamographdeployments/fleet")
+            status = graph.get("status", {})
+            return (
+                status.get("observedGeneration") == graph["metadata"]["generation"] and status["state"] == "successful"
+            )
+
+        assert self.wait("the graph is rolled out", is_rolled_out), self.kubectl("get", "pods")
+
+    def wait(self, what, condition, seconds=WAIT_SECONDS):
+        deadline = time.monotonic() + seconds
+        while not (is_met := condition()) and time.monotonic() < deadline:
+            time.sleep(POLL_SECONDS)
+        return self.record.expect(is_met, f"{what} within {seconds} s")
+
+    def pods(self, *kinds):
+        return [pod for pod in self._pods if pod.kind in kinds or not kinds]
+
+    def workers(self):
+        return self.pods(*manifests.roles_of(self.shape))
+
+    def endpoints(self):
+        """Returns the addresses that the Service of the entry point would have."""
+        kind = "gateway" if self.shape.has_gateway else "frontend" if self.shape.is_dynamo else "worker"
+        port = 30000 if (kind, self.shape.engine) == ("worker", Engine.SGLANG) else 8000
+        return [(pod.address, port) for pod in self.pods(kind) if pod.serves]
+
+    def plugin(self, *words, should_succeed=True, seconds=COMMAND_SECONDS):
+        """Runs and records a command of `kubectl dynamo`. Returns whether it has succeeded."""
+        began = self.record.now()
+        exit_code, output = self._run_plugin([*words, f"--timeout={seconds}s"], seconds + COMMAND_SECONDS)
+        self.record.commands.append(
+            Command(began, self.record.now(), " ".join(words), exit_code, output, should_succeed)
+        )
+        return exit_code == 0
+
+    def status(self):
+        """Runs and records `status`. Returns its document, or None if it has failed."""
+        began = self.record.now()
+        exit_code, output = self._run_plugin(["status", "-o", "json"], COMMAND_SECONDS)
+        if exit_code != 0:
+            self.record.commands.append(Command(began, self.record.now(), "status", exit_code, output))
+            return None
+        view = json.loads(output)
+        objects = {model["modelName"]: model["name"] for model in view["models"]}
+        self.record.statuses.append(Status(began, self.record.now(), view["attention"], objects))
+        return view
+
+    def _run_plugin(self, words, seconds):
+        command = [DYNAMOD, "kubectl", *words]
+        try:
+            done = subprocess.run(command, env=self.environment(), text=True, capture_output=True, timeout=seconds)
+        except subprocess.TimeoutExpired:
+            return None, ""
+        return done.returncode, done.stderr if done.returncode else done.stdout
+
+    def _follow_pods(self):
+        """While the API server is down, the last list stays, as a Service's endpoints do."""
+        while True:
+            with suppress(OSError, http.client.HTTPException, ApiError):
+                listed = self._api.get(f"/api/v1/{_NAMESPACE}/pods", labelSelector=manifests.TYPE_LABEL)
+                pods = list(map(Pod.of, listed["items"]))
+                for change in set(map(str, pods)) - set(map(str, self._pods)):
+                    self.record.note(change)
+                for name in {pod.name for pod in self._pods} - {pod.name for pod in pods if not pod.is_deleted}:
+                    self.record.deletions.setdefault(name, self.record.now())
+                self._pods = pods
+            time.sleep(POLL_SECONDS)
+
+    def _images(self):
+        variables = {
+            "PYTHONPATH": f"{STAND_INS}:{REPOSITORY}/examples/dynamo/engine",
+            "PYTHONPYCACHEPREFIX": str(REPOSITORY / "build/soak/pycache"),
+            "DYNAMOD_TINY_MODEL": str(TINY / "model"),
+            "DYNAMOD_CACHE_SIZE": str(CACHE_BYTES),
+            "TEST_DIRECTORY": str(self.folder),
+            "NO_COLOR": "1",
+            "DYN_LORA_PATH": "adapters",
+            "AWS_ENDPOINT": self.versions.store.url,
+            "AWS_ALLOW_HTTP": "true",
+            **self.versions.store.variables(),
+        }
+        if self.nats:
+            variables |= {"DYN_EVENT_PLANE": "nats", "NATS_SERVER": "nats://127.0.0.1:4222"}
+        if self.shape.engine in PLAIN:
+            engine = {"entrypoint": [sys.executable, f"{STAND_INS}/batching_engine.py", self.shape.engine]}
+        else:
+            engine = {"virtualenv": str(workers.ensure_environment(self.shape.engine))}
+        old_part = {Entry.OLD_GATEWAY: "gateway", Entry.OLD_AGENTS: "agent"}.get(self.shape.entry, "none")
+        old, new = (shlex.quote(str(path)) for path in (releases.program_of(releases.PREVIOUS), DYNAMOD))
+        choice = f'if [ "$1" = {old_part} ]; then exec {old} "$@"; else exec {new} "$@"; fi'
+        return [
+            {"pattern": "dynamod*", "entrypoint": ["sh", "-c", choice, "sh"], "env": variables},
+            {"pattern": "*", "env": variables | {"HF_HUB_OFFLINE": "1"}, **engine},
+        ]

@@ -1,37 +1,46 @@
-"""Which weights may answer for each model, and when."""
+"""Which weights may answer for each model, and when. The first words of an answer identify its weights."""
 
 import math
-import threading
-import time
 from dataclasses import dataclass
+
+WORDS = 5
+BASE = "the base model"
+MIXED_WEIGHTS = "other weights in prefill than in decode"
+MIXED_GENERATIONS = "workers of two generations"
 
 
 @dataclass
 class _Period:
-    digest: str
+    version: str
     start: float
     end: float = math.inf
 
 
 class Weights:
-    def __init__(self, clock=time.monotonic):
-        self._clock = clock
-        self._lock = threading.Lock()
-        self._periods: dict[str, list[_Period]] = {}
-        self.served: tuple[str, ...] = ()  # the models that clients ask for
+    def __init__(self):
+        self._versions = {}
+        self._periods = {}
 
-    def allow(self, name, digest):
+    def introduce(self, version, answer):
+        self._versions[_opening(answer)] = version
+
+    def version_in(self, answer):
+        return self._versions.get(_opening(answer), "unknown weights")
+
+    def allow(self, name, version, now):
         """Call it before the edit that introduces these weights."""
-        with self._lock:
-            self._periods.setdefault(name, []).append(_Period(digest, self._clock()))
+        self._periods.setdefault(name, []).append(_Period(version, now))
 
-    def allow_only(self, name, digest):
+    def allow_only(self, name, versions, now):
         """Call it when an edit has taken effect. Requests that have started may still get other weights."""
-        with self._lock:
-            for period in self._periods[name]:
-                if period.digest != digest:
-                    period.end = min(period.end, self._clock())
+        for period in self._periods[name]:
+            if period.version not in versions:
+                period.end = min(period.end, now)
 
-    def is_right(self, name, digest, start, end):
-        with self._lock:
-            return any(one.digest == digest and one.start <= end and start <= one.end for one in self._periods[name])
+    def is_right(self, name, version, start, end):
+        periods = self._periods.get(name, [])
+        return any(one.version == version and one.start <= end and start <= one.end for one in periods)
+
+
+def _opening(answer):
+    return tuple(answer.split()[:WORDS])

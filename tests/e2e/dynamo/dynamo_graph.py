@@ -11,7 +11,7 @@ from pathlib import Path
 
 from harness import canary, tiny_model, workers
 from harness.metadata import NO_METADATA
-from harness.paths import CACHE, DYNAMOD, REPOSITORY
+from harness.paths import CACHE, DYNAMOD, REPOSITORY, STAND_INS
 from harness.up import Up, lora
 
 BASE = "tiny"
@@ -68,7 +68,7 @@ class Graph(Up):
 
     def set_up(self):
         variables = {
-            "PYTHONPATH": f"{Path(__file__).resolve().parent}/engine:{REPOSITORY}/examples/dynamo/engine",
+            "PYTHONPATH": f"{STAND_INS}:{REPOSITORY}/examples/dynamo/engine",
             "PYTHONDONTWRITEBYTECODE": "1",
             "DYNAMOD_TINY_MODEL": str(TINY / "model"),
             "TEST_DIRECTORY": str(self.folder),

@@ -3,15 +3,17 @@
 The scripts beside this file run in pods and images, so it imports only the standard library.
 """
 
+import itertools
 import json
 import socket
+from collections.abc import Iterable
 from contextlib import suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
 Document = dict[str, Any]
 # A status with text, JSON, or the events of a stream. None closes the connection without an answer.
-Reply = tuple[int, str | Document | list[Document]] | None
+Reply = tuple[int, str | Document | Iterable[Document]] | None
 
 
 class Server(ThreadingHTTPServer):
@@ -89,10 +91,10 @@ class _Handler(BaseHTTPRequestHandler):
             self.log_request(status)
         with suppress(ConnectionError):
             self.send_response_only(status)
-            if isinstance(content, list):
-                self._send_events(content)
-            else:
+            if isinstance(content, str | dict):
                 self._send_body(content)
+            else:
+                self._send_events(content)
 
     do_POST = do_DELETE = do_GET
 
@@ -103,9 +105,10 @@ class _Handler(BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(data)
 
-    def _send_events(self, events: list[Document]) -> None:
+    def _send_events(self, events: Iterable[Document]) -> None:
         self.send_header("Content-Type", "text/event-stream")
         self.send_header("Transfer-Encoding", "chunked")
         self.end_headers()
-        for chunk in [*(f"data: {event}\n\n".encode() for event in [*map(json.dumps, events), "[DONE]"]), b""]:
+        lines = (f"data: {json.dumps(event)}\n\n".encode() for event in events)
+        for chunk in itertools.chain(lines, [b"data: [DONE]\n\n", b""]):
             self.wfile.write(b"%x\r\n%s\r\n" % (len(chunk), chunk))

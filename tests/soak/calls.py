@@ -1,0 +1,96 @@
+"""Sends one request to a fleet's entry point, and records how it ended. Nothing is sent twice."""
+
+import http.client
+import json
+import random
+import time
+from contextlib import closing, suppress
+
+import manifests
+from record import End, Reply, Request
+from table import Asked, Base, Clients, Engine
+from weights import WORDS
+
+PATIENCE_SECONDS = 90
+PROMPTS = 500  # They are few, so that a soak's prefix index is full after the warm-up.
+
+
+def ask(fleet, asked, model, *, tokens=WORDS, stream=False, clients=Clients.PATIENT, timeout=PATIENCE_SECONDS):
+    began = fleet.record.now()
+    reply = complete(fleet, model, tokens, stream, {"User-Agent": clients}, timeout)
+    fleet.record.requests.append(Request(began, fleet.record.now(), asked, model, reply, clients, stream))
+    return reply
+
+
+def complete(fleet, model, tokens=WORDS, stream=False, headers=None, timeout=PATIENCE_SECONDS):
+    """Does not record the request."""
+    prompt = f"{random.randrange(PROMPTS)} " * 40
+    body = {"model": _name_at_entry(fleet.shape, model), "prompt": prompt, "max_tokens": tokens, "stream": stream}
+    reply = _post(fleet, "/v1/completions", body, headers or {}, timeout)
+    return _read_answer(reply.text, tokens, stream) if reply.end == End.ANSWERED else reply
+
+
+def publishing_call(fleet, verb, model, **members):
+    began = fleet.record.now()
+    reply = _post(fleet, f"/v1/{verb}_lora_adapter", {"lora_name": model, **members}, {}, PATIENCE_SECONDS)
+    fleet.record.requests.append(Request(began, fleet.record.now(), Asked.PUBLISHED, model, reply, clients=None))
+    return reply.end == End.ANSWERED
+
+
+def base_name(shape):
+    return manifests.SERVED_NAME if shape.base == Base.SERVED_NAME else manifests.BASE
+
+
+def _name_at_entry(shape, model):
+    is_bare_sglang = shape.engine == Engine.SGLANG and not shape.has_gateway
+    return f"{base_name(shape)}:{model}" if is_bare_sglang and model != base_name(shape) else model
+
+
+def _connect(fleet, timeout):
+    """Like a load balancer, it tries another endpoint if one refuses the connection."""
+    endpoints = fleet.endpoints()
+    for endpoint in random.sample(endpoints, len(endpoints)):
+        connection = http.client.HTTPConnection(*endpoint, timeout=timeout)
+        with suppress(OSError):
+            connection.connect()
+            return connection
+    return None
+
+
+def _post(fleet, path, body, headers, timeout):
+    deadline = time.monotonic() + timeout
+    if not (connection := _connect(fleet, timeout)):
+        return Reply(End.UNREACHABLE)
+    headers = {"Content-Type": "application/json", "Authorization": f"Bearer {manifests.KEY}", **headers}
+    status, data = 0, b""
+    try:
+        with closing(connection):
+            connection.request("POST", path, json.dumps(body), headers)
+            with connection.getresponse() as response:
+                status = response.status
+                while piece := response.read1():
+                    data += piece
+                    if time.monotonic() > deadline:
+                        raise TimeoutError
+    except TimeoutError:
+        return Reply(End.GAVE_UP)
+    except (OSError, http.client.HTTPException) as error:
+        return Reply(End.CUT, status, text=f"{error!r} after {data[-300:].decode(errors='replace')!r}")
+    return Reply(End.ANSWERED, status, text=data.decode()) if status == 200 else _read_refusal(status, data.decode())
+
+
+def _read_refusal(status, text):
+    with suppress(ValueError, KeyError, TypeError):
+        error = json.loads(text)["error"]
+        return Reply(End.REFUSED, status, str(error["code"]), error["message"])
+    return Reply(End.REFUSED, status, text=text)
+
+
+def _read_answer(text, tokens, stream):
+    documents = [line.removeprefix("data: ") for line in text.splitlines() if line.startswith("data: {")]
+    with suppress(ValueError, KeyError):
+        parts = map(json.loads, documents if stream else [text])
+        words = "".join(choice["text"] for part in parts for choice in part["choices"]).split()
+        if len(words) == tokens and (not stream or "data: [DONE]" in text):
+            return Reply(End.ANSWERED, 200, text=" ".join(words[:WORDS]))
+    return Reply(End.CUT, 200, text=text[-300:])

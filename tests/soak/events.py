@@ -1,0 +1,239 @@
+"""Has one method for each event of the table. Each returns when its cause is over and all pods are ready again."""
+
+import os
+import signal
+import subprocess
+import time
+from contextlib import contextmanager, suppress
+
+from calls import ask
+from harness.up import lora
+from judge import NAMED_WITHIN_SECONDS
+from manifests import BASE, WORKERS, roles_of
+from record import Period
+from table import Asked
+from trainer import WATCH_DELAY_SECONDS
+from versions import uri_of
+
+SHORT_OUTAGE_SECONDS = 10
+LONG_OUTAGE_SECONDS = NAMED_WITHIN_SECONDS + 8
+# Replaces a directory with a copy of it on a file system without room.
+_FILL = """cd "$1"; mount -t tmpfs -o size=8m full "$1"; cp -a . "$1" || true; ! cat /dev/zero >"$1/.filler" """
+
+
+class Events:
+    def __init__(self, fleet, models, rng):
+        self._fleet, self._record, self._models, self._rng = fleet, fleet.record, models, rng
+        self._roles = [one for one in fleet.graph["spec"]["components"] if one["name"] in roles_of(fleet.shape)]
+        self.spared = []  # These are the names of pods that no fault hits.
+
+    def run(self, event):
+        getattr(self, event.name.lower())()
+
+    def update(self):
+        self._models.for_each(self._models.update)
+
+    def undo(self):
+        self._models.for_each(self._models.update_and_undo)
+
+    def publish(self):
+        for _ in range(4):
+            self._models.for_each(self._models.update, Asked.PUBLISHED)
+
+    def unload(self):
+        self._models.for_each(self._models.delete)
+        self._models.for_each(self._models.create)
+
+    def failed_update(self):
+        with self._fault("the new source is missing"):
+            self._models.for_each(self._models.fail_update, Asked.ALL, Asked.REPLICAS, Asked.ON_DEMAND)
+
+    def overwrite(self):
+        self._models.for_each(self._models.overwrite, Asked.ALL, Asked.REPLICAS, Asked.ON_DEMAND)
+
+    def move(self):
+        self._models.for_each(self._models.move, Asked.ALL, Asked.REPLICAS)
+
+    def broken_model(self):
+        """Its weights are cut short, or it is scaled to zero."""
+        versions, placement = self._fleet.versions, {"policy": "Replicas", "replicas": 0}
+        version = versions.new()
+        if self._rng.random() < 0.5:
+            versions.store.publish(version, versions.store.latest[version] | {"adapter_model.safetensors": b"cut"})
+            placement = {"policy": "OnDemand"}
+        with self._fault(f"the model `broken` with {placement} cannot answer"):
+            self._fleet.apply(lora("broken", BASE, uri_of(version), placement=placement))
+            end = time.monotonic() + LONG_OUTAGE_SECONDS
+            while time.monotonic() < end:
+                ask(self._fleet, Asked.ON_DEMAND, "broken")
+                time.sleep(0.5)
+            self._fleet.plugin("delete", "broken")
+
+    def edit_one_role(self):
+        role = self._rng.choice(self._roles)
+        with self._replacing(role["name"]):
+            _main(role)["env"] = [{"name": "EDIT", "value": str(self._rng.random())}]
+
+    def edit_all_roles(self):
+        """Prefill and decode workers must agree in this setting."""
+        flag = "--kv-cache-dtype=fp8"
+        with self._replacing(*roles_of(self._fleet.shape)):
+            for arguments in (_main(role)["args"] for role in self._roles):
+                (arguments.remove if flag in arguments else arguments.append)(flag)
+
+    def scale_up(self):
+        self._scale(self._roles[0]["replicas"] + 1)
+
+    def scale_down(self):
+        """There are more workers than copies afterwards too."""
+        if self._roles[0]["replicas"] == WORKERS:
+            self.scale_up()
+        self._scale(WORKERS)
+
+    def scale_to_zero(self):
+        with self._fault("there is no worker"):
+            for role in self._roles:
+                role["replicas"] = 0
+            self._fleet.apply(self._fleet.graph)
+            time.sleep(LONG_OUTAGE_SECONDS)
+            self._scale(WORKERS)
+
+    def kill_engine(self):
+        pod = self._choose(self._fleet.workers())
+        self._kill(pod, pod.engine())
+
+    def kill_agent(self):
+        pod = self._choose(self._fleet.workers())
+        self._kill(pod, pod.dynamod())
+
+    def kill_gateway(self):
+        pod = self._choose(self._fleet.pods("gateway"))
+        self._kill(pod, pod.dynamod())
+
+    def kill_operator(self):
+        """The API server and the node are in the same process."""
+        with self._fault("the operator is killed"):
+            self._fleet.process.kill()
+            self._fleet.start()
+            self._fleet.wait_printed("Ctrl-C stops everything")
+
+    def restart_gateway(self):
+        with self._replacing("gateway"):
+            self._fleet.graph["metadata"]["annotations"]["dynamod.dev/gateway-args"] += " --access-log"
+
+    def restart_frontend(self):
+        self._delete(self._choose(self._fleet.pods("frontend")))
+
+    def delete_worker(self):
+        self._delete(self._choose(self._fleet.workers()))
+
+    def worker_fails(self):
+        self._break_engine("error")
+
+    def worker_hangs(self):
+        self._break_engine("hang")
+
+    def freeze_agent(self):
+        pod = self._choose(self._fleet.workers())
+        self._freeze(f"the agent of {pod.name}", pod.dynamod(), 4)
+
+    def api_down(self):
+        self._freeze("the API server", self._fleet.process.pid, SHORT_OUTAGE_SECONDS)
+
+    def store_down(self):
+        with self._adding_a_model() as add, self._fault("the store is down"):
+            self._fleet.versions.store.is_down = True
+            add()
+            self._fleet.versions.store.is_down = False
+
+    def disk_full(self):
+        pod = self._choose(self._fleet.workers())
+        pid = pod.dynamod() or pod.engine()
+        downloads = "/dynamod/adapters/partial" if pod.dynamod() else os.readlink(f"/proc/{pid}/cwd") + "/adapters"
+        inside = ["nsenter", f"--target={pid}", "--mount", "--root"]
+        with self._adding_a_model() as add, self._fault(f"the disk of {pod.name} is full"):
+            subprocess.run([*inside, "sh", "-ec", _FILL, "sh", downloads], check=True)
+            add()
+            subprocess.run([*inside, "umount", "--lazy", downloads], check=True)
+
+    @contextmanager
+    def _adding_a_model(self):
+        """During the outage, no model can be loaded on every worker. Afterwards that must heal by itself."""
+
+        def add():
+            end = time.monotonic() + SHORT_OUTAGE_SECONDS
+            words = "add", "late", uri_of(version), f"--base={BASE}"
+            self._fleet.plugin(*words, should_succeed=False, seconds=SHORT_OUTAGE_SECONDS)
+            time.sleep(max(0, end - time.monotonic()))
+
+        version = self._fleet.versions.new()
+        self._record.weights.allow("late", version, self._record.now())
+        yield add
+        self._fleet.kubectl("wait", "--for=condition=Ready", "--timeout=120s", "dynamomodel/late")
+        time.sleep(WATCH_DELAY_SECONDS)
+        ask(self._fleet, Asked.ALL, "late")
+        self._fleet.plugin("delete", "late")
+
+    @contextmanager
+    def _fault(self, what):
+        period = Period(self._record.steps[-1].step, self._record.now())
+        self._record.faults.append(period)
+        self._record.note(f"fault: {what}")
+        yield
+        period.ended = self._record.now()
+        self._record.note("the fault is over")
+        self._fleet.wait_for_pods()
+
+    @contextmanager
+    def _replacing(self, *kinds):
+        old = self._fleet.pods(*kinds)
+        yield
+        self._fleet.apply(self._fleet.graph)
+        self._wait_for_replacement(old)
+
+    def _wait_for_replacement(self, old):
+        names = {pod.name for pod in old}
+        self._fleet.wait("the old pods are gone", lambda: names.isdisjoint(pod.name for pod in self._fleet.pods()))
+        self._fleet.wait_for_pods()
+
+    def _scale(self, replicas):
+        for role in self._roles:
+            role["replicas"] = replicas
+        self._fleet.roll_out()
+
+    def _break_engine(self, how):
+        switch = self._fleet.folder / self._choose(self._fleet.workers()).name
+        with self._fault(f"{how} in the engine of {switch.name}"):
+            switch.write_text(how)
+            time.sleep(LONG_OUTAGE_SECONDS)
+            switch.unlink()
+
+    def _freeze(self, what, pid, seconds):
+        with self._fault(f"{what} is frozen"):
+            os.kill(pid, signal.SIGSTOP)
+            time.sleep(seconds)
+            with suppress(ProcessLookupError):  # Its liveness probe may have ended it.
+                os.kill(pid, signal.SIGCONT)
+
+    def _kill(self, pod, pid):
+        def has_restarted():
+            return any(one.name == pod.name and one.restarts > pod.restarts for one in self._fleet.pods())
+
+        with self._fault(f"a process of {pod.name} is killed"):
+            os.kill(pid, signal.SIGKILL)
+            if pod.restarts > 1:  # Further restarts would back off for minutes.
+                self._delete(pod)
+            else:
+                self._fleet.wait("the container restarts", has_restarted)
+                self._fleet.wait_for_pods()
+
+    def _delete(self, pod):
+        self._fleet.kubectl("delete", "pod", pod.name, "--wait=false")
+        self._wait_for_replacement([pod])
+
+    def _choose(self, pods):
+        return self._rng.choice([pod for pod in pods if pod.name not in self.spared])
+
+
+def _main(component):
+    return component["podTemplate"]["spec"]["containers"][0]

@@ -1,0 +1,131 @@
+"""Every failure that the judge accepts, each with the sentence of the manual that tells users of it.
+
+A row belongs here only if no healthy path exists, or dynamod cannot know of one. Its own faults go into known_faults.py.
+"""
+
+from collections.abc import Callable
+from typing import NamedTuple
+
+from judge import LATE_SECONDS, Finding, Rule
+from record import End
+from table import DYNAMO, PLAIN, Asked, Clients, Engine, Entry, Event, Roles, Router, SoakEvent
+from weights import MIXED_WEIGHTS
+
+CALL = Rule.REQUEST, Rule.PUBLISHING
+KILLS = Event.KILL_ENGINE, Event.KILL_AGENT
+API_OUTAGES = Event.API_DOWN, Event.KILL_OPERATOR
+SICKNESS = Event.WORKER_FAILS, Event.WORKER_HANGS
+# A busy machine may add this much to a time that the manual states.
+MARGIN = 8
+
+
+class Excuse(NamedTuple):
+    page: str
+    sentence: str
+    covers: Callable[[Finding], bool]
+
+
+def _can_be_pinned(it):
+    return it.shape.has_gateway and (it.has(Router.KV) or it.has(Asked.BASE, Roles.AGGREGATED))
+
+
+def _meets_sick_dynamo_worker(it, seconds):
+    """A pin saves a request that fails, but not one that hangs."""
+    is_saved = it.has(Event.WORKER_FAILS) and _can_be_pinned(it)
+    return it.has(Rule.REQUEST) and it.is_during(*SICKNESS, first=seconds) and not is_saved
+
+
+EXCUSES = [
+    Excuse(
+        "reference/gateway.md",
+        "The request waits for up to `--hold-limit`, and then gets 503 with `Retry-After`.",
+        lambda it: (
+            it.has(CALL, (503, End.ANSWERED)) and it.is_during(Event.SCALE_TO_ZERO) and it.seen.seconds > LATE_SECONDS
+        ),
+    ),
+    Excuse(
+        "reference/failures.md",
+        "A stream that has begun cannot move.",
+        lambda it: it.has(End.CUT, 200) and it.seen.is_stream and it.is_during(*KILLS, first=1),
+    ),
+    Excuse(
+        "reference/failures.md",
+        "Requests that reached an engine or its agent's queue before it became suspect may wait for `--stall-limit`.",
+        lambda it: it.has(Rule.REQUEST, PLAIN, End.ANSWERED) and it.is_during(Event.WORKER_HANGS, first=6.5 + MARGIN),
+    ),
+    Excuse(
+        "reference/failures.md",
+        "The open requests of a gateway that is killed end with it.",
+        lambda it: it.has(CALL, End.CUT) and it.is_during(SoakEvent.KILL_GATEWAY, first=1),
+    ),
+    Excuse(
+        "reference/overload.md",
+        "the queue lets in three requests for each that it starts, and refuses the others at once",
+        lambda it: it.has(429, "overloaded") and it.seen.clients == Clients.OVERLOADING,
+    ),
+    Excuse(
+        "upgrading.md",
+        "can refuse healthy traffic with 429 after a few clients have cancelled",
+        lambda it: it.has(Entry.OLD_GATEWAY, 429, "overloaded"),
+    ),
+    Excuse(
+        "reference/gateway.md",
+        "The adapter cannot be loaded.",
+        lambda it: it.has(SoakEvent.BROKEN_MODEL, End.REFUSED) and it.seen.model == "broken",
+    ),
+    Excuse(
+        "kubectl.md",
+        "A command that cannot reach the API server says so, and exits with 1.",
+        lambda it: it.has(Rule.COMMAND) and it.seen.exit_code == 1 and it.is_during(*API_OUTAGES),
+    ),
+    Excuse(
+        "reference/publishing.md",
+        "The store, the workers, the operator or the API server have failed",
+        lambda it: it.has(Rule.PUBLISHING, (503, End.ANSWERED)) and it.is_during(*API_OUTAGES),
+    ),
+    # These apply in front of Dynamo.
+    Excuse(
+        "reference/dynamo-gateway.md",
+        "It finds a worker that fails or hangs in about 13 s. Within another 12 s, the pod is unready",
+        lambda it: it.has(Engine.NEWEST_DYNAMO) and _meets_sick_dynamo_worker(it, 25 + MARGIN),
+    ),
+    Excuse(
+        "reference/dynamo-gateway.md",
+        "Before 1.5, a worker that fails or hangs stays in use",
+        lambda it: it.has(Engine.OLDEST_DYNAMO) and _meets_sick_dynamo_worker(it, None),
+    ),
+    Excuse(
+        "reference/dynamo-gateway.md",
+        "With Kubernetes discovery, a worker announces each adapter through the API server, so loads fail while that is down.",
+        lambda it: it.has(Rule.REQUEST, DYNAMO, Asked.ON_DEMAND, "LoadFailed") and it.is_during(*API_OUTAGES),
+    ),
+    # These apply without a gateway.
+    Excuse(
+        "reference/failures.md",
+        "Without a gateway, no request is held or repeated: one that reaches a pod that is failing or stopping fails with it, "
+        "and so do all while there is no worker.",
+        lambda it: (
+            it.has(Rule.REQUEST, Entry.NO_GATEWAY)
+            and (
+                it.is_during(*KILLS, Event.SCALE_TO_ZERO, after=2)
+                or (it.has(PLAIN) and it.is_during(*SICKNESS))
+                or it.meets_deletion
+            )
+        ),
+    ),
+    Excuse(
+        "reference/dynamomodel.md",
+        "Without [versioned names](agent-slots.md#versioned-names), a copy is missing while it reloads.",
+        lambda it: it.has(Entry.NO_GATEWAY, (Event.UPDATE, Event.UNDO), (Asked.ALL, Asked.REPLICAS), (400, 404)),
+    ),
+    Excuse(
+        "reference/dynamo-gateway.md",
+        "During an update, one version can prefill a request and the other decode it.",
+        lambda it: it.has(Entry.NO_GATEWAY, (Event.UPDATE, Event.UNDO)) and it.what == MIXED_WEIGHTS,
+    ),
+    Excuse(
+        "kubectl.md",
+        "With a gateway, `status` also shows [failing requests",
+        lambda it: it.has(Rule.UNNAMED, Entry.NO_GATEWAY) and it.is_during(*SICKNESS),
+    ),
+]

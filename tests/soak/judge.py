@@ -1,0 +1,142 @@
+"""Applies the four rules to a record. It is the same for every fleet and event; excuses.py has the exceptions."""
+
+from dataclasses import dataclass
+from enum import StrEnum
+
+from manifests import BASE
+from record import Command, End, Period, Reply, Request, Status
+from table import Clients, Shape
+
+NAMED_WITHIN_SECONDS = 30
+# An answer takes 2 s, so a request that takes this long has waited for something broken.
+LATE_SECONDS = 25
+# `status` reports the requests of the last 35 s, and a gateway forgets a worker's failure after 2 minutes.
+REQUEST_MEMORY_SECONDS = 40
+FAULT_MEMORY_SECONDS = 130
+
+
+class Rule(StrEnum):
+    WEIGHTS = "wrong weights"
+    REQUEST = "failed request"
+    PUBLISHING = "failed publishing call"
+    UNNAMED = "status misses a failing model"
+    ALARM = "status is not calm"
+    COMMAND = "wrong exit code"
+    UNMET = "not true"
+
+
+@dataclass(frozen=True)
+class Finding:
+    rule: Rule
+    what: str  # Findings that agree in this are reported together.
+    began: float
+    ended: float
+    shape: Shape
+    step: Period | None  # This is the last one that began before it.
+    fault: Period | None  # Likewise.
+    seen: Request | Command | Status | None = None
+    meets_deletion: bool = False  # A pod was deleted while it lasted, or just before.
+
+    @property
+    def reply(self):
+        return self.seen.reply if isinstance(self.seen, Request) else Reply(End.ANSWERED)
+
+    def has(self, *values):
+        """Whether each value, or one of each tuple, is in the combination, the rule, `what` or the way that a request ended."""
+        own = {self.rule, self.what, *self.shape, *(self.step.step if self.step else ())}
+        if isinstance(self.seen, Request):
+            own |= {self.seen.asked, self.reply.end, self.reply.status, self.reply.code}
+        return all(own.intersection(value if isinstance(value, tuple) else [value]) for value in values)
+
+    def is_during(self, *events, first=None, after=0):
+        """Whether it overlaps such a fault and the seconds `after` it, or only the fault's `first` seconds."""
+        fault = self.fault
+        if not fault or fault.step.event not in events:
+            return False
+        return self.began <= (fault.ended + after if first is None else fault.began + first)
+
+
+def judge(record):
+    found = [*_judge_requests(record), *_judge_statuses(record), *_judge_commands(record)]
+    findings = [_finding(record, rule, what, seen.began, seen.ended, seen) for rule, what, seen in found]
+    findings += [_finding(record, Rule.UNMET, what, time, time) for time, what in record.unmet]
+    return sorted(findings, key=lambda finding: finding.began)
+
+
+def is_calm_awaited(record):
+    """Whether `status` reports something, although requests have stopped failing."""
+    status = record.statuses[-1]
+    quiet_since = record.steps[-1].ended + 5 if record.steps else 0
+    return bool(status.attention) and not any(one.began > quiet_since and has_failed(one) for one in record.requests)
+
+
+def has_failed(request):
+    """Only a patient client's timeout is a failure."""
+    if request.clients in (Clients.CANCELLING, Clients.OVERLOADING) and request.reply.end == End.GAVE_UP:
+        return False
+    return request.reply.end != End.ANSWERED or request.seconds > LATE_SECONDS
+
+
+def _finding(record, rule, what, began, ended, seen=None):
+    step, fault = (
+        next((one for one in reversed(periods) if one.began <= ended), None)
+        for periods in (record.steps, record.faults)
+    )
+    meets_deletion = any(began - 1 <= time <= ended + 1 for time in record.deletions.values())
+    return Finding(rule, what, began, ended, record.shape, step, fault, seen, meets_deletion)
+
+
+def _judge_requests(record):
+    for request in record.requests:
+        reply = request.reply
+        if has_failed(request):
+            how = {End.ANSWERED: "answered late", End.REFUSED: f"{reply.status} {reply.code}"}.get(reply.end, reply.end)
+            yield Rule.REQUEST if request.clients else Rule.PUBLISHING, how.strip(), request
+        if request.clients and reply.end == End.ANSWERED:
+            version = record.weights.version_in(reply.text)
+            if not record.weights.is_right(request.model, version, request.began, request.ended):
+                yield Rule.WEIGHTS, version, request
+
+
+def _judge_commands(record):
+    for command in record.commands:
+        if command.exit_code is None or (command.exit_code == 0) != command.should_succeed:
+            yield Rule.COMMAND, f"`{command.words}` ended with {command.exit_code}", command
+
+
+def _judge_statuses(record):
+    calm_at = 0
+    for status in record.statuses:
+        since = status.began - REQUEST_MEMORY_SECONDS
+        recent = [one for one in record.requests if one.ended >= since and one.began <= status.ended]
+        for asked, model in _failing_models(recent, status.began):
+            if not _is_named(model, status) and _still_fails(model, record.requests, status.ended):
+                yield Rule.UNNAMED, asked, status
+        if not status.attention:
+            calm_at = status.began
+            continue
+        faults_since = max(min(calm_at, since), status.began - FAULT_MEMORY_SECONDS)
+        had_fault = any(fault.overlaps(faults_since, status.ended) for fault in record.faults)
+        if not had_fault and not any(has_failed(one) or one.reply.end == End.GAVE_UP for one in recent):
+            yield Rule.ALARM, status.attention[0]["subject"], status
+
+
+def _failing_models(requests, now):
+    """A model fails if it did so 30 s ago, and a quarter of its requests have in each third of the time since."""
+    start, third = now - NAMED_WITHIN_SECONDS, NAMED_WITHIN_SECONDS / 3
+    requests = [one for one in requests if one.clients]
+    for asked, model in sorted({(one.asked, one.model) for one in requests if one.began <= start and has_failed(one)}):
+        own = [one for one in requests if one.model == model]
+        thirds = [[has_failed(one) for one in own if (one.began - start) // third == part] for part in range(3)]
+        if all(4 * sum(failures) > len(failures) for failures in thirds):
+            yield asked, model
+
+
+def _still_fails(model, requests, now):
+    return any(one.model == model and now <= one.began <= now + 10 and has_failed(one) for one in requests)
+
+
+def _is_named(model, status):
+    """An item about the base model covers its adapters."""
+    names = {BASE, model, status.objects.get(model)}
+    return any(item["name"] in names for item in status.attention)

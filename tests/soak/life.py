@@ -1,0 +1,119 @@
+"""A fleet's life: its start, its steps under traffic, and the removal of everything."""
+
+import os
+import random
+import time
+from contextlib import contextmanager, suppress
+from pathlib import Path
+
+from clients import Users
+from events import Events
+from fleet import Fleet
+from harness.base_models import ModelSource
+from judge import is_calm_awaited
+from models import Models
+from pods import processes
+from record import Period
+from table import Base, Clients
+from versions import Versions
+
+# Clients are at work for this long before an event. The queue needs two of a flood's timeouts to see it.
+LEAD_SECONDS = {Clients.PATIENT: 2, Clients.CANCELLING: 4, Clients.OVERLOADING: 8}
+AFTERMATH_SECONDS = 5
+_KINDS = "all,dynamomodels,dynamocomponentdeployments,controllerrevisions,endpointslices,sa,roles,rolebindings,pdb,cm"
+
+
+class Life:
+    def __init__(self, fleet, models, rng):
+        self.fleet, self.models, self.rng = fleet, models, rng
+        self.events = Events(fleet, models, rng)
+
+    @contextmanager
+    def step(self, step):
+        """The caller runs the step's event in the block."""
+        record = self.fleet.record
+        period = Period(step, record.now())
+        record.steps.append(period)
+        record.note(f"step: {step}")
+        with Users(self.fleet, self.models, step.clients, self.rng):
+            time.sleep(LEAD_SECONDS[step.clients])
+            yield
+            time.sleep(AFTERMATH_SECONDS)
+        period.ended = record.now()
+
+
+@contextmanager
+def live(directory, record, seed, token_seconds=0.1, further_on_demand=0):
+    rng = random.Random(f"{seed} {record.shape}")
+    with (
+        ModelSource() as store,
+        Fleet(directory, record, Versions(directory, store, record.weights), token_seconds) as fleet,
+    ):
+        objects = _objects(fleet)
+        fleet.create_graph()
+        models = Models(fleet, further_on_demand)
+        models.check_refusals()
+        models.for_each(models.create)
+        try:
+            yield Life(fleet, models, rng)
+            _wait_for_calm(fleet, models, rng)
+        finally:
+            (directory / "pods.log").write_text(fleet.dynamod("logs", f"--data-dir={fleet.data}").stdout)
+        _remove_models(fleet, models)
+        _remove_graph(fleet, objects)
+
+
+def run_steps(directory, record, seed, steps):
+    with live(directory, record, seed) as life:
+        for step in steps:
+            with life.step(step):
+                life.events.run(step.event)
+
+
+def _wait_for_calm(fleet, models, rng):
+    """Clients go on meanwhile, because a gateway needs requests to see that a worker has recovered."""
+    record = fleet.record
+    if not record.statuses or record.statuses[-1].attention:
+        with Users(fleet, models, Clients.PATIENT, rng):
+            fleet.wait("status is calm", lambda: record.statuses and not is_calm_awaited(record))
+
+
+def _remove_models(fleet, models):
+    def slots_are_free():
+        time.sleep(1)
+        view = fleet.status()
+        return view and not any(worker["kept"] or worker["onDemand"] for worker in view["workers"])
+
+    fleet.record.note("everything is removed")
+    models.trainer.unload_steps()
+    models.for_each(models.delete)
+    fleet.wait("no worker holds an adapter", slots_are_free, 90)
+    files = [path for path in _open_files() if "adapter_" in path]
+    fleet.record.expect(not files, f"no adapter's file is open: {files}")
+
+
+def _remove_graph(fleet, objects):
+    record = fleet.record
+    fleet.kubectl("delete", "dgd", "fleet", "--timeout=120s")
+    fleet.wait("no pod is left", lambda: not fleet.pods())
+    if fleet.shape.base == Base.MANAGED:
+        fleet.plugin("delete", "weights")
+    if not fleet.wait("no object is left", lambda: _objects(fleet) <= objects, 30):
+        record.note(f"left over: {sorted(_objects(fleet) - objects)}")
+    record.expect(fleet.dynamod("down", f"--data-dir={fleet.data}").returncode == 0, "`down` succeeds")
+    files = list(fleet.data.rglob("*.safetensors"))
+    record.expect(not files, f"no weights are left: {files}")
+    if fleet.nats:
+        fleet.nats.stop()
+    if not fleet.wait("no process is left", lambda: processes().keys() <= {os.getpid(), os.getppid()}, 10):
+        record.note(f"left over: {processes()}")
+
+
+def _objects(fleet):
+    return set(fleet.kubectl("get", _KINDS, "--output=name").split())
+
+
+def _open_files():
+    for pid in processes():
+        with suppress(OSError):
+            yield from [os.readlink(link) for link in Path(f"/proc/{pid}/fd").iterdir()]

@@ -1,0 +1,41 @@
+"""Publishes checkpoints through the gateway, in the two ways that trainers do."""
+
+import itertools
+
+from calls import ask, publishing_call
+from manifests import gateways_of
+from table import Asked
+
+# A gateway learns of a change from its own watch, so it may be behind the command or the other gateway that made it.
+WATCH_DELAY_SECONDS = 2
+
+
+class Trainer:
+    def __init__(self, fleet):
+        self._fleet, self._record = fleet, fleet.record
+        self._numbers = itertools.count(1)
+        self._steps = []
+
+    def publish_step(self):
+        """Gives each step a name of its own, samples from it at once, and unloads the earlier ones."""
+        name = f"step-{next(self._numbers)}"
+        if self.publish(name):
+            self.unload_steps()
+            self._steps.append(name)
+
+    def unload_steps(self):
+        self._steps = [name for name in self._steps if not self.unload(name)]
+
+    def publish(self, name):
+        """Returns the new version, or None if the call has failed."""
+        version = self._fleet.versions.new()
+        self._record.weights.allow(name, version, self._record.now())
+        if not publishing_call(self._fleet, "load", name, lora_path=str(self._fleet.versions.run_directory / version)):
+            return None
+        delay = WATCH_DELAY_SECONDS if gateways_of(self._fleet.shape) > 1 else 0
+        self._record.weights.allow_only(name, [version], self._record.now() + delay)
+        ask(self._fleet, Asked.PUBLISHED, name)
+        return version
+
+    def unload(self, name):
+        return publishing_call(self._fleet, "unload", name)

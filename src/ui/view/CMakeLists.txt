@@ -2,7 +2,7 @@ dynamod_layer(ui/view
   USES base http kinds kinds/worker kube kube/client kube/runtime protocol/lora protocol/placement
     protocol/telemetry protocol/weights protocol/worker
   SOURCES
-    attention.cc gateway_sample.cc metrics_text.cc model_health.cc model_row.cc observation.cc observer.cc poller.cc
+    attention.cc gateway_sample.cc metrics_text.cc model_health.cc model_row.cc observation.cc observer.cc pod_start.cc poller.cc
     capacity.cc fleet_activity.cc symptom_items.cc symptoms.cc tenant_sample.cc view.cc weights.cc weights_items.cc worker_list.cc
   TESTS gateway_sample_test.cc observation_test.cc observer_test.cc symptoms_test.cc
   TEST_USES testing)

@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 
 #include "ui/view/model_health.h"
+#include "ui/view/pod_start.h"
 #include "ui/view/symptom_items.h"
 #include "ui/view/weights_items.h"
 
@@ -227,8 +228,29 @@ bool is_reported_with_weights(const View& view, const Worker& worker) {
   });
 }
 
-void add_pods(const View& view, const Readings& readings, const CommandStyle& style,
+// A pod that starts beside a ready one of its kind, as in a rollout, needs no attention.
+void find_routine_starts(const Pods& pods, WallTime now, std::set<NameInNamespace>& found) {
+  const auto group_of = [](const kube::ObjectMeta& pod) {
+    return std::array<std::string_view, 4>{pod.ns, pod.label(kinds::kBaseModelHashLabel),
+                                           pod.label(kinds::kGraphDeploymentLabel),
+                                           pod.label(kinds::kComponentTypeLabel)};
+  };
+  std::set<std::array<std::string_view, 4>> served;
+  for (const auto& pod : pods) {
+    if (kube::is_ready(*pod) && !kube::terminating(*pod)) served.insert(group_of(pod->metadata));
+  }
+  for (const auto& pod : pods) {
+    if (is_starting_normally(*pod, now) && served.contains(group_of(pod->metadata)))
+      found.emplace(pod->metadata.ns, pod->metadata.name);
+  }
+}
+
+void add_pods(const View& view, const Observation& observation, const Readings& readings,
               std::vector<Attention>& items) {
+  const CommandStyle& style = observation.commands;
+  std::set<NameInNamespace> starting;
+  find_routine_starts(observation.gateways, observation.time, starting);
+  if (observation.workers) find_routine_starts(*observation.workers, observation.time, starting);
   std::set<std::string_view> served_namespaces;
   for (const Gateway& gateway : view.gateways) {
     if (!pod_item(gateway, Subject::kGateway, readings, style))
@@ -236,7 +258,7 @@ void add_pods(const View& view, const Readings& readings, const CommandStyle& st
   }
   for (const Gateway& gateway : view.gateways) {
     auto item = gateway_item(gateway, readings, style);
-    if (!item) continue;
+    if (!item || starting.contains({gateway.ns, gateway.name})) continue;
     if (!served_namespaces.contains(gateway.ns)) {
       item->severity = Severity::kError;
       item->message = with_affected_models(view, gateway.ns, std::move(item->message));
@@ -249,7 +271,7 @@ void add_pods(const View& view, const Readings& readings, const CommandStyle& st
       items.push_back(
           sick_item(view, worker, reading_of(readings, {worker.ns, worker.name}), style));
     } else if (auto item = pod_item(worker, Subject::kWorker, readings, style)) {
-      items.push_back(*std::move(item));
+      if (!starting.contains({worker.ns, worker.name})) items.push_back(*std::move(item));
     }
   }
 }
@@ -263,7 +285,7 @@ std::vector<Attention> attention_of(const View& view, const Observation& observa
   add_weights_items(view, observation, items);
   add_symptom_items(view, observation.commands, items);
   if (observation.missing_operator) items.push_back(*observation.missing_operator);
-  add_pods(view, readings, observation.commands, items);
+  add_pods(view, observation, readings, items);
   add_missing_gateways(view, observation, readings, items);
   const std::string& logs_command = observation.commands.logs_command;
   for (Attention& item : items) {

@@ -376,6 +376,40 @@ TEST_F(BuildView, KnowsWhereThePreviousVersionServes) {
   EXPECT_FALSE(view.models[0].copies.at(1).holds_previous);
 }
 
+TEST_F(BuildView, APodThatStartsBesideAReadyOneNeedsNoAttentionUnlessItIsInTrouble) {
+  using namespace std::chrono_literals;
+  using kube::Pod;
+  add_worker("ready", "");
+  observation.time = WallTime() + 1h;
+  const WallTime created = observation.time - 1min;
+  const auto items_with = [&](void (*change)(Pod&)) {
+    Pod pod = *observation.workers->front();
+    pod.metadata.name = "new";
+    pod.metadata.creation_timestamp = created;
+    pod.status.conditions = {{"Ready", kFalse, "", "", created},
+                             {"Initialized", kTrue, "", "", created},
+                             {"PodScheduled", kTrue, "", "", created}};
+    pod.status.container_statuses = {{.state = {.waiting = {{.reason = "ContainerCreating"}}}}};
+    change(pod);
+    observation.workers = Pods{observation.workers->front(), std::make_shared<Pod>(pod)};
+    return build().attention.size();
+  };
+  EXPECT_EQ(items_with([](Pod&) {}), 0);
+  EXPECT_EQ(items_with([](Pod& pod) { pod.status = {}; }), 0);
+  EXPECT_EQ(items_with([](Pod& pod) { *pod.metadata.creation_timestamp -= 4min; }), 1);
+  EXPECT_EQ(items_with([](Pod& pod) { *pod.status.conditions[0].last_transition_time += 9s; }), 1);
+  EXPECT_EQ(items_with([](Pod& pod) { pod.status.conditions[2].status = kFalse; }), 1);
+  EXPECT_EQ(items_with([](Pod& pod) { pod.status.container_statuses[0].restart_count = 1; }), 1);
+  EXPECT_EQ(items_with([](Pod& pod) {
+              pod.status.container_statuses[0].state.waiting->reason = "ErrImagePull";
+            }),
+            1);
+  EXPECT_EQ(items_with([](Pod& pod) {
+              pod.metadata.labels.emplace(kinds::kComponentTypeLabel, "prefill");
+            }),
+            1);
+}
+
 TEST_F(BuildView, HoldsTenThousandModelsOnTwoHundredWorkers) {
   for (int i = 0; i < 10'000; ++i) add_model(adapter(fmt::format("m{:04}", i), {"NoEffect"}));
   for (int worker = 0; worker < 200; ++worker) {

@@ -1,0 +1,37 @@
+#include "ui/view/pod_start.h"
+
+#include <algorithm>
+
+namespace dynamod::view {
+
+namespace {
+
+bool has_had_trouble(const kube::ContainerStatus& container) {
+  const auto& [waiting, terminated] = container.state;
+  return container.restart_count > 0 || (terminated && terminated->exit_code != 0) ||
+         (waiting && waiting->reason != "ContainerCreating" &&
+          waiting->reason != "PodInitializing");
+}
+
+// A kubelet first writes both conditions together, and no pod is ready before it is initialized.
+bool has_been_ready(const kube::Pod& pod) {
+  const kube::PodCondition* ready = kube::find_condition(pod, "Ready");
+  const kube::PodCondition* initialized = kube::find_condition(pod, "Initialized");
+  if (ready == nullptr) return false;
+  return kube::is_ready(pod) || initialized == nullptr ||
+         ready->last_transition_time > initialized->last_transition_time;
+}
+
+}  // namespace
+
+bool is_starting_normally(const kube::Pod& pod, WallTime now) {
+  const auto& created = pod.metadata.creation_timestamp;
+  if (!created || now - *created >= kUsualStartMax || kube::terminating(pod)) return false;
+  const kube::PodCondition* scheduled = kube::find_condition(pod, "PodScheduled");
+  if (scheduled != nullptr && scheduled->status == kube::ConditionStatus::kFalse) return false;
+  return !has_been_ready(pod) &&
+         std::ranges::none_of(pod.status.init_container_statuses, has_had_trouble) &&
+         std::ranges::none_of(pod.status.container_statuses, has_had_trouble);
+}
+
+}  // namespace dynamod::view

@@ -1,0 +1,16 @@
+// Tells a pod that is only starting, as in every rollout, from one that is in trouble. Pure.
+#pragma once
+
+#include <chrono>
+
+#include "kube/pod.h"
+
+namespace dynamod::view {
+
+// After this time, `why` also calls a start broken.
+inline constexpr Duration kUsualStartMax = std::chrono::minutes(5);
+
+// Whether the pod is new, has never been ready, and has had no failure.
+[[nodiscard]] bool is_starting_normally(const kube::Pod& pod, WallTime now);
+
+}  // namespace dynamod::view

@@ -25,8 +25,14 @@ def ask(fleet, asked, model, *, tokens=WORDS, stream=False, clients=Clients.PATI
 def complete(fleet, model, tokens=WORDS, stream=False, headers=None, timeout=PATIENCE_SECONDS):
     """Does not record the request."""
     prompt = f"{random.randrange(PROMPTS)} " * 40
-    body = {"model": _name_at_entry(fleet.shape, model), "prompt": prompt, "max_tokens": tokens, "stream": stream}
-    reply = _post(fleet, "/v1/completions", body, headers or {}, timeout)
+    path, body = random.choice(
+        [
+            ("/v1/completions", {"prompt": prompt}),
+            ("/v1/chat/completions", {"messages": [{"role": "user", "content": prompt}]}),
+        ]
+    )
+    body |= {"model": _name_at_entry(fleet.shape, model), "max_tokens": tokens, "stream": stream}
+    reply = _post(fleet, path, body, headers or {}, timeout)
     return _read_answer(reply.text, tokens, stream) if reply.end == End.ANSWERED else reply
 
 
@@ -86,11 +92,15 @@ def _read_refusal(status, text):
     return Reply(End.REFUSED, status, text=text)
 
 
+def _text_of(choice):
+    return choice.get("text") or (choice.get("message") or choice.get("delta") or {}).get("content") or ""
+
+
 def _read_answer(text, tokens, stream):
     documents = [line.removeprefix("data: ") for line in text.splitlines() if line.startswith("data: {")]
     with suppress(ValueError, KeyError):
         parts = map(json.loads, documents if stream else [text])
-        words = "".join(choice["text"] for part in parts for choice in part["choices"]).split()
+        words = "".join(_text_of(choice) for part in parts for choice in part["choices"]).split()
         if len(words) == tokens and (not stream or "data: [DONE]" in text):
             return Reply(End.ANSWERED, 200, text=" ".join(words[:WORDS]))
     return Reply(End.CUT, 200, text=text[-300:])

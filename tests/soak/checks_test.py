@@ -83,6 +83,13 @@ def test_status_must_name_a_model_that_has_failed_for_30_seconds_and_still_does(
     assert (Rule.UNNAMED in broken_rules(requests=requests, statuses=[seen])) == is_missed
 
 
+@pytest.mark.parametrize(("answered", "rules"), [(6, []), (0, [Rule.FLOOD, Rule.UNNAMED])])
+def test_a_flood_must_get_answers_and_status_must_see_its_clients_give_up(answered, rules):
+    replies = [answer("new") if number % 10 < answered else Reply(End.GAVE_UP) for number in range(500)]
+    requests = [request(20 + number / 10, reply, clients=Clients.OVERLOADING) for number, reply in enumerate(replies)]
+    assert broken_rules(requests=requests, statuses=[status(60)]) == set(rules)
+
+
 @pytest.mark.parametrize(("time", "rules"), [(50, [Rule.ALARM]), (120, []), (160, []), (300, [Rule.ALARM])])
 def test_status_must_be_calm_unless_something_was_broken_lately(time, rules):
     assert broken_rules(statuses=[status(time, "m")]) == set(rules)
@@ -90,7 +97,7 @@ def test_status_must_be_calm_unless_something_was_broken_lately(time, rules):
 
 @pytest.mark.parametrize(
     ("exit_code", "should_succeed", "is_right"),
-    [(0, True, True), (1, False, True), (1, True, False), (0, False, False), (None, False, False)],
+    [(0, True, True), (1, False, True), (1, True, False), (0, False, False), (None, False, False), (-11, False, False)],
 )
 def test_a_command_must_end_with_a_true_exit_code(exit_code, should_succeed, is_right):
     assert (not broken_rules(commands=[Command(1, 2, "set", exit_code, "", should_succeed)])) == is_right

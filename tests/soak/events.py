@@ -8,13 +8,13 @@ from contextlib import contextmanager, suppress
 
 from calls import ask
 from harness.up import lora
-from judge import NAMED_WITHIN_SECONDS
+from judge import NAMED_WITHIN_SECONDS, WATCH_DELAY_SECONDS
 from manifests import BASE, WORKERS, roles_of
 from record import Period
 from table import Asked
-from trainer import WATCH_DELAY_SECONDS
 from versions import uri_of
 
+BLIP_SECONDS = 4
 SHORT_OUTAGE_SECONDS = 10
 LONG_OUTAGE_SECONDS = NAMED_WITHIN_SECONDS + 8
 # Replaces a directory with a copy of it on a file system without room.
@@ -38,7 +38,7 @@ class Events:
 
     def publish(self):
         for _ in range(4):
-            self._models.for_each(self._models.update, Asked.PUBLISHED)
+            self._models.for_each(self._models.update, [Asked.PUBLISHED])
 
     def unload(self):
         self._models.for_each(self._models.delete)
@@ -46,13 +46,13 @@ class Events:
 
     def failed_update(self):
         with self._fault("the new source is missing"):
-            self._models.for_each(self._models.fail_update, Asked.ALL, Asked.REPLICAS, Asked.ON_DEMAND)
+            self._models.for_each(self._models.fail_update, [Asked.ALL, Asked.REPLICAS, Asked.ON_DEMAND])
 
     def overwrite(self):
-        self._models.for_each(self._models.overwrite, Asked.ALL, Asked.REPLICAS, Asked.ON_DEMAND)
+        self._models.for_each(self._models.overwrite, [Asked.ALL, Asked.REPLICAS, Asked.ON_DEMAND])
 
     def move(self):
-        self._models.for_each(self._models.move, Asked.ALL, Asked.REPLICAS)
+        self._models.for_each(self._models.move, [Asked.ALL, Asked.REPLICAS])
 
     def broken_model(self):
         """Its weights are cut short, or it is scaled to zero."""
@@ -114,6 +114,7 @@ class Events:
         """The API server and the node are in the same process."""
         with self._fault("the operator is killed"):
             self._fleet.process.kill()
+            time.sleep(BLIP_SECONDS)
             self._fleet.start()
             self._fleet.wait_printed("Ctrl-C stops everything")
 
@@ -135,16 +136,21 @@ class Events:
 
     def freeze_agent(self):
         pod = self._choose(self._fleet.workers())
-        self._freeze(f"the agent of {pod.name}", pod.dynamod(), 4)
+        self._freeze(f"the agent of {pod.name}", pod.dynamod(), BLIP_SECONDS)
 
     def api_down(self):
         self._freeze("the API server", self._fleet.process.pid, SHORT_OUTAGE_SECONDS)
 
     def store_down(self):
+        """A stock Dynamo worker would drop the old version for an update that it cannot load."""
+        shape = self._fleet.shape
+        updated = [Asked.ALL, Asked.ON_DEMAND] if shape.has_gateway or not shape.is_dynamo else []
         with self._adding_a_model() as add, self._fault("the store is down"):
             self._fleet.versions.store.is_down = True
+            self._models.for_each(self._models.begin_update, updated)
             add()
             self._fleet.versions.store.is_down = False
+        self._models.for_each(self._models.finish_update, updated)
 
     def disk_full(self):
         pod = self._choose(self._fleet.workers())

@@ -1,6 +1,7 @@
 """Every failure that the judge accepts, each with the sentence of the manual that tells users of it.
 
-A row belongs here only if no healthy path exists, or dynamod cannot know of one. Its own faults go into known_faults.py.
+A row belongs here only if no healthy path exists, dynamod cannot know of one, or a released part is at fault.
+The faults of this version go into known_faults.py.
 """
 
 from collections.abc import Callable
@@ -66,12 +67,22 @@ EXCUSES = [
     Excuse(
         "upgrading.md",
         "can refuse healthy traffic with 429 after a few clients have cancelled",
-        lambda it: it.has(Entry.OLD_GATEWAY, 429, "overloaded"),
+        lambda it: it.has(Entry.OLD_GATEWAY, 429, "overloaded") and it.follows_crowd,
     ),
     Excuse(
         "reference/gateway.md",
-        "The adapter cannot be loaded.",
-        lambda it: it.has(SoakEvent.BROKEN_MODEL, End.REFUSED) and it.seen.model == "broken",
+        "The adapter cannot be loaded. | 502",
+        lambda it: it.has(SoakEvent.BROKEN_MODEL, 502) and it.seen.model == "broken",
+    ),
+    Excuse(
+        "reference/gateway.md",
+        "A `Replicas` model is scaled to zero, and its status lists no copy. | 503",
+        lambda it: it.has(SoakEvent.BROKEN_MODEL, "model_scaled_to_zero") and it.seen.model == "broken",
+    ),
+    Excuse(
+        "reference/gateway.md",
+        "The model is declared, but not accepted yet. | 404",
+        lambda it: it.has(SoakEvent.BROKEN_MODEL, 404) and it.seen.model == "broken",
     ),
     Excuse(
         "kubectl.md",
@@ -81,7 +92,7 @@ EXCUSES = [
     Excuse(
         "reference/publishing.md",
         "The store, the workers, the operator or the API server have failed",
-        lambda it: it.has(Rule.PUBLISHING, (503, End.ANSWERED)) and it.is_during(*API_OUTAGES),
+        lambda it: it.has(Rule.PUBLISHING, (503, End.ANSWERED)) and it.is_during(*API_OUTAGES, after=MARGIN),
     ),
     # These apply in front of Dynamo.
     Excuse(
@@ -102,8 +113,8 @@ EXCUSES = [
     # These apply without a gateway.
     Excuse(
         "reference/failures.md",
-        "Without a gateway, no request is held or repeated: one that reaches a pod that is failing or stopping fails with it, "
-        "and so do all while there is no worker.",
+        "Without a gateway, no request is held or repeated: one that reaches a pod that is failing or stopping fails with it. "
+        "Every request fails while there is no worker.",
         lambda it: (
             it.has(Rule.REQUEST, Entry.NO_GATEWAY)
             and (
@@ -116,16 +127,21 @@ EXCUSES = [
     Excuse(
         "reference/dynamomodel.md",
         "Without [versioned names](agent-slots.md#versioned-names), a copy is missing while it reloads.",
-        lambda it: it.has(Entry.NO_GATEWAY, (Event.UPDATE, Event.UNDO), (Asked.ALL, Asked.REPLICAS), (400, 404)),
+        lambda it: (
+            it.has(Entry.NO_GATEWAY, (Event.UPDATE, Event.UNDO), (Asked.ALL, Asked.REPLICAS), (400, 404))
+            and it.meets_command
+        ),
     ),
     Excuse(
         "reference/dynamo-gateway.md",
         "During an update, one version can prefill a request and the other decode it.",
-        lambda it: it.has(Entry.NO_GATEWAY, (Event.UPDATE, Event.UNDO)) and it.what == MIXED_WEIGHTS,
+        lambda it: it.has(Entry.NO_GATEWAY, (Event.UPDATE, Event.UNDO), MIXED_WEIGHTS) and it.meets_command,
     ),
     Excuse(
-        "kubectl.md",
-        "With a gateway, `status` also shows [failing requests",
-        lambda it: it.has(Rule.UNNAMED, Entry.NO_GATEWAY) and it.is_during(*SICKNESS),
+        "reference/failures.md",
+        "Nothing protects the engines from overload then, and `status` cannot see how requests end.",
+        lambda it: (
+            it.has((Rule.FLOOD, Rule.UNNAMED), Entry.NO_GATEWAY) and (it.follows_crowd or it.is_during(*SICKNESS))
+        ),
     ),
 ]

@@ -26,7 +26,7 @@ from versions import TINY
 
 WAIT_SECONDS = 240
 COMMAND_SECONDS = 60
-POLL_SECONDS = 0.3
+POLL_SECONDS = 0.4
 CACHE_BYTES = 4 << 20  # A soak fills it early.
 _NAMESPACE = "namespaces/dynamo-system"
 NATS = CACHE / "nats-debian"
@@ -120,16 +120,16 @@ class Fleet(Up):
         return exit_code == 0
 
     def status(self):
-        """Runs and records `status`. Returns its document, or None if it has failed."""
+        """Runs and records `status`."""
         began = self.record.now()
         exit_code, output = self._run_plugin(["status", "-o", "json"], COMMAND_SECONDS)
         if exit_code != 0:
             self.record.commands.append(Command(began, self.record.now(), "status", exit_code, output))
-            return None
+            return
         view = json.loads(output)
         objects = {model["modelName"]: model["name"] for model in view["models"]}
-        self.record.statuses.append(Status(began, self.record.now(), view["attention"], objects))
-        return view
+        ready = frozenset(model["modelName"] for model in view["models"] if model["health"] == "Ready")
+        self.record.statuses.append(Status(began, self.record.now(), view["attention"], objects, ready))
 
     def _run_plugin(self, words, seconds):
         command = [DYNAMOD, "kubectl", *words]

@@ -5,11 +5,16 @@ from enum import StrEnum
 
 from manifests import BASE
 from record import Command, End, Period, Reply, Request, Status
-from table import Clients, Shape
+from table import Clients, Shape, includes
 
 NAMED_WITHIN_SECONDS = 30
 # An answer takes 2 s, so a request that takes this long has waited for something broken.
 LATE_SECONDS = 25
+# A gateway learns of a change from its own watch, so it may be behind the command or the other gateway that made it.
+WATCH_DELAY_SECONDS = 3
+# The queue needs two of a flood's timeouts to see it. About half of the flood can be answered then, on an idle machine.
+FLOOD_ONSET_SECONDS = 8
+FLOOD_ANSWERS_MIN = 0.1
 # `status` reports the requests of the last 35 s, and a gateway forgets a worker's failure after 2 minutes.
 REQUEST_MEMORY_SECONDS = 40
 FAULT_MEMORY_SECONDS = 130
@@ -19,6 +24,7 @@ class Rule(StrEnum):
     WEIGHTS = "wrong weights"
     REQUEST = "failed request"
     PUBLISHING = "failed publishing call"
+    FLOOD = "an overload leaves nearly no answer"
     UNNAMED = "status misses a failing model"
     ALARM = "status is not calm"
     COMMAND = "wrong exit code"
@@ -36,6 +42,8 @@ class Finding:
     fault: Period | None  # Likewise.
     seen: Request | Command | Status | None = None
     meets_deletion: bool = False  # A pod was deleted while it lasted, or just before.
+    meets_command: bool = False  # Likewise, a command changed a model.
+    follows_crowd: bool = False  # This step or an earlier one had clients that give up.
 
     @property
     def reply(self):
@@ -46,7 +54,7 @@ class Finding:
         own = {self.rule, self.what, *self.shape, *(self.step.step if self.step else ())}
         if isinstance(self.seen, Request):
             own |= {self.seen.asked, self.reply.end, self.reply.status, self.reply.code}
-        return all(own.intersection(value if isinstance(value, tuple) else [value]) for value in values)
+        return includes(own, values)
 
     def is_during(self, *events, first=None, after=0):
         """Whether it overlaps such a fault and the seconds `after` it, or only the fault's `first` seconds."""
@@ -60,6 +68,7 @@ def judge(record):
     found = [*_judge_requests(record), *_judge_statuses(record), *_judge_commands(record)]
     findings = [_finding(record, rule, what, seen.began, seen.ended, seen) for rule, what, seen in found]
     findings += [_finding(record, Rule.UNMET, what, time, time) for time, what in record.unmet]
+    findings += [_finding(record, Rule.FLOOD, what, step.began, step.ended) for what, step in _judge_floods(record)]
     return sorted(findings, key=lambda finding: finding.began)
 
 
@@ -83,7 +92,11 @@ def _finding(record, rule, what, began, ended, seen=None):
         for periods in (record.steps, record.faults)
     )
     meets_deletion = any(began - 1 <= time <= ended + 1 for time in record.deletions.values())
-    return Finding(rule, what, began, ended, record.shape, step, fault, seen, meets_deletion)
+    meets_command = any(one.began <= ended and began <= one.ended + WATCH_DELAY_SECONDS for one in record.commands)
+    follows_crowd = any(one.began <= ended and one.step.clients != Clients.PATIENT for one in record.steps)
+    return Finding(
+        rule, what, began, ended, record.shape, step, fault, seen, meets_deletion, meets_command, follows_crowd
+    )
 
 
 def _judge_requests(record):
@@ -98,9 +111,22 @@ def _judge_requests(record):
                 yield Rule.WEIGHTS, version, request
 
 
+def _judge_floods(record):
+    for step in record.steps:
+        answered = [
+            one.reply.end == End.ANSWERED
+            for one in record.requests
+            if one.clients == Clients.OVERLOADING
+            and step.began + FLOOD_ONSET_SECONDS <= one.began <= step.ended
+            and not any(fault.overlaps(one.began - FLOOD_ONSET_SECONDS, one.ended) for fault in record.faults)
+        ]
+        if len(answered) >= 100 and sum(answered) < FLOOD_ANSWERS_MIN * len(answered):
+            yield f"{sum(answered)} of {len(answered)}", step
+
+
 def _judge_commands(record):
     for command in record.commands:
-        if command.exit_code is None or (command.exit_code == 0) != command.should_succeed:
+        if command.exit_code != (0 if command.should_succeed else 1):
             yield Rule.COMMAND, f"`{command.words}` ended with {command.exit_code}", command
 
 
@@ -117,26 +143,38 @@ def _judge_statuses(record):
             continue
         faults_since = max(min(calm_at, since), status.began - FAULT_MEMORY_SECONDS)
         had_fault = any(fault.overlaps(faults_since, status.ended) for fault in record.faults)
-        if not had_fault and not any(has_failed(one) or one.reply.end == End.GAVE_UP for one in recent):
-            yield Rule.ALARM, status.attention[0]["subject"], status
+        # Clients that give up are a reason to name their models, but not a pod.
+        subjects = {item["subject"] for item in status.attention}
+        if any(one.reply.end == End.GAVE_UP for one in recent):
+            subjects &= {"worker", "gateway"}
+        if subjects and not had_fault and not any(map(has_failed, recent)):
+            yield Rule.ALARM, min(subjects), status
+
+
+def _harm(request):
+    """An impatient client that gives up counts as half a failure."""
+    return 1 if has_failed(request) else 0.5 if request.reply.end == End.GAVE_UP else 0
 
 
 def _failing_models(requests, now):
     """A model fails if it did so 30 s ago, and a quarter of its requests have in each third of the time since."""
     start, third = now - NAMED_WITHIN_SECONDS, NAMED_WITHIN_SECONDS / 3
     requests = [one for one in requests if one.clients]
-    for asked, model in sorted({(one.asked, one.model) for one in requests if one.began <= start and has_failed(one)}):
+    for asked, model in sorted({(one.asked, one.model) for one in requests if one.began <= start and _harm(one)}):
         own = [one for one in requests if one.model == model]
-        thirds = [[has_failed(one) for one in own if (one.began - start) // third == part] for part in range(3)]
+        thirds = [[_harm(one) for one in own if (one.began - start) // third == part] for part in range(3)]
         if all(4 * sum(failures) > len(failures) for failures in thirds):
             yield asked, model
 
 
 def _still_fails(model, requests, now):
-    return any(one.model == model and now <= one.began <= now + 10 and has_failed(one) for one in requests)
+    return any(one.model == model and now <= one.began <= now + 10 and _harm(one) for one in requests)
 
 
 def _is_named(model, status):
-    """An item about the base model covers its adapters."""
-    names = {BASE, model, status.objects.get(model)}
-    return any(item["name"] in names for item in status.attention)
+    """An error of the gateway covers all models, and an item about the base model those that are not called ready."""
+    names = {model, status.objects.get(model)} | (set() if model in status.ready else {BASE})
+    is_gateway_silent = any(
+        (item["subject"], item.get("severity")) == ("gateway", "error") for item in status.attention
+    )
+    return is_gateway_silent or any(item["name"] in names for item in status.attention)

@@ -1,5 +1,6 @@
 """A fleet's life: its start, its steps under traffic, and the removal of everything."""
 
+import json
 import os
 import random
 import time
@@ -10,16 +11,17 @@ from clients import Users
 from events import Events
 from fleet import Fleet
 from harness.base_models import ModelSource
-from judge import is_calm_awaited
+from judge import FLOOD_ONSET_SECONDS, is_calm_awaited
 from models import Models
 from pods import processes
 from record import Period
-from table import Base, Clients
+from table import Base, Clients, Engine
 from versions import Versions
 
-# Clients are at work for this long before an event. The queue needs two of a flood's timeouts to see it.
-LEAD_SECONDS = {Clients.PATIENT: 2, Clients.CANCELLING: 4, Clients.OVERLOADING: 8}
+# Clients are at work for this long before an event.
+LEAD_SECONDS = {Clients.PATIENT: 2, Clients.CANCELLING: 4, Clients.OVERLOADING: FLOOD_ONSET_SECONDS}
 AFTERMATH_SECONDS = 5
+_HOLDS = "node/pods/*/volumes/dynamod-adapters/holds/*/" + "?" * 64
 _KINDS = "all,dynamomodels,dynamocomponentdeployments,controllerrevisions,endpointslices,sa,roles,rolebindings,pdb,cm"
 
 
@@ -81,13 +83,15 @@ def _wait_for_calm(fleet, models, rng):
 def _remove_models(fleet, models):
     def slots_are_free():
         time.sleep(1)
-        view = fleet.status()
-        return view and not any(worker["kept"] or worker["onDemand"] for worker in view["workers"])
+        view = json.loads(fleet.dynamod("kubectl", "status", "-o", "json").stdout)
+        return not any(worker["kept"] or worker["onDemand"] for worker in view["workers"])
 
     fleet.record.note("everything is removed")
     models.trainer.unload_steps()
     models.for_each(models.delete)
     fleet.wait("no worker holds an adapter", slots_are_free, 90)
+    if fleet.shape.engine != Engine.VLLM:  # Its agent holds files for an hour, because vLLM may read them again.
+        fleet.wait("no cache holds a file", lambda: not any(fleet.data.glob(_HOLDS)), 90)
     files = [path for path in _open_files() if "adapter_" in path]
     fleet.record.expect(not files, f"no adapter's file is open: {files}")
 

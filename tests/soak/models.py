@@ -7,10 +7,11 @@ from dataclasses import dataclass, field
 import weights
 from calls import base_name, complete
 from harness.up import lora
+from judge import WATCH_DELAY_SECONDS
 from manifests import BASE
 from record import End
 from table import REFUSED, Asked
-from trainer import WATCH_DELAY_SECONDS, Trainer
+from trainer import Trainer
 from versions import uri_of
 
 PLACEMENTS = {
@@ -44,10 +45,10 @@ class Models:
     def choose(self, rng):
         return rng.choice([model for model in (self.base, *self.adapters) if model.is_in_use])
 
-    def for_each(self, change, *kinds):
-        """Changes the adapters of these kinds, or all of them, side by side."""
+    def for_each(self, change, kinds=tuple(Asked)):
+        """Changes the adapters of these kinds side by side."""
         with ThreadPoolExecutor(len(Asked)) as pool:
-            list(pool.map(change, [model for model in self.adapters if model.asked in kinds or not kinds]))
+            list(pool.map(change, [model for model in self.adapters if model.asked in kinds]))
 
     def create(self, model):
         if model.asked == Asked.PUBLISHED:
@@ -100,6 +101,14 @@ class Models:
             self.update(model)
             model.stable, model.source = before
             self._undo(model)
+
+    def begin_update(self, model):
+        self._renew(model)
+        self._fleet.plugin("set", model.name, model.source, "--wait=false")
+
+    def finish_update(self, model):
+        self._fleet.kubectl("wait", "--for=condition=Ready", "--timeout=120s", f"dynamomodel/{model.name}")
+        self._run(model, "rollout", "status", model.name)
 
     def fail_update(self, model):
         self._fleet.plugin("set", model.name, uri_of("missing"), should_succeed=False)

@@ -6,7 +6,8 @@ from collections import Counter
 
 from allpairspy import AllPairs
 
-from table import Clients, Event, Scenario, Shape, Step, is_valid
+from known_faults import KNOWN_FAULTS
+from table import Clients, Event, Scenario, Shape, Step, includes, is_valid
 
 
 def plan(seed):
@@ -14,7 +15,7 @@ def plan(seed):
     rng = random.Random(seed)
     dimensions = Shape.__annotations__.values()
     every_shape = [Shape(*values) for values in itertools.product(*dimensions) if is_valid(values)]
-    shapes = _cover({shape: _pairs([shape]) for shape in every_shape}, rng)
+    shapes = _cover({shape: _goals([shape]) for shape in every_shape}, rng)
     rows = _cover(_steps_of(shapes), rng)
     # A rare event may be impossible on all of the chosen fleets that have one value.
     rows = _complete(rows, _steps_of(every_shape))
@@ -34,9 +35,15 @@ def _pairs(parts):
     return {*itertools.combinations(values, 2), *itertools.product(values, parts[0].asked)}
 
 
+def _goals(parts):
+    """A known fault may need three values, and is covered like a further pair."""
+    values = set(itertools.chain(*parts))
+    return _pairs(parts) | {fault.summary for fault in KNOWN_FAULTS if includes(values, fault.shown_by)}
+
+
 def _steps_of(shapes):
     rows = itertools.product(shapes, itertools.product(Event, Clients))
-    return {(*shape, *step): _pairs([shape, step]) for shape, step in rows if is_valid([*shape, *step])}
+    return {(*shape, *step): _goals([shape, step]) for shape, step in rows if is_valid([*shape, *step])}
 
 
 def _cover(pairs_by_row, rng):

@@ -60,6 +60,7 @@ class Status:
     ended: float
     attention: list[dict]
     objects: dict[str, str]  # These are the DynamoModels' names, by the name that clients use.
+    ready: frozenset[str] = frozenset()
 
 
 @dataclass

@@ -123,6 +123,11 @@ def is_valid(values):
     return not any(map(frozenset(values).issuperset, _INVALID))
 
 
+def includes(own, values):
+    """Whether each of the values, or one of each tuple among them, is in the set `own`."""
+    return all(own.intersection(value if isinstance(value, tuple) else [value]) for value in values)
+
+
 class Shape(NamedTuple):
     """What stays the same throughout a fleet's life."""
 
@@ -185,6 +190,6 @@ SLICE = [
     ),
     Scenario.parse(
         "vllm,two-gateways-with-keys,managed-weights,no-frontend,aggregated"
-        "/publish,overloading/edit-all-roles/kill-operator,cancelling/restart-gateway"
+        "/edit-all-roles/publish,overloading/kill-operator,cancelling/restart-gateway"
     ),
 ]

@@ -3,11 +3,9 @@
 import itertools
 
 from calls import ask, publishing_call
+from judge import WATCH_DELAY_SECONDS
 from manifests import gateways_of
 from table import Asked
-
-# A gateway learns of a change from its own watch, so it may be behind the command or the other gateway that made it.
-WATCH_DELAY_SECONDS = 2
 
 
 class Trainer:

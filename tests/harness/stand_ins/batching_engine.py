@@ -18,6 +18,7 @@ from tiny_model import word_numbers, words
 
 WORDS = [word for word, _ in words(MODEL)]
 TOKENS_MAX = 256
+CHAT = "/v1/chat/completions"
 FAILURE = 500, {"error": {"message": "The engine failed.", "type": "InternalServerError", "code": 500}}
 VERSIONS = {"vllm": "0.31.0", "sglang": "0.5.23"}
 METRICS = {
@@ -28,6 +29,10 @@ METRICS = {
 
 def words_of(weights):
     return [WORDS[number] for number in word_numbers(weights, TOKENS_MAX, len(WORDS))]
+
+
+def choice_with(text, path, chat_member):
+    return {"index": 0} | ({chat_member: {"role": "assistant", "content": text}} if path == CHAT else {"text": text})
 
 
 class BatchingEngine(Engine):
@@ -82,7 +87,7 @@ class BatchingEngine(Engine):
         return super().unload(name)
 
     def post(self, path, body):
-        if path != "/v1/completions":
+        if path not in ("/v1/completions", CHAT):
             return super().post(path, body)
         if fault() == "error":
             return FAILURE
@@ -93,11 +98,11 @@ class BatchingEngine(Engine):
             status = 404 if self._flags.kind == "vllm" else 400
             return status, {"error": {"message": f"The model `{name}` does not exist.", "code": status}}
         count = body.get("max_tokens", 16)
-        head = {"object": "text_completion", "model": body.get("model", name)}
+        head = {"model": body.get("model", name)}
         pieces = self._generate(spoken[:count])
         if body.get("stream"):
-            return 200, (head | {"choices": [{"index": 0, "text": piece}]} for piece in pieces)
-        choice = {"index": 0, "text": "".join(pieces), "finish_reason": "length"}
+            return 200, (head | {"choices": [choice_with(piece, path, "delta")]} for piece in pieces)
+        choice = choice_with("".join(pieces), path, "message") | {"finish_reason": "length"}
         return 200, head | {"choices": [choice], "usage": {"prompt_tokens": 8, "completion_tokens": count}}
 
     def _generate(self, spoken):

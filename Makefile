@@ -6,13 +6,19 @@ SHELL := /bin/bash
   test-demo test-gateway test-dynamo test-oracles test-sources test-engines test-engine-rules test-clients test-openapi test-differential test-kill test-streams soak fuzz lint format \
   test-browser test-monitoring test-monitoring-go test-traces test-trainers test-standalone test-sim test-threads test-upgrade test-cluster-ipv6 test-cluster-users \
   bench bench-apiserver bench-engines bench-fetch bench-gateway bench-placement bench-publishing clean configure-dev dev release release-for-tests \
-  dist test-cluster-upgrade test-cluster-weights deb portable portable-root image-root-arm64 test-arm64 test-multinode test-kubernetes-lws docs
+  dist test-cluster-upgrade test-cluster-weights deb portable portable-root image-root-arm64 test-arm64 test-multinode test-kubernetes-lws docs \
+  test-local test-combinations test-slice test-rebuilds test-go test-root test-real-engines test-dist
 MAKEFLAGS += --no-print-directory
 
 PYTHON := tools/python
 PRESET := $(if $(SANITIZE),asan,dev)
 DEV := build/$(PRESET)
-RELEASE := build/release
+# The end-to-end tests run the program of this preset. CI chooses `quick`.
+RELEASE_PRESET ?= release
+RELEASE := build/$(RELEASE_PRESET)
+ifneq ($(RELEASE_PRESET),release)
+export DYNAMOD_BINARY ?= $(CURDIR)/$(RELEASE)/src/cli/dynamod
+endif
 RUN_FLAGS :=
 ENGINE :=
 PREFIX ?= /usr/local
@@ -32,13 +38,13 @@ export DYNAMOD_PYTHON := python3
 PORTABLE_PRESET := release
 endif
 
-COMMON_TARGETS := run|core|install|test|test-core|test-all|lint|format|docs|clean|help-all
+COMMON_TARGETS := run|core|install|test|test-(local|combinations|rebuilds|go|root|real-engines|dist|all)|lint|format|docs|clean|help-all
 TARGET_LIST = sed -n 's/^\([a-z0-9-]*\):.*\#\# /  make \1\t/p' $(MAKEFILE_LIST)
 
 help: ## List the common targets
-	@$(TARGET_LIST) | grep -E '^  make ($(COMMON_TARGETS))[[:space:]]' | expand -t 18
+	@$(TARGET_LIST) | grep -E '^  make ($(COMMON_TARGETS))[[:space:]]' | expand -t 26
 
-help-all: ## List all targets, with the packages, each test suite and the benchmarks
+help-all: ## List all targets, with the packages, the parts of each suite and the benchmarks
 	@$(TARGET_LIST) | expand -t 28
 
 run: configure-dev ## Build dynamod and run its demo on this machine (ENGINE=mock needs no download)
@@ -81,19 +87,52 @@ image: image-root $(if $(ARM64),image-root-arm64) ## Write the container image t
 test: dev ## Build and run the tests that need no cluster (SANITIZE=1 adds ASan and UBSan)
 	@$(PYTHON) tools/run-ctest $(DEV) --label-exclude apiserver_oracle
 
-test-core: configure-dev ## The same without the tests of src/local, the whole program and the tools
+test-core: configure-dev ## Run `test` without the tests of src/local, the whole program and the tools
 	@cmake --build $(DEV) --target core_tests
 	@$(PYTHON) tools/run-ctest $(DEV) --label-regex '^core$$'
 
-test-all: ## Run every suite and lint, go on after a failure, and sum up (needs root, Go 1.26 and 8 GB of memory)
-	@SANITIZE=1 $(PYTHON) tools/run-suites lint docs test test-up test-browser test-kubernetes test-cluster test-streams test-clients test-differential \
-	  test-oracles test-kill test-openapi test-sources test-gateway test-dynamo test-monitoring test-monitoring-go test-traces test-trainers test-engine-rules test-engines test-packages test-demo \
-	  test-standalone test-threads test-upgrade test-sim test-cluster-ipv6 test-cluster-users test-cluster-upgrade test-cluster-weights test-multinode test-kubernetes-lws test-arm64
+# Apart from `test` and `test-combinations`, a suite is a list of targets that need the same things.
+LOCAL_TESTS := test-up test-browser test-gateway test-dynamo test-monitoring test-streams test-kill test-openapi
+REBUILD_TESTS := test-sim test-threads test-standalone test-upgrade
+GO_TESTS := test-kubernetes test-kubernetes-lws test-clients test-differential test-oracles test-sources test-monitoring-go
+ROOT_TESTS := test-cluster test-cluster-weights test-cluster-ipv6 test-cluster-users test-cluster-upgrade test-multinode
+ENGINE_TESTS := test-engines test-engine-rules test-traces test-trainers
+DIST_TESTS := test-packages test-demo test-arm64
+
+test-local: ## Test the program on this machine, with kubectl, SDKs, a browser and Dynamo's runtime
+	@$(PYTHON) tools/run-suites $(LOCAL_TESTS)
+
+test-combinations: release-for-tests ## Test every pair of fleet, event and client (SEED=1; builds the previous release once)
+	@tools/bootstrap combinations previous-release
+	@tests/soak/run --seed $(or $(SEED),1)
+
+test-rebuilds: ## Run the tests that need further builds: 200 seeds, ThreadSanitizer, single sources, old releases
+	@$(PYTHON) tools/run-suites $(REBUILD_TESTS)
+
+test-go: ## Test against Kubernetes and other projects' servers and clients (needs Go 1.26)
+	@$(PYTHON) tools/run-suites $(GO_TESTS)
+
+test-root: ## Test the chart and the image on a real kubelet (needs root and Go 1.26)
+	@$(PYTHON) tools/run-suites $(ROOT_TESTS)
+
+test-real-engines: ## Test with real vLLM and SGLang (needs Go 1.26, 15 GB of downloads and 8 GB of memory)
+	@$(PYTHON) tools/run-suites $(ENGINE_TESTS)
+
+test-dist: ## Test the packages and images of a release (needs root, micromamba and 8 GB of memory)
+	@$(PYTHON) tools/run-suites $(DIST_TESTS)
+
+test-all: ## Run lint and these eight suites, go on after a failure, and sum up
+	@SANITIZE=1 $(PYTHON) tools/run-suites lint docs test $(LOCAL_TESTS) test-combinations $(REBUILD_TESTS) $(GO_TESTS) $(ROOT_TESTS) \
+	  $(ENGINE_TESTS) $(DIST_TESTS)
+
+test-slice: release-for-tests ## Run the five minutes of the combinations that CI runs
+	@tools/bootstrap combinations
+	@tests/soak/run --slice --jobs 1
 
 SEEDS := 200
 test-sim: ## Simulate the operator, the agent and the gateway with SEEDS (200) seeds, on the libraries of the release build
 	@tools/bootstrap build
-	@cmake --preset release --log-level=WARNING
+	@cmake --preset $(RELEASE_PRESET) --log-level=WARNING
 	@cmake --build $(RELEASE) --target sim_test agent_sim_test gateway_sim_test weights_sim_test
 	@DYNAMOD_SIM_SEEDS=$(SEEDS) $(PYTHON) tools/run-ctest $(RELEASE) --tests-regex '^seeds/' --parallel $$(nproc)
 
@@ -214,6 +253,7 @@ test-standalone: ## Compile each source by itself, which finds the missing inclu
 	@cmake --build build/standalone -- -k 0
 
 soak: release-for-tests ## Check weights, memory and descriptors for MINUTES (30) under traffic, edits and kills (SEED=1)
+	@tools/bootstrap combinations
 	@tests/soak/run --minutes $(or $(MINUTES),30) --seed $(or $(SEED),1)
 
 fuzz: ## Search for inputs that break a parser: MINUTES (1) of CPU time for each fuzz target, or for those in TARGET="json patch"
@@ -276,7 +316,7 @@ dev: configure-dev
 
 release:
 	@tools/bootstrap release
-	@cmake --preset release --log-level=WARNING
+	@cmake --preset $(RELEASE_PRESET) --log-level=WARNING
 	@cmake --build $(RELEASE) --target dynamod
 
 release-for-tests: release

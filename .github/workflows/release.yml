@@ -64,7 +64,7 @@ jobs:
       contents: read
     uses: ./.github/workflows/debian.yml
     with:
-      command: .ci/run
+      command: RELEASE_PRESET=release .ci/run
       privileged: true
 
   registry:

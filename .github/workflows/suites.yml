@@ -17,6 +17,7 @@ jobs:
       max-parallel: 8 # Leaves runners for pull requests.
       matrix:
         target:
+          - test-combinations
           - test-streams
           - test-clients
           - test-differential

@@ -90,7 +90,8 @@ def _remove_models(fleet, models):
     models.trainer.unload_steps()
     models.for_each(models.delete)
     fleet.wait("no worker holds an adapter", slots_are_free, 90)
-    if fleet.shape.engine != Engine.VLLM:  # Its agent holds files for an hour, because vLLM may read them again.
+    # Other agents may hold the files for an hour, because vLLM can read them again after an unload.
+    if fleet.shape.engine == Engine.SGLANG or (fleet.shape.engine == Engine.VLLM and fleet.shape.has_gateway):
         fleet.wait("no cache holds a file", lambda: not any(fleet.data.glob(_HOLDS)), 90)
     files = [path for path in _open_files() if "adapter_" in path]
     fleet.record.expect(not files, f"no adapter's file is open: {files}")

@@ -61,11 +61,12 @@ def test_suites_alongside_are_counted(project):
     assert (status, lines[-1]) == (1, "6 passed, 1 failed, 4 skipped")
 
 
-def test_a_built_prerequisite_is_not_made_again(project):
+def test_a_first_target_is_made_once_and_its_failure_ends_the_run(project):
     with (project / "Makefile").open("a") as makefile:
-        makefile.write("\ngood: broken\n")
-    assert run("run-suites", "good", cwd=project)[0] == 1
-    assert run("run-suites", "--built=broken", "good", cwd=project)[0] == 0
+        makefile.write("\ngood: once\nonce:\n\t@mkdir made\n")
+    assert run("run-suites", "--first=once", "good", cwd=project)[0] == 0
+    status, lines = run("run-suites", "--first=once", "good", cwd=project)
+    assert (status, lines[-1]) == (1, "0 passed, 1 failed, 0 skipped")
 
 
 def test_ctest_entries_and_googletest_cases_are_counted(tmp_path):

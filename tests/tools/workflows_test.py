@@ -29,7 +29,8 @@ def suites_after_run_suites(text):
 
 
 def test_the_schedule_runs_the_suites_that_ci_omits():
-    everything = suites_after_run_suites((ROOT / "Makefile").read_text()) | {"soak", "fuzz"}
+    recipe = subprocess.check_output(["make", "--dry-run", "test-all"], cwd=ROOT, text=True)
+    everything = suites_after_run_suites(recipe) | {"soak", "fuzz"}
     in_ci = suites_after_run_suites((ROOT / ".ci/run").read_text())
     scheduled = re.findall(r"^ +- ([a-z0-9-]+)$", (ROOT / ".github/workflows/suites.yml").read_text(), re.M)
     assert sorted(scheduled) == sorted(everything - in_ci)

@@ -264,7 +264,9 @@ def test_eight_cold_workers_and_a_ninth_without_the_source(team):
     team.source.is_down = True
     team.create(team.graph(replicas=9, size="64Mi"))
     team.wait_for_engines(9)
-    assert "VolumeFailed" not in team.kubectl("get", "events", "--field-selector=reason=WeightsFailed")
+    # On a slow machine, the pause above lasts long enough to be reported as a stall.
+    failures = team.kubectl("get", "events", "--field-selector=reason=WeightsFailed", "--no-headers").splitlines()
+    assert [line for line in failures if "no data of" not in line and "no byte came" not in line] == []
 
 
 def test_a_moved_main_changes_nothing(team):

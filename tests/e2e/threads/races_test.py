@@ -3,11 +3,17 @@
 Each step waits for a number of answers, so a slow machine takes longer and covers as much.
 """
 
+import http.client
+import itertools
 import json
 import os
+import random
 import shlex
 import signal
 import subprocess
+import threading
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
@@ -15,9 +21,11 @@ import pytest
 from harness.mock_fleet import BASE, WAIT_SECONDS, WORKERS, MockFleet
 from harness.paths import REPOSITORY
 from harness.ports import free_port
+from harness.publishing_fleet import LOAD, UNLOAD, save
 from traffic import Traffic
 
 PROGRAM = Path(os.environ.get("DYNAMOD_TSAN_BINARY") or REPOSITORY / "build/tsan/src/cli/dynamod-core")
+TRAINERS = 4
 
 
 @pytest.fixture
@@ -48,6 +56,44 @@ def test_no_race_while_workers_fail_and_models_change(program, tmp_path):
             change_models(fleet, traffic)
             fail_workers(fleet, traffic)
             assert gateway.process.stop(WAIT_SECONDS) == 0
+
+
+def test_no_race_while_trainers_publish_and_workers_fail(program, tmp_path):
+    names = ["policy-a", "policy-b"]
+    with MockFleet(tmp_path, 1, "--host-slots=12", "--mock-token-rate=200", program=program) as fleet:
+        flags = (
+            "--threads=4",
+            "--drain-delay=0s",
+            "--hold-limit=5s",
+            f"--publish-from={tmp_path}",
+            "--publish-expiry=10s",
+        )
+        gateway, stopped, published = fleet.start_gateway(*flags), threading.Event(), []
+
+        def train(number):
+            """Two trainers share each name, so that calls overtake each other."""
+            for step in itertools.count(number, TRAINERS):
+                digest = save(tmp_path / f"step-{step}", step)
+                body = {"lora_name": names[number % 2], "lora_path": f"{tmp_path}/step-{step}"}
+                with suppress(OSError, http.client.HTTPException):  # The gateway is stopped during calls.
+                    if (answer := gateway.post(body, LOAD)).status == 200:
+                        published.append(answer.json()["digest"] == digest)
+                    if step % 5 == 0:
+                        gateway.post(body, UNLOAD)
+                if stopped.wait(random.uniform(0, 2)):
+                    return
+
+        with Traffic(gateway, [BASE, *names]) as traffic, ThreadPoolExecutor(TRAINERS) as pool:
+            trainers = pool.map(train, range(TRAINERS))
+            try:
+                gateway.process.wait_until(lambda: len(published) >= 20, 3 * WAIT_SECONDS, "publications")
+                fail_workers(fleet, traffic)
+                traffic.wait_for(20, "published weights", lambda model, answer: model in names and answer.status == 200)
+                assert gateway.process.stop(WAIT_SECONDS) == 0
+            finally:
+                stopped.set()
+            list(trainers)
+        assert all(published)
 
 
 def change_models(fleet, traffic):

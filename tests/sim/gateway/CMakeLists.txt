@@ -5,7 +5,7 @@ add_executable(gateway_sim_test
   ailing_routes.cc service_test.cc sick_engine_test.cc source.cc tenants_test.cc traffic.cc worker_pod.cc
   edits_test.cc excuses.cc guarantees.cc probes.cc random_actions_test.cc readiness_test.cc version_cluster.cc
   dynamo_frontend.cc full_slots_test.cc overload_test.cc scale_to_zero_test.cc status_check.cc status_test.cc
-  shedding_test.cc tenant_load.cc)
+  shedding_test.cc tenant_load.cc trainer.cc)
 target_include_directories(gateway_sim_test PRIVATE ${CMAKE_SOURCE_DIR}/tests)
 target_link_libraries(gateway_sim_test PRIVATE
   dynamod_agent dynamod_agent_auth dynamod_controllers_model dynamod_gateway dynamod_testing dynamod_ui_overview dynamod_ui_rollout

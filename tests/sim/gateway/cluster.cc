@@ -76,7 +76,10 @@ void ClusterTest::TearDown() {
 
 void ClusterTest::on_write(const testing::ScriptedApi::Write& write) {
   const std::string& what = write.verb_and_resource;
-  if (!write.client.starts_with("op-")) environment.violate(write.client + " writes: " + what);
+  const bool is_publishing = write.client.starts_with("gw-") && what.ends_with(" dynamomodels") &&
+                             encode_json(write.object).contains(kinds::kPublishedLabel);
+  if (!write.client.starts_with("op-") && !is_publishing)
+    environment.violate(write.client + " writes: " + what);
   if (what.ends_with(" leases")) return;
   ++api_writes;
   const std::string name = string_at(write.object, "metadata.name");

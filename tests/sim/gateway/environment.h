@@ -54,7 +54,8 @@ struct ClusterOptions {
   bool is_strict = false;
   Fleet fleet = Fleet::kPlain;
   bool has_fair_queue = true;  // false is --no-fair-queue, for agents and gateways
-  std::size_t sequences = 2;   // that a Dynamo worker reports, and that LoadTest's engines run
+  bool has_publishing = false;
+  std::size_t sequences = 2;  // that a Dynamo worker reports, and that LoadTest's engines run
 
   [[nodiscard]] bool has_frontend() const { return fleet != Fleet::kPlain; }
 };

@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "sim/gateway/source.h"
 #include "sim/sim_operator.h"
 
 namespace dynamod::sim {
@@ -24,6 +25,7 @@ gateway::GatewayOptions options_for(const ClusterOptions& cluster) {
   gateway::GatewayOptions options{.name_space = kNamespace};
   if (cluster.has_frontend()) options.frontend = url_of(kFrontendAddress);
   options.no_fair_queue = !cluster.has_fair_queue;
+  if (cluster.has_publishing) options.publish.sources = {*gateway::parse_publish_source(kBucket)};
   return options;
 }
 

@@ -28,6 +28,11 @@ std::string Models::upload_new_source(const std::string& name, Content content) 
   return uri;
 }
 
+std::string Models::upload_checkpoint(const std::string& name, Content content) {
+  kept_names_.insert(name);
+  return last_uris_[name] = upload_new_source(name, content);
+}
+
 json::value Models::placement_patch(const std::string& name, const kinds::Placement& placement) {
   if (placement != kOnDemandOnly) kept_names_.insert(name);
   json::value patch = kube::to_json(placement);
@@ -161,12 +166,23 @@ std::vector<kinds::SourceRevision> Models::history(const std::string& name) cons
 
 void Models::observe(const std::string& object) {
   const auto model = stored(object);
-  if (!model || model->metadata.deleting()) return;
-  Life& life = *std::ranges::find(lives_, model->metadata.uid, &Life::uid);
+  if (!model) return;
+  Life& life = life_of(*model);
+  if (model->metadata.deleting()) return record_acceptance(object, life.accepted, std::nullopt);
+  if (!model->metadata.annotation(kinds::kPublisherAnnotation).empty())
+    life.uris.insert(model->spec.source->uri);
   record_acceptance(object, life.accepted, model->status.accepted);
   if (const auto& canary = model->status.canary; canary || !life.canaries.empty())
     record_acceptance(object + "'s canary", life.canaries,
                       canary ? canary->accepted : std::nullopt);
+}
+
+// A published model is first seen when its gateway writes it.
+Models::Life& Models::life_of(const kinds::DynamoModel& model) {
+  const auto found = std::ranges::find(lives_, model.metadata.uid, &Life::uid);
+  if (found != lives_.end()) return *found;
+  return lives_.emplace_back(model.spec.model_name, model.metadata.name, model.metadata.uid,
+                             environment_.loop.now());
 }
 
 void Models::record_acceptance(const std::string& object, std::vector<Acceptance>& history,

@@ -42,6 +42,8 @@ class Models {
   // Returns a URI that the model has not had, and does not change the model.
   [[nodiscard]] std::string upload_new_source(const std::string& name,
                                               Content content = Content::kGood);
+  // The same for a trainer. Its gateway makes the object, which never counts as live.
+  [[nodiscard]] std::string upload_checkpoint(const std::string& name, Content content);
   // Uploads other weights to the name's last URI.
   void overwrite_source(const std::string& name, Content content = Content::kGood);
   // Sets spec.canary to a new URI, which has weights unless `is_uploaded` is false. Returns the
@@ -104,12 +106,13 @@ class Models {
     std::string object;
     std::string uid;
     SteadyTime created_at;
-    std::set<std::string> uris;
-    std::vector<std::string> served_names;
+    std::set<std::string> uris = {};
+    std::vector<std::string> served_names = {};
     std::vector<Acceptance> accepted = {};
     std::vector<Acceptance> canaries = {};
   };
 
+  Life& life_of(const kinds::DynamoModel& model);
   void record_acceptance(const std::string& object, std::vector<Acceptance>& history,
                          const std::optional<kinds::AcceptedVersion>& version);
   [[nodiscard]] static bool owns(const Life& life, const Upload& upload);

@@ -9,6 +9,7 @@
 
 #include "base/system/env.h"
 #include "sim/gateway/guarantees.h"
+#include "sim/gateway/trainer.h"
 #include "ui/rollout/edits.h"
 
 namespace dynamod::sim {
@@ -57,6 +58,9 @@ constexpr auto kActionKinds = std::to_array<std::string_view>({"source",
                                                                "kill-gateway",
                                                                "kill-pod",
                                                                "replace-workers",
+                                                               "publish",
+                                                               "publish",
+                                                               "unload",
                                                                "zero",
                                                                "edit-at-zero",
                                                                "edit-at-zero"});
@@ -76,6 +80,7 @@ class RandomActionsSim : public GuaranteesTest {
   }
 
   void TearDown() override {
+    environment.loop.await(trainer_.stop());
     GuaranteesTest::TearDown();
     if (HasFailure()) std::cerr << "The actions of seed " << GetParam() << ":\n" << actions_;
   }
@@ -92,6 +97,7 @@ class RandomActionsSim : public GuaranteesTest {
       choice_ = choices_.next();
       models.create(name, pick(kPlacements));
     }
+    trainer_.publish(1, Content::kGood);
     recover();
   }
 
@@ -139,6 +145,7 @@ class RandomActionsSim : public GuaranteesTest {
     EXPECT_EQ(api_writes, writes) << "successful requests caused a write";
 
     log("delete every model");
+    trainer_.check_unload();
     for (const char* name : kModelNames) models.remove(name);
     if (!left_out_.contains("kill-operator") && choices_.next() % 2 == 0) kill_operator();
     EXPECT_TRUE(eventually([&] { return environment.api.all("dynamomodels").empty(); }, 1min));
@@ -181,7 +188,9 @@ class RandomActionsSim : public GuaranteesTest {
     store.refused_secrets = {kWrongSecret};
     for (WorkerPod* pod : kubelets.running()) pod->volume().is_full = false;
     const auto has_only_live_models = [&] {
-      return environment.api.all("dynamomodels").size() == kModelNames.size();
+      return std::ranges::none_of(environment.api.all("dynamomodels"), [](const json::value& one) {
+        return find_json(one, "metadata.deletionTimestamp") != nullptr;
+      });
     };
     if (!eventually(has_only_live_models, 1min))
       environment.violate("a deletion takes over a minute");
@@ -203,13 +212,14 @@ class RandomActionsSim : public GuaranteesTest {
           spec.source->interval.empty() && killed_at_ + 30s < now())
         record(name).may_read_source = false;
     }
+    if (is_intact()) trainer_.check_recovery();
   }
 
   void act(std::string_view kind, const std::string& name) {
     log(fmt::format("{} {}", kind, name));
     note_circumstances();
     const bool is_known = edit_content(kind, name) || edit_settings(kind, name) ||
-                          break_source(kind, name) || break_process(kind);
+                          break_source(kind, name) || train(kind) || break_process(kind);
     DYN_ASSERT(is_known);
     note_circumstances();
   }
@@ -320,6 +330,19 @@ class RandomActionsSim : public GuaranteesTest {
     return true;
   }
 
+  // The calls go on beside the next actions.
+  bool train(std::string_view kind) {
+    if (kind == "publish") {
+      const int steps = 1 + draw(6);
+      trainer_.publish(steps, draw(3) == 0 ? pick(kBadContents) : Content::kGood);
+    } else if (kind == "unload") {
+      trainer_.unload();
+    } else {
+      return false;
+    }
+    return true;
+  }
+
   bool break_process(std::string_view kind) {
     WorkerPod& pod = *pick(kubelets.running());
     if (kind == "kill-operator") {
@@ -347,6 +370,7 @@ class RandomActionsSim : public GuaranteesTest {
     return true;
   }
 
+  SimTrainer trainer_{environment, models, gateways, traffic};
   base::Rng choices_{GetParam()};  // apart from the loop's, on which timing has an effect
   std::uint64_t choice_ = 0;
   std::set<std::string, std::less<>> left_out_;

@@ -61,8 +61,6 @@ Task<> SimStorage::take(Duration max) {
 }
 
 Async<const Upload*> SimStorage::read_source(std::string uri, lora::SourceTerms terms) {
-  if (environment_.options.is_strict && terms.allowed.empty())
-    environment_.violate(uri + " is read without the allow-list");
   co_await take(kListingTime);
   if (store_.is_down) co_await environment_.loop.sleep_for(kRetriesTime);
   co_await take(kDiskTime);
@@ -100,6 +98,10 @@ Async<const Upload*> SimStorage::choose(std::string uri, adapter::Pin pin) {
   const bool is_pinned = !pin.revision.empty() || !pin.terms.digest.empty();
   const Upload* recorded = find_recorded(uri, pin);
   if (recorded != nullptr && is_pinned && pin.terms.secret.empty()) co_return recorded;
+  // A checkpoint is first read before its model exists, so only --publish-from limits that.
+  const bool is_limited = pin.wants_digest ? !pin.terms.within.empty() : !pin.terms.allowed.empty();
+  if (environment_.options.is_strict && !is_limited)
+    environment_.violate(uri + " is read without the allow-list");
   const Result<const Upload*> current = co_await read_source(uri, pin.terms);
   const bool is_outage = !current && current.error().kind == Error::Kind::kUnavailable;
   recorded = find_recorded(uri, pin);
@@ -145,7 +147,7 @@ Async<adapter::Fetched> SimStorage::fetch(std::string uri, adapter::Pin pin,
 Async<adapter::Resolved> SimStorage::resolve(std::string uri, adapter::Pin pin) {
   CO_TRY(const Upload* const upload, co_await choose(uri, pin));
   adapter::Resolved resolved{upload->revision, pin_problems(*upload, pin.terms)};
-  if (!pin.terms.digest.empty()) resolved.digest = "sha256:" + upload->digest;
+  if (pin.wants_digest || !pin.terms.digest.empty()) resolved.digest = "sha256:" + upload->digest;
   co_return resolved;
 }
 

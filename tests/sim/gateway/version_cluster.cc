@@ -26,7 +26,8 @@ VersionTest::VersionTest(bool is_strict, placement::Slots slots, Fleet fleet)
                    .slots = slots,
                    .cache_eviction_percent = 0,
                    .is_strict = is_strict,
-                   .fleet = fleet}),
+                   .fleet = fleet,
+                   .has_publishing = true}),
       probes(environment, models, gateways, traffic) {
   store.refused_secrets.insert(kWrongSecret);
   probes.start();

@@ -123,7 +123,9 @@ class Events:
             self._fleet.graph["metadata"]["annotations"]["dynamod.dev/gateway-args"] += " --access-log"
 
     def restart_frontend(self):
-        self._delete(self._choose(self._fleet.pods("frontend")))
+        """A gateway's connections may all lead to one of them, so each has its turn."""
+        for pod in self._fleet.pods("frontend"):
+            self._delete(pod)
 
     def delete_worker(self):
         self._delete(self._choose(self._fleet.workers()))

@@ -1,4 +1,4 @@
-"""Faults of dynamod that are not fixed yet. A run of every pair must show each of them, so a fix must remove its row."""
+"""Faults of dynamod that are not fixed yet. A run of every pair must show all but the races, so a fix must remove its row."""
 
 from collections.abc import Callable
 from typing import NamedTuple
@@ -6,7 +6,7 @@ from typing import NamedTuple
 from judge import Finding, Rule
 from record import End
 from table import DYNAMO, Asked, Base, Clients, Engine, Entry, Event, Roles, Router
-from weights import MIXED_GENERATIONS, MIXED_WEIGHTS
+from weights import BASE, MIXED_GENERATIONS, MIXED_WEIGHTS
 
 GATEWAY = tuple(entry for entry in Entry if entry != Entry.NO_GATEWAY)
 NEW_GATEWAY = Entry.ONE_GATEWAY, Entry.TWO_WITH_KEYS
@@ -16,7 +16,8 @@ NEW_WORKERS = Event.EDIT_ONE_ROLE, Event.EDIT_ALL_ROLES, Event.SCALE_TO_ZERO, Ev
 
 class KnownFault(NamedTuple):
     summary: str
-    shown_by: tuple  # The plan has a step with these values, or with one of each tuple.
+    # The plan has a step with these values, or with one of each tuple. It is empty for a race that no step is sure to show.
+    shown_by: tuple
     covers: Callable[[Finding], bool]
 
 
@@ -29,6 +30,11 @@ def _prefills_without_adapter(it):
     return it.has(Roles.PREFILL_DECODE, Router.ROUND_ROBIN) and may_be_missing and is_symptom
 
 
+def _meets_lost_copy(it):
+    is_lost = it.meets_deletion or it.is_during(Event.KILL_ENGINE) or (it.has(Entry.NO_GATEWAY) and it.meets_command)
+    return it.has(Engine.OLDEST_DYNAMO, Rule.WEIGHTS, (BASE, MIXED_WEIGHTS)) and is_lost
+
+
 KNOWN_FAULTS = [
     KnownFault(
         "In round-robin, Dynamo prefills on workers that lack the adapter.",
@@ -39,6 +45,11 @@ KNOWN_FAULTS = [
         "A rolling update pairs old prefill workers with new decode workers.",
         (Roles.PREFILL_DECODE, Event.EDIT_ALL_ROLES, NEW_GATEWAY),
         lambda it: it.has(Event.EDIT_ALL_ROLES, MIXED_GENERATIONS),
+    ),
+    KnownFault(
+        "On Dynamo 1.3, the base model can answer for an adapter just when a copy of it goes away.",
+        (),
+        _meets_lost_copy,
     ),
     KnownFault(
         "A gateway passes on the 503 of a stopping frontend, although another one is ready.",

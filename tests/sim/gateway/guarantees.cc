@@ -97,6 +97,15 @@ void GuaranteesTest::check_silence_at_zero(const std::string& name, const Probe&
     environment.violate(name + " answers, and is said to be scaled to zero");
 }
 
+// Its user gave that version up before it served, so the operator does not keep it available.
+bool GuaranteesTest::was_replaced_during_first_load(const std::string& name,
+                                                    const std::string& weights) const {
+  const auto history = models.history(name);
+  const std::string& uri = store.with_digest(weights)->uri;
+  return !history.empty() && !history.front().data.served &&
+         history.front().data.source.uri == uri && models.get(name).spec.source->uri != uri;
+}
+
 void GuaranteesTest::check_probe(const std::string& name, const Probe& probe) {
   check_silence_at_zero(name, probe);
   Record& known = record(name);
@@ -104,7 +113,7 @@ void GuaranteesTest::check_probe(const std::string& name, const Probe& probe) {
     if (known.unreleased.contains(probe.weights))
       environment.violate(name + " answers with overwritten files that no action has released");
     if (!std::exchange(known.is_serving, true)) known.serving_since = now();
-    known.has_served = true;
+    known.has_served = known.has_served || !was_replaced_during_first_load(name, probe.weights);
     return;
   }
   if (!known.is_serving || probe.begun < known.serving_since) return;

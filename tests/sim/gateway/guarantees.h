@@ -66,6 +66,8 @@ class GuaranteesTest : public VersionTest {
  private:
   void check_probe(const std::string& name, const Probe& probe);
   void check_silence_at_zero(const std::string& name, const Probe& probe);
+  [[nodiscard]] bool was_replaced_during_first_load(const std::string& name,
+                                                    const std::string& weights) const;
   [[nodiscard]] bool has_full_disk() const;
   [[nodiscard]] bool has_revoked_key(const std::string& name) const;
 

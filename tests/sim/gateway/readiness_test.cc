@@ -10,6 +10,8 @@ using namespace std::chrono_literals;
 
 class ReadinessSim : public VersionTest {
  protected:
+  using VersionTest::VersionTest;
+
   // A model that is accepted, and that no worker has loaded when `fault` begins.
   void accept_and_break(const std::function<void()>& fault) {
     probes.is_paused = true;
@@ -117,6 +119,26 @@ TEST_P(ReadinessSim, AnOutageWritesOnceForEachChangeOfState) {
 }
 
 DYNAMOD_SIM_WORKLOAD(ReadinessSim);
+
+class RoleReadinessSim : public ReadinessSim {
+ protected:
+  RoleReadinessSim() : ReadinessSim(false, {.host = 16, .batch = 8}, Fleet::kDisaggregated) {}
+};
+
+TEST_P(RoleReadinessSim, DifferentFilesAreAnOutageOnlyIfNoVersionIsOnBothRoles) {
+  (void)serve("m", kOnEveryWorker);
+  models.overwrite_source("m");
+  for (WorkerPod* pod : kubelets.running()) {
+    if (!pod->is_prefill) continue;
+    EXPECT_TRUE(kinds::assess(models.get("m")).serves);
+    kubelets.add_pod(pod->is_prefill);
+    kubelets.delete_pod(*pod);
+    run_for(20s);
+  }
+  expect_failure_then_recovery([&] { models.request_reconcile("m"); });
+}
+
+DYNAMOD_SIM_WORKLOAD(RoleReadinessSim);
 
 }  // namespace
 }  // namespace dynamod::sim

@@ -2,6 +2,7 @@
 // stays for as long as that reason does, because the workers' own words differ between attempts.
 #include <algorithm>
 #include <optional>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -163,6 +164,33 @@ std::optional<Obstacle> lost_copies(const ModelWorld& world, const ModelPlan& pl
   return explain(kinds::reason::kLoadsFailing, *failure, cure_for(failure->reason));
 }
 
+// A request needs the same version on both roles. After the source was overwritten, every copy can
+// be loaded although there is no such version.
+std::optional<Obstacle> unpaired_roles(const ModelWorld& world, const ModelPlan& plan) {
+  const auto worker_of = [](const EndpointPlan& one) { return &one.worker; };
+  if (kinds::is_served_on_demand(world.model->spec, plan.accepted) ||
+      std::ranges::none_of(plan.endpoints, &WorkerView::prefills, worker_of) ||
+      !content_difference(plan))
+    return std::nullopt;
+  std::set<std::string_view> prefill;
+  std::set<std::string_view> decode;
+  for (const EndpointPlan& one : plan.endpoints) {
+    if (!one.adapter.listed) continue;
+    if (!one.worker.traits.holds_versions || !one.adapter.told) return std::nullopt;
+    (one.worker.prefills() ? prefill : decode).insert(one.adapter.told->digest);
+  }
+  const auto may_complete_pair = [&](const DemandReport& spare) {
+    return prefill.contains(spare.digest) || decode.contains(spare.digest);
+  };
+  if (prefill.empty() || decode.empty() || std::ranges::any_of(world.demand, may_complete_pair) ||
+      std::ranges::find_first_of(prefill, decode) != prefill.end())
+    return std::nullopt;
+  return explain(
+      kinds::reason::kLoadsFailing,
+      {EndpointReason::kSourceChanged, "prefill and decode workers hold different files"},
+      "give the annotation dynamod.dev/reconcile a new value");
+}
+
 std::string_view cause_of(const Obstacle& obstacle) {
   return std::string_view(obstacle.message).substr(0, obstacle.message.find(':'));
 }
@@ -174,6 +202,7 @@ std::optional<Obstacle> degradation(const ModelWorld& world, const ModelPlan& pl
   if (!plan.accepted) return std::nullopt;
   std::optional<Obstacle> found = sick_holders(world, plan);
   if (!found) found = lost_copies(world, plan, status);
+  if (!found) found = unpaired_roles(world, plan);
   if (!found) found = check_finding(world, plan.check);
   if (!found || !kinds::is_outage(found->reason)) {
     if (auto update = failed_update(world, plan, status)) found = std::move(update);

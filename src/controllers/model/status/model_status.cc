@@ -22,6 +22,7 @@ using kube::ConditionStatus;
 constexpr std::string_view kScaleSelectorLabel = "dynamod.dev/model-uid";
 // Flux reads this condition and not CanaryReady, and would otherwise call the model current.
 constexpr std::string_view kReconcilingCondition = "Reconciling";
+constexpr Duration kSpareCopyRecheck = std::chrono::seconds(5);
 
 std::int32_t copies_in_largest_group(const ModelWorld& world) {
   std::map<std::uint64_t, std::int32_t> copies;
@@ -203,6 +204,10 @@ ModelReport report_model(const ModelWorld& world, const ModelPlan& plan, PlanTim
         (plan.mode != Mode::kDeleting && world.placement && world.placement->is_provisional);
   }
   if (!report.premature) announce(world, plan, ready, now, report);
+  // A spare copy may be all that pairs the roles, and its unload starts no reconcile.
+  if (!world.demand.empty() &&
+      kube::is_condition_true(status.conditions, kinds::kContentDiffersCondition))
+    wake_at(report.recheck_at, now.steady + kSpareCopyRecheck);
   // Events have the whole message, and so has an invalid spec, whose problems the user must read.
   const auto& rejection = world.canary.rejection;
   const bool is_valid =

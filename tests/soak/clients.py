@@ -54,11 +54,15 @@ class Users:
         return self._seconds(rng.expovariate(1 / PATIENT_INTERVAL))
 
     def _cancel_group(self, rng):
-        """A script starts long requests, and is stopped halfway."""
-        target, stream, timeout = self._models.choose(rng), rng.random() < 0.5, self._seconds(LONG_ANSWER)
+        """A script starts long requests and is stopped early. Its user then tries a few short ones."""
+        target, stream = self._models.choose(rng), rng.random() < 0.5
+        timeout = self._seconds(LONG_ANSWER * rng.uniform(0.5, 1))
         for _ in range(GROUP):
             self._send(target, tokens=2 * LONG_ANSWER, stream=stream, clients=Clients.CANCELLING, timeout=timeout)
-        return timeout * rng.uniform(1.2, 2)
+        self._stopped.wait(timeout * 1.2)
+        for _ in range(3 if target.is_in_use else 0):
+            self._send(target, stream=stream)
+        return timeout * rng.uniform(0.5, 1)
 
     def _flood(self, rng):
         options = {"clients": Clients.OVERLOADING, "timeout": self._seconds(2 * LONG_ANSWER)}

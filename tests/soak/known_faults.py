@@ -31,7 +31,9 @@ def _prefills_without_adapter(it):
 
 
 def _meets_lost_copy(it):
-    is_lost = it.meets_deletion or it.is_during(Event.KILL_ENGINE) or (it.has(Entry.NO_GATEWAY) and it.meets_command)
+    is_lost = it.has((*NEW_WORKERS, Event.SCALE_UP, Event.SCALE_DOWN)) or (
+        it.has(Entry.NO_GATEWAY) and it.meets_command
+    )
     return it.has(Engine.OLDEST_DYNAMO, Rule.WEIGHTS, (BASE, MIXED_WEIGHTS)) and is_lost
 
 
@@ -47,7 +49,7 @@ KNOWN_FAULTS = [
         lambda it: it.has(Event.EDIT_ALL_ROLES, MIXED_GENERATIONS),
     ),
     KnownFault(
-        "On Dynamo 1.3, the base model can answer for an adapter just when a copy of it goes away.",
+        "On Dynamo 1.3, the base model can answer for an adapter while its copies move or reload.",
         (),
         _meets_lost_copy,
     ),

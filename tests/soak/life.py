@@ -86,7 +86,7 @@ def _remove_models(fleet, models):
         view = json.loads(fleet.dynamod("kubectl", "status", "-o", "json").stdout)
         return not any(worker["kept"] or worker["onDemand"] for worker in view["workers"])
 
-    fleet.record.note("everything is removed")
+    fleet.record.note("the removal of everything begins")
     models.trainer.unload_steps()
     models.for_each(models.delete)
     fleet.wait("no worker holds an adapter", slots_are_free, 90)

@@ -50,7 +50,15 @@ class Verdict:
         record = self.record
         entries = record.notes + [(one.began, _describe(one)) for one in record.commands]
         entries += [(one.began, _describe(one)) for one in record.statuses if one.attention]
-        entries += [(one.began, f"! {one.rule}: {one.what}. {_describe(one.seen)}") for one in findings]
+        entries += [(one.began, _describe(one)) for one in record.requests if not one.clients]
+        unexpected = set(map(id, self.unexpected))
+        entries += [
+            (
+                one.began,
+                f"{'FAILED' if id(one) in unexpected else 'accepted'}: {one.rule}: {one.what}. {_describe(one.seen)}",
+            )
+            for one in findings
+        ]
         return sorted(entries)
 
 

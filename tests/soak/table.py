@@ -173,17 +173,26 @@ class Scenario(NamedTuple):
     @classmethod
     def parse(cls, text):
         values, *steps = (part.split(",") for part in text.split("/"))
-        shape = Shape(*(kind(value) for kind, value in zip(Shape.__annotations__.values(), values, strict=True)))
-        steps = tuple(
-            Step((SoakEvent if event in list(SoakEvent) else Event)(event), *map(Clients, rest))
-            for event, *rest in steps
-        )
-        if not all(is_valid([*shape, *step]) for step in (*steps, ())):
-            raise ValueError("table.py lists these values as impossible together")
+        kinds = Shape.__annotations__.values()
+        if len(values) != len(kinds) or any(len(step) > len(Step._fields) for step in steps):
+            raise ValueError(f"write {','.join(Shape._fields).upper()}/EVENT[,CLIENTS]/...")
+        shape = Shape(*map(_value_of, values, kinds))
+        steps = tuple(Step(*map(_value_of, step, ([*Event, *SoakEvent], Clients))) for step in steps)
+        for reason, rows in IMPOSSIBLE.items():
+            for row, step in itertools.product(rows, (*steps, ())):
+                if set(row) <= {*shape, *step}:
+                    raise ValueError(f"{' with '.join(row)} is impossible. {reason}")
         return cls(shape, steps)
 
 
-# CI runs these side by side. They need no build of the previous release.
+def _value_of(word, choices):
+    for choice in choices:
+        if choice == word:
+            return choice
+    raise ValueError(f"'{word}' is none of {', '.join(choices)}")
+
+
+# CI runs these. They need no build of the previous release.
 SLICE = [
     Scenario.parse(
         "dynamo-1.6.1,one-gateway,own-download,kv,prefill-decode/update,cancelling/publish/undo/store-down/unload"

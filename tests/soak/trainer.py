@@ -16,7 +16,7 @@ class Trainer:
 
     def publish_step(self):
         """Gives each step a name of its own, samples from it at once, and unloads the earlier ones."""
-        name = f"step-{next(self._numbers)}"
+        name = f"checkpoint-{next(self._numbers)}"
         if self.publish(name):
             self.unload_steps()
             self._steps.append(name)

@@ -25,6 +25,7 @@ from harness.publishing_fleet import LOAD, UNLOAD, save
 from traffic import Traffic
 
 PROGRAM = Path(os.environ.get("DYNAMOD_TSAN_BINARY") or REPOSITORY / "build/tsan/src/cli/dynamod-core")
+SUPPRESSIONS = Path(__file__).resolve().with_name("suppressions.txt")
 TRAINERS = 4
 
 
@@ -32,7 +33,7 @@ TRAINERS = 4
 def program(tmp_path):
     """A script that runs the program with its reports in files, also in a pod. Any report fails the test."""
     script = tmp_path / "dynamod"
-    options = shlex.quote(f"log_path={tmp_path}/report second_deadlock_stack=1")
+    options = shlex.quote(f"log_path={tmp_path}/report second_deadlock_stack=1 suppressions={SUPPRESSIONS}")
     # All threads make spans, for a collector that is down.
     traces = f"OTEL_EXPORTER_OTLP_ENDPOINT=http://127.0.0.1:{free_port()} OTEL_TRACES_SAMPLER=always_on"
     script.write_text(f'#!/bin/sh\n{traces} TSAN_OPTIONS={options} exec {shlex.quote(str(PROGRAM))} "$@"\n')

@@ -27,7 +27,7 @@ from versions import TINY
 WAIT_SECONDS = 240
 COMMAND_SECONDS = 60
 POLL_SECONDS = 0.4
-CACHE_BYTES = 4 << 20  # A soak fills it early.
+CACHE_BYTES = 8 << 20  # A soak fills it early, but not with the versions that engines hold at one time.
 _NAMESPACE = "namespaces/dynamo-system"
 NATS = CACHE / "nats-debian"
 

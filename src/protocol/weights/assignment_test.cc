@@ -96,7 +96,7 @@ TEST(AssignFiles, SharesTheConcurrentReadsAmongColdWorkers) {
 
 TEST(ChooseHolders, NamesOnlyReachablePeersWithEveryFile) {
   const std::vector<Peer> peers = {{"a", "vv"}, {"b", "v."}, {"c", "vv"}, {"d", ""}, {"e", "vv"}};
-  EXPECT_THAT(choose_holders(worker_with("", {{"c"}}), peers, 1), testing::ElementsAre("e", "a"));
+  EXPECT_THAT(choose_holders(worker_with("", {{"c"}}), peers, 1), ::testing::ElementsAre("e", "a"));
 }
 
 }  // namespace

@@ -69,7 +69,7 @@ TEST(WeightsReports, CountAnUnknownReasonAsAFailure) {
 
 TEST(WeightsAnnotation, NamesObjectsWithOptionalDigests) {
   EXPECT_THAT(*parse_references("qwen3, draft.v2@" + kDigest),
-              testing::ElementsAre(Reference{"qwen3"}, Reference{"draft.v2", kDigest}));
+              ::testing::ElementsAre(Reference{"qwen3"}, Reference{"draft.v2", kDigest}));
   for (const char* text :
        {"", " ", "a,", "Qwen/Qwen3", "a@", "a@sha256:12", "a,a", "a,b,c,d,e,f,g,h,i"})
     EXPECT_FALSE(parse_references(text)) << text;

@@ -58,6 +58,7 @@ inline constexpr std::string_view kAdaptersLoadedCondition = "dynamod.dev/Adapte
 
 // "true" on a graph: it gets a gateway, and its workers get agents that carry requests.
 inline constexpr std::string_view kGatewayAnnotation = "dynamod.dev/gateway";
+inline constexpr std::string_view kVersionedNamesAnnotation = "dynamod.dev/versioned-names";
 // On a worker pod without an agent: how many adapters its engine can hold in memory.
 inline constexpr std::string_view kHostSlotsAnnotation = "dynamod.dev/host-slots";
 

@@ -129,6 +129,11 @@ void check_edit(const Route& route, std::string body) {
   auto expected = decode_json(body);
   const BodyEdit edit{true, "salt", "", "", lacks_stream_usage(route, *facts)};
   dynamod::testing::SimLoop loop;
+  std::string copy = body;
+  const auto for_frontend =
+      edit_body(route, *facts, {.asks_for_workers = true, .model = "m"}, copy);
+  const std::string named = loop.await(http::read_all(for_frontend.open(), SIZE_MAX)).value();
+  DYN_ASSERT(named.ends_with(R"("model":"m"})") && (!expected || decode_json(named)));
   const std::string edited =
       loop.await(http::read_all(edit_body(route, *facts, edit, body).open(), SIZE_MAX)).value();
   const ScanResult after = scan_request(route, {}, edited);

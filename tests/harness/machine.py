@@ -16,7 +16,8 @@ GPUS = 8
 class Machine:
     """Started by `with Machine(cluster, folder) as machine`; namespaces that were made by it go with it."""
 
-    def __init__(self, cluster: Cluster, folder: Path):
+    def __init__(self, cluster: Cluster, folder: Path, image_map: Path = REPOSITORY / "examples/mock/images.yaml"):
+        self._image_map = image_map
         self._cluster = cluster
         self._folder = folder
         self._spaces: list[str] = []
@@ -27,7 +28,7 @@ class Machine:
                      "--leader-elect=false", "--bind-address=127.0.0.1"]
         node = [DYNAMOD, "node", "--kubeconfig", self._cluster.kubeconfig, "--data-dir", self._folder / "node",
                 "--node-name=machine", f"--pod-network={NODE_NETWORK}", f"--gpus={GPUS}",
-                "--image-map", REPOSITORY / "examples" / "mock" / "images.yaml"]
+                "--image-map", self._image_map]
         environment = {"PATH": f"{DYNAMOD.parent}:{os.environ['PATH']}"}  # the mock engine is our agent
         self._processes = [Process("scheduler", scheduler, self._folder / "scheduler.log"),
                            Process("node", node, self._folder / "node.log", environment)]

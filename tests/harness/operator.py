@@ -16,13 +16,14 @@ ACCOUNT = "dynamo-operator"
 
 
 class Operator:
-    def __init__(self, folder: Path, kubeconfig: Path, *flags: str, name: str = "operator", first_port: int = 8080):
+    def __init__(self, folder: Path, kubeconfig: Path, *flags: str, name: str = "operator", first_port: int = 8080,
+                 program: Path = DYNAMOD):
         """Two operators at once need different `name` and `first_port` (metrics there, health on the next)."""
         if not DYNAMOD.exists():
             raise FileNotFoundError(f"{DYNAMOD} is missing: build it with `cmake --build build/release`")
         self.health = f"127.0.0.1:{first_port + 1}"
         self.metrics = f"127.0.0.1:{first_port}"
-        self._command = [DYNAMOD, "operator", "--kubeconfig", kubeconfig, "--metrics-bind-address", self.metrics,
+        self._command = [program, "operator", "--kubeconfig", kubeconfig, "--metrics-bind-address", self.metrics,
                          "--health-probe-bind-address", self.health, *flags]
         self._name = name
         self._folder = folder

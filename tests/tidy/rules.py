@@ -196,6 +196,7 @@ MESSAGE_READERS = {
     "controllers/graph/status/pod_trouble.cc": (1, "the scheduler"),
     "controllers/model/workers/batch_slots.cc": (1, "a command line"),
     "kube/wire/api_error.cc": (1, "the API server"),
+    "protocol/worker/frontend_api.cc": (2, "Dynamo's frontend"),
     "local/up/apply_manifests.cc": (1, "the API server"),
     "local/up/control_plane.cc": (1, "the C library"),
     "ui/diagnosis/doctor/webhooks.cc": (1, "the API server"),

@@ -45,6 +45,8 @@ def leave_in_order(runtime: core.DistributedRuntime, endpoints) -> None:
 
 def make_endpoint(runtime: core.DistributedRuntime, name: str):
     namespace = os.environ.get("DYN_NAMESPACE", "dynamo")
+    if suffix := os.environ.get("DYN_NAMESPACE_WORKER_SUFFIX"):
+        namespace += f"-{suffix}"
     if hasattr(runtime, "endpoint"):
         return runtime.endpoint(f"{namespace}.backend.{name}")
     return runtime.namespace(namespace).component("backend").endpoint(name)

@@ -61,7 +61,8 @@ Async<NextToken> DynamoEngine::next_token(std::string adapter) {
                    "--frontend-url and --base-model");
   }
   const Duration limit = EngineLimits().answer;
-  json::object request = next_token_request(adapter.empty() ? base_model_ : adapter);
+  const std::string base = base_names_.empty() ? base_model_ : base_names_.front();
+  json::object request = next_token_request(adapter.empty() ? base : adapter);
   if (adapter.empty()) co_return co_await frontend_->next_token(std::move(request), limit);
   // Another worker may hold other weights under this name. Some ways of routing go where they are
   // told, the others tell where they went.
@@ -109,12 +110,26 @@ std::uint32_t sequences_in_metadata(std::string_view body) {
   return static_cast<std::uint32_t>(most);
 }
 
+std::vector<std::string> base_names_in_metadata(std::string_view body) {
+  const Result<json::value> metadata = decode_json(body);
+  if (!metadata || !metadata->is_object()) return {};
+  std::vector<std::string> names;
+  for (const auto& [key, card] : object_in(metadata->get_object(), "model_cards")) {
+    const bool is_adapter =
+        !string_at(card, "model_suffix").empty() || !string_at(card, "card_json.lora.name").empty();
+    std::string name = string_at(card, "card_json.display_name");
+    if (!is_adapter && !name.empty()) names.push_back(std::move(name));
+  }
+  return names;
+}
+
 // Only workers with Kubernetes discovery serve their metadata.
 Task<placement::DynamoInstance> DynamoEngine::find_instance() {
   const Result<worker::EngineSignals> signals = co_await last_signals();
   if (!signals || signals->worker_id == 0) co_return placement::DynamoInstance();
   const auto metadata = co_await worker_.get("/metadata", EngineLimits().look);
   if (!metadata && metadata.error().is_timeout()) co_return placement::DynamoInstance();
+  if (metadata) base_names_ = base_names_in_metadata(metadata->body);
   co_return placement::DynamoInstance{signals->worker_id,
                                       metadata ? sequences_in_metadata(metadata->body) : 0};
 }

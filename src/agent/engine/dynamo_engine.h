@@ -19,6 +19,9 @@ struct DynamoFrontend {
 // From a worker's answer to GET /metadata, over all its data-parallel ranks; 0 if it does not say.
 [[nodiscard]] std::uint32_t sequences_in_metadata(std::string_view body);
 
+// Returns the names under which the same answer publishes the base model.
+[[nodiscard]] std::vector<std::string> base_names_in_metadata(std::string_view body);
+
 class DynamoEngine final : public Engine {
  public:
   // `metrics` outlives the object. Without it, the worker counts as having none.
@@ -37,10 +40,14 @@ class DynamoEngine final : public Engine {
 
   [[nodiscard]] std::string_view kind() const override { return "dynamo"; }
 
-  [[nodiscard]] Traits traits() const override { return {.derives_ids = true, .has_frontend = true}; }
+  [[nodiscard]] Traits traits() const override {
+    return {.derives_ids = true, .has_frontend = true};
+  }
 
   // Versions before 1.6 do not wait for streams with the adapter.
   [[nodiscard]] Duration lingers() const override { return std::chrono::hours(1); }
+
+  [[nodiscard]] const std::vector<std::string>& base_names() const override { return base_names_; }
 
   [[nodiscard]] Async<> load(std::string name, std::string folder) override;
   [[nodiscard]] Async<> unload(std::string name) override;
@@ -63,6 +70,7 @@ class DynamoEngine final : public Engine {
   MetricsReader* metrics_;
   std::optional<EngineHttp> frontend_;
   std::string base_model_;
+  std::vector<std::string> base_names_;
 };
 
 }  // namespace dynamod::engine

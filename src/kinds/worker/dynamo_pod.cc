@@ -11,6 +11,7 @@
 #include "kinds/graph/graph_component.h"
 #include "kinds/names.h"
 #include "protocol/engines/command_line.h"
+#include "protocol/engines/dynamo_namespace.h"
 #include "protocol/engines/dynamo_runtime.h"
 
 namespace dynamod::kinds {
@@ -72,6 +73,33 @@ std::string dynamo_namespace_of(const kube::PodSpec& worker) {
       return name_space->value.str();
   }
   return "";
+}
+
+std::string worker_suffix_of(const kube::PodSpec& worker) {
+  for (const kube::Container& container : worker.containers) {
+    if (const kube::EnvVar* suffix = last_variable(container, engines::kWorkerSuffixVariable))
+      return suffix->value.str();
+  }
+  return "";
+}
+
+bool prefills_anywhere(const kube::PodSpec& frontend, const kube::PodSpec& prefill) {
+  for (const kube::Container& container : prefill.containers) {
+    if (const auto mode = engines::read_flag(container_fields(container), {"--router-mode"}))
+      return !mode->is("kv");
+  }
+  return std::ranges::none_of(frontend.containers, [](const kube::Container& container) {
+    return engines::read_router_settings(container_fields(container)).mode.is("kv");
+  });
+}
+
+std::uint16_t frontend_port_of(const kube::PodSpec& frontend) {
+  constexpr std::uint16_t kUsualPort = 8000;
+  for (const kube::Container& container : frontend.containers) {
+    const auto port = std::ranges::find(container.ports, "http", &kube::ContainerPort::name);
+    if (port != container.ports.end()) return static_cast<std::uint16_t>(port->container_port);
+  }
+  return kUsualPort;
 }
 
 bool predates_holder_routing(const kube::PodSpec& spec) {

@@ -17,6 +17,16 @@ namespace dynamod::kinds {
 // The namespace in which frontends find the worker; "" unless an operator made it for Dynamo.
 [[nodiscard]] std::string dynamo_namespace_of(const kube::PodSpec& worker);
 
+// Returns the suffix of that namespace, which names the worker's generation. It may be empty.
+[[nodiscard]] std::string worker_suffix_of(const kube::PodSpec& worker);
+
+// Returns whether the frontend chooses among all prefill workers, whatever adapters they hold.
+// Every router mode but `kv` does. A prefill worker's own mode overrides the frontend's.
+[[nodiscard]] bool prefills_anywhere(const kube::PodSpec& frontend, const kube::PodSpec& prefill);
+
+// Returns the port of a frontend's HTTP API.
+[[nodiscard]] std::uint16_t frontend_port_of(const kube::PodSpec& frontend);
+
 // Whether the pod runs a Dynamo whose frontend sends an adapter's requests to every worker, and
 // whose workers answer for a missing adapter with the base model.
 [[nodiscard]] bool predates_holder_routing(const kube::PodSpec& spec);

@@ -16,6 +16,7 @@ namespace dynamod::engines {
 namespace {
 
 constexpr std::size_t kModeTextMax = 32;
+constexpr EngineVersion kPolicyFileRoutes{1, 8};
 
 // A mirror may keep only the last part of the repository's name.
 constexpr auto kDynamoImages = std::to_array<std::string_view>(
@@ -75,6 +76,20 @@ bool dynamo_has(const json::object& container, Behavior behavior) {
   return has_behavior(EngineKind::kDynamo, dynamo_version(container), behavior);
 }
 
+bool dynamo_lacks(std::optional<EngineVersion> version, Behavior behavior) {
+  return version && !has_behavior(EngineKind::kDynamo, version, behavior);
+}
+
+std::optional<Word> read_flag(const json::object& container,
+                              std::initializer_list<std::string_view> flags) {
+  Variables variables(container);
+  const std::vector<Word> words = all_words(container, variables);
+  for (const std::string_view flag : flags) {
+    if (auto value = setting(words, std::string(flag), nullptr)) return value;
+  }
+  return std::nullopt;
+}
+
 bool RouterSettings::refuses_lora() const {
   if (!mode.is_known || mode.is("kv")) return false;
   return has_affinity || (!mode.is("round-robin") && !mode.is("random"));
@@ -89,6 +104,10 @@ RouterSettings read_router_settings(const json::object& frontend) {
   Variables variables(frontend);
   const std::vector<Word> words = all_words(frontend, variables);
   RouterSettings settings;
+  // From 1.8, such a file decides how to route unless a mode is stated.
+  if (setting(words, "--router-policy-config", variables.find("DYN_ROUTER_POLICY_CONFIG")) &&
+      dynamo_version(frontend).value_or(kPolicyFileRoutes) >= kPolicyFileRoutes)
+    settings.mode = Word::unknown();
   settings.mode =
       setting(words, "--router-mode", variables.find("DYN_ROUTER_MODE")).value_or(settings.mode);
   settings.has_affinity = setting(words, "--router-session-affinity-ttl-secs",

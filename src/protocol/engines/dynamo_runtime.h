@@ -2,6 +2,7 @@
 // Pure. What each version does is in engine_traits.h.
 #pragma once
 
+#include <initializer_list>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -24,6 +25,13 @@ inline constexpr std::string_view kDynamoAllocationVariable = "DYN_LORA_ALLOCATI
 [[nodiscard]] std::optional<EngineVersion> dynamo_version(const json::object& container);
 
 [[nodiscard]] bool dynamo_has(const json::object& container, Behavior behavior);
+
+// Returns true only if the version is known, and is older than the behavior.
+[[nodiscard]] bool dynamo_lacks(std::optional<EngineVersion> version, Behavior behavior);
+
+// Returns the last value of the first of `flags` that the container has, also in a shell's text.
+[[nodiscard]] std::optional<Word> read_flag(const json::object& container,
+                                            std::initializer_list<std::string_view> flags);
 
 struct RouterSettings {
   Word mode = {.text = "round-robin"};

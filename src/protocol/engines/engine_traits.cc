@@ -25,9 +25,11 @@ constexpr std::array kVllmChanges{Change{{0, 31}, Behavior::kCachesByPath},
 constexpr std::array kSglangChanges{Change{{1, 0}, Behavior::kSkipsUnknownWeights}};
 // tests/engine_rules/dynamo compares these with Dynamo's own runtime and frontend.
 constexpr std::array kDynamoChanges{
-    Change{{1, 3}, Behavior::kRoutesToHolders}, Change{{1, 3}, Behavior::kPassesSalt},
-    Change{{1, 5}, Behavior::kChecksHealth}, Change{{1, 6}, Behavior::kSglangTakesSalt},
-    Change{{1, 6}, Behavior::kLimitsPrefix}};
+    Change{{1, 3}, Behavior::kRoutesToHolders},    Change{{1, 3}, Behavior::kPassesSalt},
+    Change{{1, 4}, Behavior::kHostsMetadata},      Change{{1, 5}, Behavior::kRefusesUnknownNames},
+    Change{{1, 5}, Behavior::kRefusesUnknownPins}, Change{{1, 5}, Behavior::kRejectsOtherCards},
+    Change{{1, 5}, Behavior::kMayForgetHolders},   Change{{1, 5}, Behavior::kChecksHealth},
+    Change{{1, 6}, Behavior::kSglangTakesSalt},    Change{{1, 6}, Behavior::kLimitsPrefix}};
 
 constexpr std::array kEngines{
     EngineTraits{.kind = EngineKind::kVllm,

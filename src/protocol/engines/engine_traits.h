@@ -46,6 +46,17 @@ enum class Behavior : std::uint8_t {
   kSglangTakesSalt,  // dynamo.sglang hands it to its engine
   kChecksHealth,     // a worker's health check is reliable, and Dynamo's operator turns it on
   kLimitsPrefix,     // a frontend knows DYN_NAMESPACE_PREFIX_STRICT
+  kHostsMetadata,    // A frontend gets the tokenizer from a worker by default, not from the hub.
+  // A worker fails a request for an adapter that it lacks. An older one uses the base model.
+  kRefusesUnknownNames,
+  // A frontend answers 400 for a pin outside the generation that it has drawn. Before, it is 500.
+  kRefusesUnknownPins,
+  // A frontend ignores a worker whose context length or block size differs from its namespace's.
+  kRejectsOtherCards,
+  // While a frontend builds the `kv` router of a namespace, a change of any other workers makes it
+  // discard that namespace's table of holders as unused. The router keeps the discarded table, and
+  // sends an adapter's requests to all workers until the frontend restarts. Pins still work.
+  kMayForgetHolders,
 };
 
 struct Change {

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/document/json.h"
+#include "base/document/json_fields.h"
 #include "protocol/inference/body_formats.h"
 
 namespace dynamod::inference {
@@ -41,7 +42,33 @@ std::optional<std::string> stream_options_with_usage(std::string_view given) {
   return encode_json(*decoded);
 }
 
-void remove_members(const Route& route, const BodyEdit& edit, std::string& body) {
+// Returns the value that replaces the request's `nvext`. It is empty if the client's own stays,
+// which it also does if the frontend will refuse it.
+json::object edited_extensions(const Route& route, const RequestFacts& facts, const BodyEdit& edit,
+                               std::string_view body) {
+  constexpr std::size_t kExtensionsBytesMax = std::size_t{64} << 10;
+  json::object extensions;
+  if (!edit.frontend_salt.empty()) extensions["cache_salt"] = edit.frontend_salt;
+  if (!edit.asks_for_workers) return extensions;
+  std::string_view given;
+  if (facts.has_controls && !edit.drops_controls) {
+    for_each_member(route.operation, body,
+                    [&](std::string_view key, std::size_t begin, std::size_t end) {
+                      if (key == "nvext") given = body.substr(begin, end - begin);
+                    });
+  }
+  if (!given.empty()) {
+    const auto own =
+        decode_json(given.substr(given.find(':') + 1), {.size_bytes_max = kExtensionsBytesMax});
+    if (!own || (!own->is_object() && !own->is_null())) return {};
+    if (own->is_object()) extensions = own->get_object();
+  }
+  make_array(extensions, "extra_fields").emplace_back("worker_id");
+  return extensions;
+}
+
+void remove_members(const Route& route, const BodyEdit& edit, bool replaces_extensions,
+                    std::string& body) {
   bool has_kept = false;
   std::size_t previous_end = 0;
   const auto blank = [&body](std::size_t begin, std::size_t end) {
@@ -50,6 +77,8 @@ void remove_members(const Route& route, const BodyEdit& edit, std::string& body)
   for_each_member(route.operation, body,
                   [&](std::string_view key, std::size_t begin, std::size_t end) {
                     const bool is_dropped = (edit.drops_controls && is_control_member(key)) ||
+                                            (replaces_extensions && key == "nvext") ||
+                                            (!edit.model.empty() && key == "model") ||
                                             (edit.asks_for_usage && key == kStreamOptionsKey);
                     // The comma before a member stays only between two that are kept.
                     if (previous_end > 0 && (is_dropped || !has_kept)) blank(previous_end, begin);
@@ -82,8 +111,8 @@ http::BufferedBody edit_body(const Route& route, const RequestFacts& facts, cons
   std::string added;
   if (!edit.cache_salt.empty())
     add_member(added, "cache_salt", encode_json(json::string(edit.cache_salt)));
-  if (!edit.frontend_salt.empty())
-    add_member(added, "nvext", encode_json(json::object{{"cache_salt", edit.frontend_salt}}));
+  const json::object extensions = edited_extensions(route, facts, edit, body);
+  if (!extensions.empty()) add_member(added, "nvext", encode_json(extensions));
   if (!edit.previous_response.empty())
     add_member(added, "previous_response_id", encode_json(json::string(edit.previous_response)));
   if (edit.asks_for_usage) {
@@ -91,9 +120,10 @@ http::BufferedBody edit_body(const Route& route, const RequestFacts& facts, cons
     DYN_ASSERT(options);
     add_member(added, kStreamOptionsKey, *options);
   }
-  if ((edit.drops_controls && facts.has_controls) ||
+  if (!edit.model.empty()) add_member(added, "model", encode_model(route, edit.model));
+  if (((edit.drops_controls || !extensions.empty()) && facts.has_controls) || !edit.model.empty() ||
       (edit.asks_for_usage && !facts.stream_options.empty())) {
-    remove_members(route, edit, body);
+    remove_members(route, edit, !extensions.empty(), body);
   }
   if (added.empty()) return http::BufferedBody(std::move(body));
   body.resize(body.rfind('}'));

@@ -24,7 +24,9 @@ struct BodyEdit {
   std::string cache_salt = {};
   std::string frontend_salt = {};  // Dynamo's nvext.cache_salt
   std::string previous_response = {};
-  bool asks_for_usage = false;  // needs lacks_stream_usage()
+  bool asks_for_usage = false;    // needs lacks_stream_usage()
+  bool asks_for_workers = false;  // Dynamo's frontend then names the workers in its answer.
+  std::string model = {};         // Unless it is empty, it becomes the body's last member.
 };
 
 // `facts` are what scan_request() found in `body`, which is taken. Takes linear time.

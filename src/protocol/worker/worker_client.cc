@@ -116,7 +116,8 @@ Task<Outcome> WorkerClient::revoke(WorkerAddress worker, std::vector<std::string
 
 Async<weights::Report> WorkerClient::order_weights(WorkerAddress worker, weights::Order order) {
   http::Request request = post_request(weights::kOrdersPath, weights::encode_order(order));
-  CO_TRY(const Answer answer, co_await call(std::move(worker), std::move(request), limits_.weights));
+  CO_TRY(const Answer answer,
+         co_await call(std::move(worker), std::move(request), limits_.weights));
   if (answer.status == 200) co_return weights::parse_report(answer.body);
   const Outcome outcome = meaning_of_answer({Call::kLoad, "", order.uri}, answer);
   // A released agent's guard refuses a route that it does not know.
@@ -190,6 +191,13 @@ Task<Outcome> WorkerClient::outcome_of(WorkerAddress worker, Question question,
   if (!lacks_handlers(*answer)) co_return meaning_of_answer(question, *answer);
   const Result<Health> health = co_await ask_health(std::move(worker));
   co_return meaning_without_handlers(question, health);
+}
+
+Async<ServedNames> WorkerClient::served_names(Url frontend) {
+  http::Request request{.method = "GET", .target = std::string(kServedModelsPath)};
+  CO_TRY(const Answer answer, co_await call(std::move(frontend), std::move(request), limits_.list));
+  if (auto names = parse_served_names(answer.body)) co_return *std::move(names);
+  co_return fail(Error::Kind::kBadRequest, fmt::format("HTTP {} of /v1/models", answer.status));
 }
 
 Async<Answer> WorkerClient::call(WorkerAddress worker, http::Request request, Duration limit) {

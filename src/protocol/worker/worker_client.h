@@ -15,6 +15,7 @@
 #include "http/transport.h"
 #include "protocol/weights/orders.h"
 #include "protocol/worker/ensure.h"
+#include "protocol/worker/frontend_api.h"
 #include "protocol/worker/meaning.h"
 #include "protocol/worker/prefix_cache.h"
 #include "protocol/worker/worker_traits.h"
@@ -28,7 +29,7 @@ struct WorkerLimits {
   Duration unload = std::chrono::minutes(1);
   Duration list = std::chrono::seconds(5);  // /health too
   std::size_t answer_bytes_max = kAnswerSizeMax;
-  Duration resolve = std::chrono::minutes(3);  // the agent retries a failing source for 2 minutes
+  Duration resolve = std::chrono::minutes(3);   // the agent retries a failing source for 2 minutes
   Duration metrics = std::chrono::seconds(15);  // vLLM renders 64 MiB in a third of this
   Duration weights = std::chrono::seconds(15);  // the agent's thread may be waiting for its disk
 };
@@ -88,6 +89,8 @@ class WorkerClient {
   // Errors: kForbidden if the agent refuses the operator, kNotFound if it lacks the route, else
   // those of the connection.
   [[nodiscard]] Async<weights::Report> order_weights(WorkerAddress worker, weights::Order order);
+  // Asks a frontend of Dynamo which names it serves.
+  [[nodiscard]] Async<ServedNames> served_names(Url frontend);
   [[nodiscard]] Task<HealthOutcome> health(WorkerAddress worker);
   // Resets the prefix cache of a worker that is affected and idle. The result has a warning only if
   // the worker runs vLLM.

@@ -1,5 +1,6 @@
 // Prints what a version of Dynamo does. `router CONTAINER` instead prints whether a frontend with
-// that container, given as JSON, cannot have DYN_LORA_ENABLED.
+// that container, given as JSON, cannot have DYN_LORA_ENABLED. `answer BODY` prints what we read in
+// a frontend's answer.
 #include <string_view>
 
 #include <fmt/format.h>
@@ -7,6 +8,7 @@
 #include "base/document/json.h"
 #include "print_table.h"
 #include "protocol/engines/dynamo_runtime.h"
+#include "protocol/worker/frontend_api.h"
 
 namespace dynamod::engines {
 namespace {
@@ -17,6 +19,11 @@ base::json::value rules_of(EngineKind kind, EngineVersion version) {
           {"sglang_takes_salt", has_behavior(kind, version, Behavior::kSglangTakesSalt)},
           {"checks_health", has_behavior(kind, version, Behavior::kChecksHealth)},
           {"limits_prefix", has_behavior(kind, version, Behavior::kLimitsPrefix)},
+          {"refuses_unknown_names", has_behavior(kind, version, Behavior::kRefusesUnknownNames)},
+          {"refuses_unknown_pins", has_behavior(kind, version, Behavior::kRefusesUnknownPins)},
+          {"rejects_other_cards", has_behavior(kind, version, Behavior::kRejectsOtherCards)},
+          {"may_forget_holders", has_behavior(kind, version, Behavior::kMayForgetHolders)},
+          {"hosts_metadata", has_behavior(kind, version, Behavior::kHostsMetadata)},
           {"is_known", !is_newer_than_known(kind, version)}};
 }
 
@@ -27,11 +34,20 @@ int print_router(std::string_view container) {
   return 0;
 }
 
+int print_answer(std::string_view body) {
+  const base::json::value read{
+      {"says_not_ready", worker::says_not_ready(body)},
+      {"instances", base::json::value_from(worker::answering_instances(body))}};
+  fmt::print("{}\n", base::encode_json(read));
+  return 0;
+}
+
 }  // namespace
 }  // namespace dynamod::engines
 
 int main(int argc, char** argv) {
   namespace engines = dynamod::engines;
   if (argc == 3 && std::string_view(argv[1]) == "router") return engines::print_router(argv[2]);
+  if (argc == 3 && std::string_view(argv[1]) == "answer") return engines::print_answer(argv[2]);
   return engines::print_table(argc, argv, engines::rules_of);
 }

@@ -8,7 +8,7 @@ MODEL = Path(os.environ["DYNAMOD_TINY_MODEL"])
 
 
 def fault() -> str:
-    """Returns `error` or `hang` if the test has written that into the file with this pod's name."""
+    """Returns `error`, `hang` or `silent` if the test has written that into the file with this pod's name."""
     try:
         return (DIRECTORY / os.environ["HOSTNAME"]).read_text()
     except FileNotFoundError:

@@ -1,6 +1,6 @@
 """The light worker with roles, a bounded batch, and the faults of engine_setting.py.
 
-A decode worker answers with words of their own if other weights, or a worker with another type of KV cache, have
+A decode worker answers with words of their own if other weights, or a worker with another KV cache or namespace, have
 prefilled the request. Each request's salt is appended to $TEST_DIRECTORY/salts.
 """
 
@@ -19,6 +19,7 @@ parser.add_argument("--model", dest="repository")
 parser.add_argument("--served-model-name", dest="name")
 parser.add_argument("--disaggregation-mode", dest="role", default="agg")
 parser.add_argument("--kv-cache-dtype", default="auto")
+parser.add_argument("--block-size", type=int, default=16)
 parser.add_argument("--sequences", type=int, default=64)  # not vLLM's flag, so that only the card tells
 parser.add_argument("--token-seconds", type=float, default=0.02)
 parser.set_defaults(model=MODEL, max_rank=16, load_seconds=0.2)
@@ -43,6 +44,8 @@ class Worker(light_worker.LightWorker):
         self.batch = asyncio.Semaphore(OPTIONS.sequences)
 
     async def register(self, **card):
+        if "lora_name" in card and fault() == "silent":
+            return
         roles = core.WorkerType
         if OPTIONS.role == "agg":
             card["worker_type"] = roles.Aggregated
@@ -52,7 +55,7 @@ class Worker(light_worker.LightWorker):
         kind = core.ModelType.Prefill if OPTIONS.role == "prefill" else core.ModelType.Chat | core.ModelType.Completions
         config = core.ModelRuntimeConfig()
         config.total_kv_blocks, config.max_num_seqs, config.max_num_batched_tokens = 4096, OPTIONS.sequences, 2048
-        card.update(kv_cache_block_size=16, runtime_config=config, max_gpu_lora_count=4)
+        card.update(kv_cache_block_size=OPTIONS.block_size, runtime_config=config, max_gpu_lora_count=4)
         await core.register_model(core.ModelInput.Tokens, kind, self.endpoints["generate"], str(OPTIONS.model), **card)
 
     async def load_one(self, name, uri):
@@ -68,7 +71,7 @@ class Worker(light_worker.LightWorker):
             with (DIRECTORY / "salts").open("a") as salts:
                 salts.write(salt + "\n")
         weights = self.weights_of(request.get("model") or OPTIONS.name)
-        own = {"weights": word_numbers(weights, 8, 1000), "cache": OPTIONS.kv_cache_dtype}
+        own = {"weights": word_numbers(weights, 8, 1000), "cache": [OPTIONS.kv_cache_dtype, NAMESPACE]}
         if OPTIONS.role == "prefill":
             yield {"token_ids": self.tokens[:1], "disaggregated_params": {"kv_transfer_params": own}}
             return

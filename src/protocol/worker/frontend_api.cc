@@ -1,0 +1,49 @@
+// tests/engine_rules/dynamo gives these functions the answers of the real frontends.
+#include "protocol/worker/frontend_api.h"
+
+#include <charconv>
+
+#include "base/document/json.h"
+#include "base/document/json_fields.h"
+#include "protocol/placement/version.h"
+
+namespace dynamod::worker {
+
+std::optional<ServedNames> parse_served_names(std::string_view body) {
+  const Result<json::value> list = decode_json(body);
+  const json::value* data = list ? find_json(*list, "data") : nullptr;
+  if (data == nullptr || !data->is_array()) return std::nullopt;
+  ServedNames names;
+  for (const json::value& model : data->get_array()) names.insert(string_at(model, "id"));
+  return names;
+}
+
+bool lists_adapter(const ServedNames& served, std::string_view name) {
+  const std::string without_digits = placement::versioned_name(name, "sha256:");
+  const auto next = served.lower_bound(without_digits);
+  return served.contains(name) || (next != served.end() && next->starts_with(without_digits));
+}
+
+bool says_not_ready(std::string_view body) {
+  return body.contains(" is not ready") ||
+         (body.contains("temporarily unavailable") && !body.contains("busy"));
+}
+
+// Quotes in generated text are escaped, so a key can only be the frontend's own.
+std::vector<std::uint64_t> answering_instances(std::string_view start) {
+  const std::size_t at = start.find(R"("worker_id":{)");
+  const std::size_t end = start.find('}', at);
+  if (end == std::string_view::npos) return {};
+  const std::string_view workers = start.substr(at, end - at);
+  std::vector<std::uint64_t> ids;
+  for (const std::string_view key : {R"("prefill_worker_id":)", R"("decode_worker_id":)"}) {
+    const std::size_t found = workers.find(key);
+    if (found == std::string_view::npos) continue;
+    const std::string_view digits = workers.substr(found + key.size());
+    std::uint64_t id = 0;
+    if (std::from_chars(digits.begin(), digits.end(), id).ec == std::errc()) ids.push_back(id);
+  }
+  return ids;
+}
+
+}  // namespace dynamod::worker

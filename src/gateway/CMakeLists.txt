@@ -16,7 +16,7 @@ dynamod_layer(gateway
     attempts/agent_answer.cc attempts/agent_dispatcher.cc attempts/attempts.cc attempts/dispatcher.cc
     attempts/held_requests.cc attempts/retry_policy.cc attempts/upstream_client.cc
     frontend/frontend_dispatcher.cc frontend/frontend_plan.cc
-    frontend/frontend_answer.cc frontend/frontend_fleet.cc frontend/frontend_upkeep.cc
+    frontend/frontend_answer.cc frontend/frontend_body.cc frontend/frontend_fleet.cc frontend/frontend_upkeep.cc
     queue/gateway_queue.cc queue/queue_upkeep.cc queue/standby_window.cc
   TESTS
     agent_token_test.cc gateway_test.cc catalogue/catalogue_test.cc catalogue/version_choice_test.cc
@@ -27,5 +27,5 @@ dynamod_layer(gateway
     attempts/agent_answer_test.cc attempts/agent_dispatcher_test.cc attempts/held_requests_test.cc attempts/sick_workers_test.cc
     attempts/stages_test.cc
     frontend/frontend_dispatcher_test.cc frontend/frontend_plan_test.cc frontend/frontend_queue_test.cc
-    frontend/steering_test.cc frontend/versioned_names_test.cc queue/standby_window_test.cc queue/worker_queue_test.cc
+    frontend/frontend_path_test.cc frontend/steering_test.cc frontend/versioned_names_test.cc queue/standby_window_test.cc queue/worker_queue_test.cc
   TEST_USES testing)

@@ -69,6 +69,7 @@ std::shared_ptr<Worker> Router::add_worker(WorkerPod pod) {
   if (base == nullptr) return nullptr;
   std::shared_ptr<Worker> worker = base->workers->add(std::move(pod));
   update_base(*base);
+  if (!worker->pod.served_name.empty()) index_aliases();
   return worker;
 }
 

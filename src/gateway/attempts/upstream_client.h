@@ -28,7 +28,7 @@ struct Answer {
   std::unique_ptr<http::Body> rest = nullptr;  // null if the answer is complete
   WorkerPtr worker = nullptr;                  // null unless an agent sent it
   std::vector<Assignment> assignments = {};    // they end with the answer
-  bool has_versioned_name = false;             // in its `model`, where the client expects its own
+  bool has_other_name = false;                 // in its `model`, where the client expects its own
 };
 
 class CallObserver : public http::SendObserver {

@@ -6,13 +6,19 @@ namespace dynamod::gateway {
 FrontendVerdict read_frontend_answer(const FrontendAnswer& answer) {
   using enum FrontendVerdict;
   const int status = answer.status;
+  if (status == 503 && answer.says_not_ready) return kUnready;
+  if (answer.lacks_workers && (status == 404 || status == 500 || status == 503)) return kUnready;
+  if (answer.pins != Pins::kNone && answer.may_refuse_pin) {
+    if (answer.may_redraw) return kRedraw;
+    if (answer.pins == Pins::kPrefill && answer.has_changed) return kLagging;
+  }
   if (status == 500) return kBroken;
-  if (status == 404) return answer.is_for_adapter ? kLagging : kFinal;
+  if (status == 404) return kLagging;
   if (status != 400 && status != 503) return kFinal;
   // A worker that lacks the name causes 400, and a role without a holder 503.
-  const bool may_be_lag = status == 400 ? !answer.is_pinned : answer.has_prefill;
+  const bool may_be_lag = status == 400 ? answer.pins != Pins::kAll : answer.has_prefill;
   if (answer.has_versioned_name && answer.has_changed && may_be_lag) return kLagging;
-  const bool may_be_stale = answer.is_for_adapter || answer.is_pinned;
+  const bool may_be_stale = answer.is_for_adapter || answer.pins != Pins::kNone;
   return may_be_stale && !answer.was_doubtful ? kDoubtful : kFinal;
 }
 

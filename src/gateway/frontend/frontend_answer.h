@@ -14,18 +14,31 @@ namespace dynamod::gateway {
 inline constexpr Duration kFrontendLagLimit = std::chrono::seconds(2);
 inline constexpr Duration kVersionedLagLimit = std::chrono::seconds(15);
 
+// Which workers a request names to the frontend.
+enum class Pins : std::uint8_t {
+  kNone,
+  kPrefill,  // Without this pin, the frontend may prefill on a worker that lacks the adapter.
+  kAll,      // These avoid a worker that is in doubt, and the request can do without them.
+};
+
 struct FrontendAnswer {
   int status = 200;  // or that of a stream's first event
   bool is_for_adapter = false;
   bool has_versioned_name = false;
   bool has_prefill = false;  // the request needs a holder of each role
   bool has_changed = false;  // a copy was loaded or unloaded a moment ago
-  bool is_pinned = false;
-  bool was_doubtful = false;  // an earlier answer, since the last load
+  Pins pins = Pins::kNone;
+  bool was_doubtful = false;    // an earlier answer, since the last load
+  bool says_not_ready = false;  // See worker::says_not_ready().
+  bool lacks_workers = false;   // The gateway knows no decode worker either.
+  bool may_refuse_pin = false;  // The frontend would refuse an unknown pin in the same way.
+  bool may_redraw = false;      // Several generations serve, and the request has draws left.
 };
 
 enum class FrontendVerdict : std::uint8_t {
   kFinal,
+  kUnready,   // The frontend is stopping, or a role has no worker. The request is held.
+  kRedraw,    // The frontend may have drawn another generation than that of the pins.
   kLagging,   // the frontend may not know yet who holds the name
   kDoubtful,  // a bad request, or the chosen worker has just unloaded the adapter or left
   kBroken,    // the chosen worker has failed

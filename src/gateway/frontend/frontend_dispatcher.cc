@@ -9,10 +9,12 @@
 #include "gateway/attempts/agent_answer.h"
 #include "gateway/frontend/frontend_fleet.h"
 #include "gateway/requests/headers.h"
+#include "protocol/engines/dynamo_runtime.h"
 #include "protocol/inference/event_framer.h"
 #include "protocol/inference/stream_events.h"
 #include "protocol/lora/source_terms.h"
 #include "protocol/placement/refusal.h"
+#include "protocol/worker/frontend_api.h"
 
 namespace dynamod::gateway {
 
@@ -20,6 +22,16 @@ namespace {
 
 constexpr std::string_view kDecodePinHeader = "x-worker-instance-id";
 constexpr std::string_view kPrefillPinHeader = "x-prefill-instance-id";
+// Newer frontends also know these spellings, which a client may use.
+constexpr std::string_view kNewDecodePinHeader = "x-dynamo-worker-instance-id";
+constexpr std::string_view kNewPrefillPinHeader = "x-dynamo-prefill-instance-id";
+
+// With this many for each generation, fewer than one request in 10^8 misses every draw.
+constexpr std::size_t kRedrawsMax = 20;
+// A frontend that is busy with a new generation refuses every pin, and must get time to catch up.
+constexpr std::size_t kRedrawsPerPause = 4;
+// A pin is refused before any worker has the request, so a later 500 is a worker's failure.
+constexpr Duration kPinRefusalLimit = std::chrono::seconds(1);
 
 bool is_served_for_every_adapter(inference::Operation operation) {
   return operation == inference::Operation::kChat ||
@@ -31,6 +43,19 @@ bool ignores_model(inference::Operation operation) {
   using enum inference::Operation;
   return operation == kNative || operation == kVertex || operation == kOllama ||
          operation == kInvocations;
+}
+
+bool is_pinned(const Assignment& holder, Pins pins) {
+  return pins == Pins::kAll ||
+         (pins == Pins::kPrefill && holder.worker()->pod.role == Role::kPrefill);
+}
+
+// A frontend that has refused the pins gets none next. One that may have chosen a worker without
+// the adapter gets them; see engines::Behavior::kMayForgetHolders.
+Steering steering_after(const FrontendAnswer& answer, FrontendVerdict verdict) {
+  if (answer.pins == Pins::kAll)
+    return verdict == FrontendVerdict::kDoubtful ? Steering::kNever : Steering::kIfInDoubt;
+  return answer.status == 400 ? Steering::kAlways : Steering::kIfInDoubt;
 }
 
 // An agent answers /v1/ensure without knowing the client's API, so its error is made again.
@@ -57,6 +82,17 @@ Async<> report_use(DispatchServices* services, Target target, WorkerPtr worker) 
 }  // namespace
 
 Task<AttemptOrShortage> FrontendDispatcher::attempt(WorkerQuery query, SteadyTime hold_end) {
+  for (;;) {
+    const std::size_t redraws = redraws_;
+    AttemptOrShortage made = co_await attempt_once(query, hold_end);
+    if (redraws_ == redraws || redraws_ % kRedrawsPerPause == 0 || !exchange_.can_send())
+      co_return made;
+    exchange_.record.end_attempt("refused");
+    query.charge = Charge::kFree;
+  }
+}
+
+Task<AttemptOrShortage> FrontendDispatcher::attempt_once(WorkerQuery query, SteadyTime hold_end) {
   const ModelPtr model = exchange_.target.model;
   if (model && ignores_model(exchange_.route->operation))
     co_return final_error(unknown_path(exchange_.route->path));
@@ -92,7 +128,8 @@ Task<AttemptOrShortage> FrontendDispatcher::attempt(WorkerQuery query, SteadyTim
 
 FrontendQuery FrontendDispatcher::plan_query(const WorkerQuery& query) const {
   const http::Headers& headers = exchange_.request.headers;
-  const bool has_own_pin = headers.find(kDecodePinHeader) || headers.find(kPrefillPinHeader);
+  const bool pins_prefill = headers.find(kPrefillPinHeader) || headers.find(kNewPrefillPinHeader);
+  const bool pins_decode = headers.find(kDecodePinHeader) || headers.find(kNewDecodePinHeader);
   // An adapter's first failure may be an unload, so its retry is outside the budget.
   const bool is_free = query.charge == Charge::kRetry && exchange_.target.model && breaks_ == 1;
   return {.tried = query.tried,
@@ -100,9 +137,11 @@ FrontendQuery FrontendDispatcher::plan_query(const WorkerQuery& query) const {
           .prompt = &exchange_.prompt,
           .caution = breaks_ > 0 ? Caution::kAfterFailure : Caution::kNormal,
           .charge = is_free || queued_holders_ ? Charge::kFree : query.charge,
-          .mode = has_own_pin || avoids_pins_ ? RouterMode::kOther
-                                              : services_.shared.options.frontend_router_mode,
-          .tenant = query.tenant};
+          .mode = services_.shared.options.frontend_router_mode,
+          .tenant = query.tenant,
+          .steering = pins_prefill || pins_decode ? Steering::kNever : steering_,
+          .has_own_prefill_pin = pins_prefill,
+          .draw = services_.rng.next()};
 }
 
 bool FrontendDispatcher::takes_turn(const FrontendFleet& fleet) {
@@ -170,15 +209,30 @@ Task<std::expected<std::string, Attempt>> FrontendDispatcher::ensure(WorkerPtr w
               .worker = worker});
 }
 
-http::Request FrontendDispatcher::prepare(const FrontendPlan& plan) const {
-  http::Splice name;
-  if (const auto& field = exchange_.model_field; field && !plan.digest.empty()) {
-    const std::string versioned = placement::versioned_name(exchange_.target.name(), plan.digest);
-    name = {field->offset, field->size, inference::encode_model(*exchange_.route, versioned)};
-  }
-  http::Request request = upstream_request(std::move(name));
-  if (!plan.is_pinned) return request;
+// While an edit renames the base model, only one name may be served. So a request tries each.
+std::string FrontendDispatcher::name_at_frontend(const FrontendPlan& plan) const {
+  const Target& target = exchange_.target;
+  if (target.model) return placement::versioned_name(target.name(), plan.digest);
+  const std::vector<std::string> names = base_names();
+  return names[misses_ % names.size()];
+}
+
+// The likeliest name comes first.
+std::vector<std::string> FrontendDispatcher::base_names() const {
+  const BaseWorkers& base = *exchange_.target.base;
+  std::vector<std::string> names = base.served_names();
+  std::ranges::rotate(names, std::ranges::find(names, exchange_.target.name()));
+  if (std::ranges::count(names, base.name()) == 0) names.push_back(base.name());
+  return names;
+}
+
+http::Request FrontendDispatcher::prepare(const FrontendPlan& plan, const std::string& name) const {
+  http::Splice renaming;
+  if (const auto& field = exchange_.model_field; field && field->name != name)
+    renaming = {field->offset, field->size, inference::encode_model(*exchange_.route, name)};
+  http::Request request = upstream_request(std::move(renaming));
   for (const Assignment& holder : plan.holders) {
+    if (!is_pinned(holder, plan.pins)) continue;
     const Worker& worker = *holder.worker();
     request.headers.set(worker.pod.role == Role::kPrefill ? kPrefillPinHeader : kDecodePinHeader,
                         std::to_string(worker.instance_id));
@@ -194,55 +248,107 @@ void FrontendDispatcher::on_sent() {
 
 Task<Attempt> FrontendDispatcher::send(FrontendPlan plan) {
   const Url frontend = *services_.shared.options.frontend;
-  may_lag_ = plan.has_changed || load_ != "hit";
-  http::Request request = prepare(plan);
+  const Target& target = exchange_.target;
+  plan.has_changed = plan.has_changed || load_ != "hit";
+  may_lag_ = plan.has_changed || plan.has_generations || plan.fleet.generations == 0 || was_held_;
+  std::map<std::uint64_t, bool> holders;
+  const bool checks_workers =
+      exchange_.asks_for_workers && !plan.fleet.has_agentless_worker && target.base->usable() > 0;
+  if (checks_workers) holders = holding_instances(*target.base, *target.model);
+  const std::string name = name_at_frontend(plan);
+  http::Request request = prepare(plan, name);
   exchange_.record.begin_attempt("", request.headers);
+  const SteadyTime began = services_.clock.now();
   Result<Answer> answer = co_await services_.upstream.call(frontend, std::move(request), this);
   if (!answer) co_return lost_call(nullptr, answer.error());
 
-  const http::Response& response = answer->response;
-  const bool is_stream = response.status == 200 && inference::is_event_stream(response.headers);
-  const FrontendAnswer seen{
-      .status = is_stream ? inference::status_of_events(answer->start) : response.status,
-      .is_for_adapter = exchange_.target.model != nullptr,
-      .has_versioned_name = plan.may_be_versioned,
-      .has_prefill = plan.holders.size() > 1,
-      .has_changed = may_lag_,
-      .is_pinned = plan.is_pinned,
-      .was_doubtful = was_doubtful_};
+  const FrontendAnswer seen = describe(*answer, plan, services_.clock.now() - began);
   const FrontendVerdict verdict = read_frontend_answer(seen);
-  avoids_pins_ = plan.is_pinned && verdict == FrontendVerdict::kDoubtful;
+  if (seen.status == 404 || seen.says_not_ready) ++misses_;
+  if (verdict == FrontendVerdict::kUnready) co_return hold();
+  if (verdict == FrontendVerdict::kRedraw) {
+    ++redraws_;
+    co_return Attempt{.result = AttemptResult::kRefused};
+  }
+  if (verdict != FrontendVerdict::kFinal) steering_ = steering_after(seen, verdict);
+  if (verdict == FrontendVerdict::kBroken)
+    co_return note_break(*std::move(answer), std::move(plan));
   if (verdict == FrontendVerdict::kDoubtful) {
     was_doubtful_ = true;
     co_return try_again(seen.status);
   }
   if (verdict == FrontendVerdict::kLagging) {
-    if (std::optional<Attempt> waited = wait_for_frontend(seen)) co_return *std::move(waited);
+    std::optional<Attempt> waited = co_await wait_for_frontend(seen);
+    if (waited) co_return *std::move(waited);
+    if (seen.status == 500) co_return note_break(*std::move(answer), std::move(plan));
   }
-  if (verdict == FrontendVerdict::kBroken) {
-    ++breaks_;
-    distrusts_holders_ = true;
-    for (Assignment& holder : plan.holders) {
-      if (!plan.is_pinned) break;
-      holder.set_result(AttemptResult::kBroken);
-      holder.finish();
-      unjudged_.push_back(std::move(holder));
-    }
-    co_return Attempt{.result = AttemptResult::kBroken, .answer = *std::move(answer)};
+  if (checks_workers && !came_from_holders(*answer, std::move(holders))) {
+    steering_ = Steering::kAlways;
+    co_return Attempt{.result = AttemptResult::kRefused,
+                      .cause = "Dynamo's frontend sends it to a worker that does not hold it"};
   }
-  if (seen.status >= 300) plan.is_pinned = false;  // it says nothing about a worker
+  if (seen.status >= 300) plan.pins = Pins::kNone;  // it says nothing about a worker
+  answer->has_other_name = name != target.name();
   co_return accept(*std::move(answer), std::move(plan));
+}
+
+FrontendAnswer FrontendDispatcher::describe(const Answer& answer, const FrontendPlan& plan,
+                                            Duration took) const {
+  const http::Response& response = answer.response;
+  const bool is_stream = response.status == 200 && inference::is_event_stream(response.headers);
+  const int status = is_stream ? inference::status_of_events(answer.start) : response.status;
+  const bool refuses_with_500 = engines::dynamo_lacks(services_.shared.options.frontend_version,
+                                                      engines::Behavior::kRefusesUnknownPins);
+  return {.status = status,
+          .is_for_adapter = exchange_.target.model != nullptr,
+          .has_versioned_name = plan.may_be_versioned,
+          .has_prefill = plan.holders.size() > 1,
+          .has_changed = plan.has_changed,
+          .pins = plan.pins,
+          .was_doubtful = was_doubtful_,
+          .says_not_ready = status == 503 && worker::says_not_ready(answer.start),
+          .lacks_workers = plan.fleet.generations == 0,
+          .may_refuse_pin =
+              status == 400 || (status == 500 && refuses_with_500 && took < kPinRefusalLimit),
+          .may_redraw = plan.has_generations && redraws_ < kRedrawsMax * plan.fleet.generations};
+}
+
+// When an adapter's last holder in a generation leaves, the frontend uses any worker for a moment.
+// A worker that has left since the request was sent is judged by what it held then.
+bool FrontendDispatcher::came_from_holders(const Answer& answer,
+                                           std::map<std::uint64_t, bool> holders) const {
+  const Target& target = exchange_.target;
+  for (const auto& [id, holds] : holding_instances(*target.base, *target.model))
+    holders[id] = holders[id] && holds;
+  // An agent that does not know its worker's ID reports 0.
+  return holders[0] || std::ranges::all_of(worker::answering_instances(answer.start),
+                                           [&](std::uint64_t id) { return holders[id]; });
+}
+
+// The next attempt avoids the pinned workers while their failures await a verdict.
+Attempt FrontendDispatcher::note_break(Answer answer, FrontendPlan plan) {
+  ++breaks_;
+  distrusts_holders_ = true;
+  for (Assignment& holder : plan.holders) {
+    if (!is_pinned(holder, plan.pins)) continue;
+    holder.set_result(AttemptResult::kBroken);
+    holder.finish();
+    unjudged_.push_back(std::move(holder));
+  }
+  return {.result = AttemptResult::kBroken, .answer = std::move(answer)};
 }
 
 Attempt FrontendDispatcher::accept(Answer answer, FrontendPlan plan) {
   http::Headers& headers = answer.response.headers;
   if (exchange_.target.model && !plan.holders.empty()) headers.set(placement::kLoadHeader, load_);
   if (!plan.digest.empty()) headers.set(placement::kDigestHeader, plan.digest);
-  answer.has_versioned_name = !plan.digest.empty();
-  if (plan.is_pinned) {
+  for (Assignment& holder : plan.holders) {
+    if (is_pinned(holder, plan.pins)) holder.set_result(AttemptResult::kAnswered);
+  }
+  if (plan.pins == Pins::kAll) {
     headers.set(placement::kWorkerHeader, plan.holders.front().worker()->pod.name);
-    for (Assignment& holder : plan.holders) holder.set_result(AttemptResult::kAnswered);
-    if (breaks_ > 0) exchange_.target.base->pin_helped_at() = services_.clock.now();
+    if (breaks_ > 0 || (steering_ == Steering::kAlways && !plan.has_changed))
+      exchange_.target.base->pin_helped_at() = services_.clock.now();
     for (Assignment& failed : unjudged_) {
       const bool has_answered =
           std::ranges::count(plan.holders, failed.worker(), &Assignment::worker) > 0;
@@ -253,23 +359,45 @@ Attempt FrontendDispatcher::accept(Answer answer, FrontendPlan plan) {
   return {.answer = std::move(answer)};
 }
 
-std::optional<Attempt> FrontendDispatcher::wait_for_frontend(const FrontendAnswer& answer) {
-  const Model& model = *exchange_.target.model;
+Task<std::optional<Attempt>> FrontendDispatcher::wait_for_frontend(FrontendAnswer answer) {
+  const ModelPtr model = exchange_.target.model;
   const SteadyTime now = services_.clock.now();
-  if (!model.is_on_demand && !model.has_ready_endpoint && !answer.has_versioned_name) {
-    if (!model.failure.empty()) return final_error(unusable_model(model));
+  if (model && !model->is_on_demand && !model->has_ready_endpoint && !answer.has_versioned_name) {
+    if (!model->failure.empty()) co_return final_error(unusable_model(*model));
     lag_start_.reset();
-    return try_again(answer.status);
+    co_return try_again(answer.status);
   }
   // On other paths a 404 may mean that the frontend lacks the API.
   const bool has_api = is_served_for_every_adapter(exchange_.route->operation);
-  const Duration limit = answer.has_versioned_name && has_api && answer.status != 400
-                             ? kVersionedLagLimit
-                             : kFrontendLagLimit;
+  const bool awaits_name = has_api && (answer.status == 404 || answer.status == 503);
+  Duration limit =
+      answer.has_versioned_name && awaits_name ? kVersionedLagLimit : kFrontendLagLimit;
+  if (!model && !has_api && !was_held_) limit = Duration::zero();
   lag_start_ = lag_start_.value_or(now);
-  if (now - *lag_start_ < limit) return try_again(answer.status);
-  if (!has_api || answer.status != 404) return std::nullopt;
-  return final_error(unknown_to_frontend(model.name));  // SDKs do not retry a 404
+  if (now - *lag_start_ < limit) co_return try_again(answer.status);
+  if (answer.status != 404) co_return std::nullopt;
+  // A frontend is ready before it has fetched the tokenizer, and answers 404 to everything then.
+  const bool is_starting = co_await lacks_base_model();
+  if (is_starting) co_return hold();
+  if (!model || !has_api) co_return std::nullopt;
+  co_return final_error(unknown_to_frontend(model->name));  // SDKs do not retry a 404
+}
+
+Task<bool> FrontendDispatcher::lacks_base_model() {
+  const Url frontend = *services_.shared.options.frontend;
+  http::Request request{.method = "GET", .target = std::string(worker::kServedModelsPath)};
+  const Result<Answer> answer =
+      co_await services_.upstream.call(frontend, std::move(request), nullptr);
+  const auto served = answer ? worker::parse_served_names(answer->start) : std::nullopt;
+  co_return served&& std::ranges::none_of(
+      base_names(), [&](const std::string& name) { return served->contains(name); });
+}
+
+Attempt FrontendDispatcher::hold() {
+  was_held_ = true;
+  lag_start_.reset();
+  return {.result = AttemptResult::kRefused,
+          .cause = "Dynamo's frontend is starting or stopping, or lacks a worker of some role"};
 }
 
 Attempt FrontendDispatcher::try_again(int status) {

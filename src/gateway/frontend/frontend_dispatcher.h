@@ -1,8 +1,9 @@
 // In front of Dynamo: has the agents load an OnDemand adapter, passes the fair queue, and forwards
-// the request to Dynamo's frontend, which chooses among the holders of the name. While a worker is
-// in doubt, the request is pinned if the frontend allows that. Only then does it count against one.
+// the request to Dynamo's frontend under a name that the frontend knows. The request is held while
+// the frontend cannot serve it. A failure counts against a worker only if every role was pinned.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -23,6 +24,7 @@ class FrontendDispatcher final : public Dispatcher {
  private:
   void on_sent() override;
 
+  Task<AttemptOrShortage> attempt_once(WorkerQuery query, SteadyTime hold_end);
   [[nodiscard]] FrontendQuery plan_query(const WorkerQuery& query) const;
   // Enters the fair queue once. Returns false if the request must wait there.
   [[nodiscard]] bool takes_turn(const FrontendFleet& fleet);
@@ -30,10 +32,21 @@ class FrontendDispatcher final : public Dispatcher {
   // Returns the digest of the worker's copy, which may be "".
   Task<std::expected<std::string, Attempt>> ensure(WorkerPtr worker, SteadyTime hold_end);
   Task<Attempt> send(FrontendPlan plan);
-  [[nodiscard]] http::Request prepare(const FrontendPlan& plan) const;
+  [[nodiscard]] std::string name_at_frontend(const FrontendPlan& plan) const;
+  [[nodiscard]] std::vector<std::string> base_names() const;
+  [[nodiscard]] http::Request prepare(const FrontendPlan& plan, const std::string& name) const;
+  [[nodiscard]] FrontendAnswer describe(const Answer& answer, const FrontendPlan& plan,
+                                        Duration took) const;
+  // `holders` is the result of holding_instances() from before the request was sent.
+  [[nodiscard]] bool came_from_holders(const Answer& answer,
+                                       std::map<std::uint64_t, bool> holders) const;
+  [[nodiscard]] Attempt note_break(Answer answer, FrontendPlan plan);
   [[nodiscard]] Attempt accept(Answer answer, FrontendPlan plan);
   // Returns nothing if the frontend's answer goes to the client.
-  [[nodiscard]] std::optional<Attempt> wait_for_frontend(const FrontendAnswer& answer);
+  Task<std::optional<Attempt>> wait_for_frontend(FrontendAnswer answer);
+  // Returns true if the frontend lists its models, and the base model is not among them.
+  Task<bool> lacks_base_model();
+  [[nodiscard]] Attempt hold();
   [[nodiscard]] Attempt try_again(int status);
   [[nodiscard]] Attempt lost_call(WorkerPtr worker, const Error& error) const;
   void start_background(FrontendPlan& plan);
@@ -42,10 +55,13 @@ class FrontendDispatcher final : public Dispatcher {
   std::optional<std::vector<Assignment>> queued_holders_;
   std::string load_ = "hit";
   bool distrusts_holders_ = false;  // the frontend has failed since the last ensure
-  bool avoids_pins_ = false;        // the frontend did not take the last one
-  bool was_doubtful_ = false;       // since the last load
-  bool may_lag_ = false;            // the frontend may not know the name yet
+  Steering steering_ = Steering::kIfInDoubt;
+  bool was_doubtful_ = false;  // since the last load
+  bool may_lag_ = false;       // the frontend may not know the name yet
   unsigned breaks_ = 0;
+  std::size_t redraws_ = 0;
+  std::size_t misses_ = 0;  // This counts the answers that the name is unknown or not ready.
+  bool was_held_ = false;
   std::optional<SteadyTime> lag_start_;
   std::vector<Assignment> unjudged_;  // of the pinned attempts that failed
 };

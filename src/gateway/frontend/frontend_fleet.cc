@@ -21,35 +21,62 @@ std::size_t window_for(std::size_t sequences, bool has_prefill) {
   return sequences + std::max<std::size_t>(2, sequences / (has_prefill ? 2 : 8));
 }
 
+// Sums up the decode workers of one generation.
+struct GenerationSize {
+  std::size_t workers = 0;
+  std::size_t sequences = 0;
+  std::size_t holders_sequences = 0;
+  bool has_prefill = false;
+};
+
 }  // namespace
 
 FrontendFleet frontend_fleet(const BaseWorkers& base, const Model* model) {
   FrontendFleet fleet;
-  std::size_t sequences = 0;
-  std::size_t holders_sequences = 0;
+  std::map<std::uint64_t, GenerationSize> generations;
   bool is_size_known = true;
   bool are_slots_known = true;
   bool has_prefill = false;
   base.for_each_worker(model, [&](const WorkerPtr& worker, BaseWorkers::WorkerState state) {
     (worker->has_versioned_names ? fleet.has_versioned_names : fleet.has_plain_names) = true;
+    fleet.has_agentless_worker |= !state.is_usable && !worker->pod.engine;
     const bool is_first = !fleet.board || worker->pod.uid < fleet.board->pod.uid;
     if (state.is_usable && worker->takes_shares && is_first) fleet.board = worker;
-    has_prefill = has_prefill || worker->pod.role == Role::kPrefill;
-    if (worker->pod.role == Role::kPrefill) return;
+    GenerationSize& generation = generations[worker->pod.generation];
+    if (worker->pod.role == Role::kPrefill) {
+      has_prefill = generation.has_prefill = true;
+      fleet.overrides_kv |= worker->pod.overrides_kv;
+      return;
+    }
+    if (++generation.workers == 1) ++fleet.generations;
     const std::size_t size = batch_size_of(*worker);
     is_size_known = is_size_known && size > 0;
-    sequences += size;
+    generation.sequences += size;
     are_slots_known = are_slots_known && state.batch_slots > 0;
     fleet.batch_slots += state.batch_slots;
     if (!state.is_holder) return;
-    holders_sequences += size;
+    generation.holders_sequences += size;
     ++fleet.holders;
   });
   if (!are_slots_known) fleet.batch_slots = 0;
   if (!is_size_known) return fleet;
-  fleet.window = window_for(sequences, has_prefill);
-  fleet.model_window = window_for(holders_sequences, has_prefill);
+  GenerationSize serving;
+  for (const auto& [key, generation] : generations) {
+    if (has_prefill && !generation.has_prefill) continue;  // The frontend sends it nothing.
+    serving.sequences += generation.sequences;
+    serving.holders_sequences += generation.holders_sequences;
+  }
+  fleet.window = window_for(serving.sequences, has_prefill);
+  fleet.model_window = window_for(serving.holders_sequences, has_prefill);
   return fleet;
+}
+
+std::map<std::uint64_t, bool> holding_instances(const BaseWorkers& base, const Model& model) {
+  std::map<std::uint64_t, bool> instances;
+  base.for_each_worker(&model, [&](const WorkerPtr& worker, BaseWorkers::WorkerState state) {
+    instances[worker->instance_id] |= state.is_holder;
+  });
+  return instances;
 }
 
 GatewayQueue::Window frontend_window(const FrontendFleet& fleet, const GatewayOptions& options) {

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 
 #include "gateway/options.h"
 #include "gateway/workers/base_workers.h"
@@ -17,13 +18,20 @@ struct FrontendFleet {
   // SIZE_MAX unless every worker's batch size is known.
   std::size_t window = SIZE_MAX;
   std::size_t model_window = SIZE_MAX;
-  std::uint32_t batch_slots = 0;  // of all decode workers; 0 unless every one has a known limit
-  std::size_t holders = 0;        // the decode workers that have loaded the model
-  WorkerPtr board = nullptr;      // whose agent the gateways post their demands to; may be null
+  std::uint32_t batch_slots = 0;      // of all decode workers; 0 unless every one has a known limit
+  std::size_t holders = 0;            // the decode workers that have loaded the model
+  WorkerPtr board = nullptr;          // whose agent the gateways post their demands to; may be null
+  std::size_t generations = 0;        // It counts those that have a decode worker.
+  bool has_agentless_worker = false;  // The gateway cannot know what such a worker holds.
+  bool overrides_kv = false;          // A prefill worker does; see WorkerPod.
 };
 
 // `model` is null for the base model.
 [[nodiscard]] FrontendFleet frontend_fleet(const BaseWorkers& base, const Model* model);
+
+// Returns for each worker's instance ID whether that worker has loaded the model.
+[[nodiscard]] std::map<std::uint64_t, bool> holding_instances(const BaseWorkers& base,
+                                                              const Model& model);
 
 // The window of the base model's queue. With --no-fair-queue it applies only under overload.
 [[nodiscard]] GatewayQueue::Window frontend_window(const FrontendFleet& fleet,

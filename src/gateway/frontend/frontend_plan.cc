@@ -31,9 +31,18 @@ constexpr Duration kUseReportInterval = std::chrono::seconds(1);
 // A friend of BaseWorkers, because it opens several routes under one lock.
 struct FrontendPlanner {
   using Pool = BaseWorkers::Pool;
-  // By WorkerId. Workers with equal keys would serve the adapter under one name, so the frontend
-  // can pair them. A worker without a key cannot serve it.
-  using NameKeys = std::vector<std::optional<Text>>;
+
+  // The frontend can pair two workers that would serve the model in one generation under one name.
+  struct Offer {
+    std::uint64_t generation = 0;
+    Text name = {};
+    bool is_loaded = false;
+
+    [[nodiscard]] auto key() const { return std::pair(generation, name.view()); }
+  };
+
+  // It is indexed by WorkerId. A worker without an offer cannot serve the model.
+  using Offers = std::vector<std::optional<Offer>>;
 
   void add_conflicts(const BaseWorkers& other) {
     const std::scoped_lock lock(other.mutex_);
@@ -58,21 +67,38 @@ struct FrontendPlanner {
   }
 
   void choose_holders() {
-    const bool has_prefill = plan.may_be_versioned ? base.prefill_.has_workers()
-                                                   : base.prefill_.fleet.usable_workers() > 0;
-    steers = should_steer(has_prefill);
-    if (!is_on_demand() && !plan.may_be_versioned && !steers) return;
-    if (!(has_prefill ? add_pair() : add_holder(base.decode_, unnamed_workers(base.decode_)))) {
+    if (plan.fleet.generations > 1) base.had_generations_at_ = now;
+    plan.has_generations = base.had_generations_at_ > now - kFrontendLagLimit;
+    const bool has_prefill = plan.may_be_versioned || !plan.fleet.has_agentless_worker
+                                 ? base.prefill_.has_workers()
+                                 : base.prefill_.fleet.usable_workers() > 0;
+    pins = wanted_pins(has_prefill);
+    if (!is_on_demand() && !plan.may_be_versioned && pins == Pins::kNone) return;
+    if (!(has_prefill ? add_pair() : add_single())) {
       // A worker without an agent, or one that reports nothing, may have the plain name.
-      if (is_on_demand() || (plan.may_be_versioned && !plan.fleet.has_plain_names))
+      const bool knows_holders =
+          !plan.fleet.has_agentless_worker && base.prefill_.fleet.usable_workers() > 0;
+      if (is_on_demand() || (pins == Pins::kPrefill && knows_holders) ||
+          (plan.may_be_versioned && !plan.fleet.has_plain_names))
         plan.shortage = Shortage::kWorkers;
       plan.digest.clear();
       surplus = std::exchange(plan.holders, {});
       return;
     }
-    plan.is_pinned = steers && std::ranges::all_of(plan.holders, [](const Assignment& holder) {
-                       return holder.worker()->instance_id != 0;
-                     });
+    const auto has_id = [](const Assignment& holder) { return holder.worker()->instance_id != 0; };
+    if (pins == Pins::kPrefill ? has_id(plan.holders.back())
+                               : std::ranges::all_of(plan.holders, has_id))
+      plan.pins = pins;
+  }
+
+  [[nodiscard]] Pins wanted_pins(bool has_prefill) const {
+    // A generation without agents cannot be pinned, and the frontend may draw it every time.
+    if (plan.has_generations && plan.fleet.has_agentless_worker && !plan.may_be_versioned)
+      return Pins::kNone;
+    const bool prefills_anywhere = query.mode != RouterMode::kKv || plan.fleet.overrides_kv;
+    if (model != nullptr && has_prefill && prefills_anywhere && !query.has_own_prefill_pin)
+      return Pins::kPrefill;
+    return should_steer(has_prefill) ? Pins::kAll : Pins::kNone;
   }
 
   [[nodiscard]] bool is_on_demand() const { return model != nullptr && model->is_on_demand; }
@@ -82,34 +108,34 @@ struct FrontendPlanner {
     const bool takes_pins =
         query.mode == RouterMode::kKv ||
         (query.mode == RouterMode::kRoundRobin && model == nullptr && !has_prefill);
-    if (!takes_pins) return false;
+    if (!takes_pins || query.steering == Steering::kNever) return false;
     const placement::Version& version = model == nullptr ? kBaseVersion : model->version;
-    return query.caution == Caution::kAfterFailure ||
+    return query.steering == Steering::kAlways || query.caution == Caution::kAfterFailure ||
            base.pin_helped_at().load() > now - kPinnedAfterFailure ||
            base.decode_.fleet.has_doubts(version) || base.prefill_.fleet.has_doubts(version);
   }
 
   [[nodiscard]] Wanted wanted() const {
     return wanted_of(model, {.holders = is_on_demand() ? query.holders : Holders::kLoadedOnly,
-                             .prompt = steers ? query.prompt : &kNoPrompt,
+                             .prompt = pins != Pins::kNone ? query.prompt : &kNoPrompt,
                              .tenant = query.tenant});
   }
 
   // The content of an OnDemand version is pinned, and a worker need not have it yet.
-  [[nodiscard]] NameKeys name_keys(Pool& pool) const {
+  [[nodiscard]] Offers offers_of(Pool& pool) const {
     std::vector<Candidate> candidates;
     pool.fleet.candidates(wanted(), {.now = now}, candidates);
-    NameKeys keys(candidates.size());
-    for (WorkerId id = 0; id < keys.size(); ++id) {
+    Offers offers(candidates.size());
+    for (WorkerId id = 0; id < offers.size(); ++id) {
       const Candidate& one = candidates[id];
       if (!one.load.is_usable() || (!is_on_demand() && !one.is_loaded())) continue;
-      if (model != nullptr && pool.workers[id]->has_versioned_names) {
-        keys[id] = is_on_demand() ? Text("versioned") : content_on(*one.held, id);
-      } else if (!is_canary) {
-        keys[id] = Text();
-      }
+      const Worker& worker = *pool.workers[id];
+      const bool is_versioned = model != nullptr && worker.has_versioned_names;
+      if (is_canary && !is_versioned) continue;
+      Offer& offer = offers[id].emplace(Offer{worker.pod.generation, {}, one.is_loaded()});
+      if (is_versioned) offer.name = is_on_demand() ? Text("versioned") : content_on(*one.held, id);
     }
-    return keys;
+    return offers;
   }
 
   // A canary cannot have the clients' name, which is the stable version's.
@@ -121,23 +147,54 @@ struct FrontendPlanner {
     return ids;
   }
 
-  [[nodiscard]] static std::vector<WorkerId> unpaired(const NameKeys& keys,
-                                                      std::span<const std::optional<Text>> others) {
-    std::set<std::string_view> offered;
-    for (const std::optional<Text>& key : others) {
-      if (key) offered.insert(*key);
+  [[nodiscard]] static std::vector<WorkerId> unpaired(
+      const Offers& offers, std::span<const std::optional<Offer>> others) {
+    std::set<std::pair<std::uint64_t, std::string_view>> offered;
+    for (const std::optional<Offer>& other : others) {
+      if (other) offered.insert(other->key());
     }
     std::vector<WorkerId> ids;
-    for (WorkerId id = 0; id < keys.size(); ++id) {
-      const std::optional<Text>& key = keys[id];
-      if (!key || !offered.contains(*key)) ids.push_back(id);
+    for (WorkerId id = 0; id < offers.size(); ++id) {
+      const std::optional<Offer>& offer = offers[id];
+      if (!offer || !offered.contains(offer->key())) ids.push_back(id);
     }
     return ids;
   }
 
+  // The frontend draws a generation by its size, and refuses pins into another. If each generation
+  // is pinned equally often, one attempt in N succeeds, and the answers keep the frontend's shares.
+  void keep_one_generation(Offers& decode, const Offers& prefill) const {
+    if (!plan.has_generations || pins == Pins::kNone) return;
+    std::set<std::pair<std::uint64_t, std::string_view>> prefilled;
+    for (const std::optional<Offer>& offer : prefill) {
+      if (offer && offer->is_loaded) prefilled.insert(offer->key());
+    }
+    std::set<std::uint64_t> serving;
+    for (const std::optional<Offer>& offer : decode) {
+      if (offer && offer->is_loaded && prefilled.contains(offer->key()))
+        serving.insert(offer->generation);
+    }
+    if (serving.empty()) return;
+    const std::uint64_t drawn =
+        *std::next(serving.begin(), static_cast<std::ptrdiff_t>(query.draw % serving.size()));
+    for (std::optional<Offer>& offer : decode) {
+      if (offer && offer->generation != drawn) offer.reset();
+    }
+  }
+
+  bool add_single() {
+    if (!plan.has_generations || pins == Pins::kNone)
+      return add_holder(base.decode_, unnamed_workers(base.decode_));
+    const Offers all = offers_of(base.decode_);
+    Offers drawn = all;
+    keep_one_generation(drawn, all);
+    return add_holder(base.decode_, unpaired(drawn, all));
+  }
+
   bool add_pair() {
-    const NameKeys decode = name_keys(base.decode_);
-    const NameKeys prefill = name_keys(base.prefill_);
+    Offers decode = offers_of(base.decode_);
+    const Offers prefill = offers_of(base.prefill_);
+    keep_one_generation(decode, prefill);
     return add_holder(base.decode_, unpaired(decode, prefill)) &&
            add_holder(base.prefill_, unpaired(prefill, {&decode[plan.holders[0].worker()->id], 1}));
   }
@@ -190,7 +247,7 @@ struct FrontendPlanner {
   const Clock& clock;
   FrontendPlan& plan;
   SteadyTime now = clock.now();
-  bool steers = false;
+  Pins pins = Pins::kNone;
   bool has_trial = false;
   std::vector<Assignment> surplus = {};  // they cannot end while the lock is held
 };

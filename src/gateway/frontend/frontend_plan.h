@@ -8,11 +8,15 @@
 #include <string_view>
 #include <vector>
 
+#include "gateway/frontend/frontend_answer.h"
 #include "gateway/frontend/frontend_fleet.h"
 #include "gateway/options.h"
 #include "gateway/router.h"
 
 namespace dynamod::gateway {
+
+// When a request gets Pins::kAll, if the router mode honours them.
+enum class Steering : std::uint8_t { kIfInDoubt, kAlways, kNever };
 
 struct FrontendQuery {
   std::span<const WorkerPtr> tried = {};
@@ -22,6 +26,9 @@ struct FrontendQuery {
   Charge charge = Charge::kNewRequest;
   RouterMode mode = RouterMode::kOther;
   TenantKey tenant = 0;
+  Steering steering = Steering::kIfInDoubt;
+  bool has_own_prefill_pin = false;
+  std::uint64_t draw = 0;  // This random number chooses the generation of the pins.
 };
 
 struct FrontendPlan {
@@ -34,7 +41,8 @@ struct FrontendPlan {
   std::optional<Shortage> shortage;  // kWorkers: some role has no holder and cannot get one now
   // One for each role, the decode role first. There are none if the frontend needs no help.
   std::vector<Assignment> holders;
-  bool is_pinned = false;         // the frontend is told to use the holders
+  Pins pins = Pins::kNone;
+  bool has_generations = false;   // The frontend may draw among several.
   bool has_changed = false;       // the copies, so recently that the frontend may not know it
   bool may_be_versioned = false;  // the adapter's name, because some worker has versioned names
   std::string digest;             // of the holders' copies, if they have a versioned name

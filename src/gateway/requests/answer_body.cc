@@ -154,7 +154,7 @@ http::Response relay(UpstreamClient& upstream, Answer answer, std::unique_ptr<Ex
     if (inference::runs_model(route.operation))
       exchange->record.count_usage({route, format, exchange->usage_event}, response.headers);
     rewriter = make_sealer(*exchange, answer.worker.get(), format);
-    if (answer.has_versioned_name) rewriter.emplace(exchange->target.name(), format);
+    if (answer.has_other_name) rewriter.emplace(exchange->target.name(), format);
   }
   // An error event may follow a stream.
   if (is_stream || rewriter) response.headers.remove("content-length");

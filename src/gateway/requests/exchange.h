@@ -67,6 +67,7 @@ struct Exchange {
   http::BufferedBody body;
   bool is_body_dropped = false;
   std::optional<inference::BodyField> model_field;  // only in front of Dynamo
+  bool asks_for_workers = false;                    // See inference::BodyEdit.
 
   std::string required_digest;  // "" if the client requires none
   Target target;                // an attempt may change its version

@@ -5,6 +5,7 @@
 
 #include "base/count_guard.h"
 #include "gateway/attempts/agent_dispatcher.h"
+#include "gateway/frontend/frontend_body.h"
 #include "gateway/frontend/frontend_dispatcher.h"
 #include "gateway/publishing/trainer_routes.h"
 #include "gateway/requests/answer_body.h"
@@ -82,25 +83,6 @@ std::optional<ApiError> admit_tenant(Exchange& exchange, Upstream upstream) {
   if (upstream == Upstream::kFrontend && exchange.needs_salt() && !isolates(kFrontend, route))
     return path_not_isolated(route.path, kFrontend);
   return std::nullopt;
-}
-
-// Dynamo's frontend takes the salt of a prompt in `nvext`, and one that is too old drops it there.
-// That one refuses a salt at the top of a chat or a completion, so those need no known version.
-std::expected<void, ApiError> salt_for_frontend(const Exchange& exchange,
-                                                std::optional<engines::EngineVersion> version,
-                                                inference::BodyEdit& edit) {
-  using enum inference::Operation;
-  const inference::Operation operation = exchange.route->operation;
-  if (operation != kChat && operation != kCompletions && operation != kResponses) return {};
-  edit.frontend_salt = edit.cache_salt;
-  if (!exchange.needs_salt()) {
-    edit.cache_salt.clear();
-    return {};
-  }
-  const bool is_safe = version ? *version >= first_version_with(engines::Behavior::kPassesSalt)
-                               : operation != kResponses;
-  if (is_safe) return {};
-  return std::unexpected(frontend_drops_salt(version));
 }
 
 // Also gives `facts` the salt that the agent will find, which points into `edit`.
@@ -252,17 +234,15 @@ std::expected<void, ApiError> RequestHandler::on_body(Exchange& exchange, http::
     if (auto refusal = exchange.record.reserve_tokens(exchange.prompt.size_bytes))
       return std::unexpected(*std::move(refusal));
   }
-  if (shared_.options.frontend) {
-    exchange.model_field = facts.model;
-    if (exchange.is_isolated())
-      CHECK_OK(salt_for_frontend(exchange, shared_.options.frontend_version, edit));
-  }
+  if (shared_.options.frontend)
+    CHECK_OK(edit_for_frontend(exchange, facts, shared_.options.frontend_version, edit));
   exchange.streams_first_token = inference::streams_first_token(route, facts);
   exchange.is_stream = facts.is_stream;
   exchange.keep_alive =
       KeepAlive::start(services_.clock, shared_.options, exchange, facts.is_stream);
   exchange.body_memory = std::move(body.reservation);
   exchange.body = inference::edit_body(route, facts, edit, body.bytes);
+  if (shared_.options.frontend) exchange.model_field = find_model_field(exchange, facts, edit);
   exchange.record.end_upload(facts.is_stream);
   return {};
 }

@@ -52,6 +52,11 @@ std::shared_ptr<Worker> BaseWorkers::add(WorkerPod pod) {
   pool.workers.resize(pool.fleet.loads().size());
   pool.workers[worker->id] = worker;
   ++size_;
+  // An agent of release 0.3.0 does not report the name, nor does one with etcd discovery.
+  if (!worker->pod.served_name.empty()) {
+    engine_models_[worker.get()].served_names = {worker->pod.served_name};
+    combine_engine_models();
+  }
   return worker;
 }
 

@@ -198,7 +198,8 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
   Pool decode_;
   Pool prefill_;
   RetryBudget retries_;
-  SteadyTime frontend_changes_paid_at_ = {};  // when the loads so far fit its budget
+  SteadyTime frontend_changes_paid_at_ = {};           // when the loads so far fit its budget
+  SteadyTime had_generations_at_ = SteadyTime::min();  // A request last found several then.
   std::map<const Worker*, placement::EngineModels> engine_models_;
   std::vector<std::string> served_names_;
 };

@@ -9,7 +9,10 @@
 #include "kinds/worker/dynamo_pod.h"
 #include "kinds/worker/worker_port.h"
 #include "protocol/engines/command_line.h"
+#include "protocol/engines/dynamo_namespace.h"
+#include "protocol/engines/dynamo_runtime.h"
 #include "protocol/engines/engine_traits.h"
+#include "protocol/placement/rendezvous.h"
 
 namespace dynamod::gateway {
 
@@ -42,13 +45,20 @@ std::uint32_t stated_sequences(const engines::CommandLine& line) {
       (has_ranks ? number(engines::Option::kDataParallelSize, 1) : 1));
 }
 
-std::uint32_t stated_sequences(const kube::Pod& pod) {
+void read_dynamo_settings(const kube::Pod& pod, WorkerPod& worker) {
+  worker.generation = placement::rendezvous_key(engines::suffixed_namespace(
+      kinds::dynamo_namespace_of(pod.spec), kinds::worker_suffix_of(pod.spec)));
   for (const kube::Container& container : pod.spec.containers) {
-    const engines::CommandLine line =
-        engines::read_command_line(kinds::container_fields(container), engines::EngineKind::kVllm);
-    if (line.launcher == engines::Launcher::kDynamo) return stated_sequences(line);
+    const json::object fields = kinds::container_fields(container);
+    const auto line = engines::read_command_line(fields, engines::EngineKind::kVllm);
+    if (line.launcher != engines::Launcher::kDynamo) continue;
+    worker.sequences = stated_sequences(line);
+    const engines::OptionValue* name = line.options.find(engines::Option::kServedName);
+    if (name != nullptr && name->word.is_known) worker.served_name = name->word.text;
+    const auto mode = engines::read_flag(fields, {"--router-mode"});
+    worker.overrides_kv = mode && !mode->is("kv");
+    return;
   }
-  return 0;
 }
 
 }  // namespace
@@ -65,7 +75,7 @@ std::optional<WorkerPod> read_worker_pod(const kube::Pod& pod, Upstream upstream
   if (!base.empty() && lora::base_model_hash(base) != metadata.label(kinds::kBaseModelHashLabel)) {
     return std::nullopt;
   }
-  return WorkerPod{.name = metadata.name,
+  WorkerPod worker{.name = metadata.name,
                    .uid = metadata.uid,
                    .base = std::string(base),
                    .role = kinds::has_prefill_role(pod) ? Role::kPrefill : Role::kDecode,
@@ -74,8 +84,9 @@ std::optional<WorkerPod> read_worker_pod(const kube::Pod& pod, Upstream upstream
                                .port = kinds::worker_port_of(pod, std::nullopt),
                                .target = "/"},
                    .is_terminating = metadata.deleting(),
-                   .engine = engine_in_args(pod),
-                   .sequences = upstream == Upstream::kFrontend ? stated_sequences(pod) : 0};
+                   .engine = engine_in_args(pod)};
+  if (upstream == Upstream::kFrontend) read_dynamo_settings(pod, worker);
+  return worker;
 }
 
 }  // namespace dynamod::gateway

@@ -33,6 +33,10 @@ struct WorkerPod {
   std::optional<engines::EngineKind> engine = {};  // by the --engine of its agent
   // How many its engine runs at a time, by its command line; only with Upstream::kFrontend.
   std::uint32_t sequences = 0;
+  // These are likewise read only in front of Dynamo.
+  std::string served_name = {};  // It is empty unless the command line states it.
+  std::uint64_t generation = 0;  // The frontend pairs only workers with equal values.
+  bool overrides_kv = false;     // The worker states a router mode of its own, other than `kv`.
 
   friend bool operator==(const WorkerPod&, const WorkerPod&) = default;
 };

@@ -37,7 +37,12 @@ class PooledTransport::Exchange final : public PouringBody {
   Exchange(const Exchange&) = delete;
   Exchange& operator=(const Exchange&) = delete;
 
-  ~Exchange() override { transport_.release(std::move(connection_)); }
+  ~Exchange() override {
+    if (is_last_) connection_->close();
+    transport_.release(std::move(connection_));
+  }
+
+  void close_afterwards() { is_last_ = true; }
 
   Async<bool> pour(Taker take) override { return connection_->pour(std::move(take)); }
 
@@ -48,6 +53,7 @@ class PooledTransport::Exchange final : public PouringBody {
  private:
   PooledTransport& transport_;
   Connection connection_;
+  bool is_last_ = false;
 };
 
 PooledTransport::PooledTransport(Executor executor, Clock& clock, Dialer& dialer,
@@ -92,6 +98,11 @@ Async<Response> PooledTransport::send(Url peer, Request request, SendOptions opt
     co_await connection->write_request(std::move(out));
   }
   CO_TRY(Response response, co_await connection->head());
+  if (options_.leaves_unready_peers && (response.status == 404 || response.status == 503)) {
+    exchange->close_afterwards();
+    while (const Connection idle = response.status == 503 ? take_idle(address) : nullptr)
+      idle->close();
+  }
   response.body = std::move(exchange);
   co_return response;
 }

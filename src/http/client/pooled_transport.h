@@ -26,6 +26,10 @@ struct PoolOptions {
   // How long Body::next() of a response waits for a byte before it fails with kTimeout.
   std::optional<Duration> silence_limit = std::nullopt;
   bool gathers_reads = false;  // of streamed answers; see read_gatherer.h
+  // An address may be a Service, whose pod keeps its connections open while it starts or stops. A
+  // 404 or 503 then closes its connection, and a 503 the idle ones too, so that the next request
+  // can reach another pod.
+  bool leaves_unready_peers = false;
 };
 
 // Follows the contract of Transport, and:

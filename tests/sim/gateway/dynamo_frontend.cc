@@ -45,7 +45,8 @@ Async<http::Response> DynamoFrontend::handle(http::Request request) {
   const bool has_prefill = environment_.options.fleet == Fleet::kDisaggregated;
   WorkerPod* const prefill = has_prefill ? choose(name, true) : decode;
   if (decode == nullptr && prefill == nullptr) co_return agent::openai_error(404, "not found");
-  if (decode == nullptr || prefill == nullptr) co_return agent::openai_error(503, "not ready");
+  if (decode == nullptr || prefill == nullptr)
+    co_return agent::openai_error(503, "it is not ready");
   if (!decode->has_engine() || !prefill->has_engine()) co_return agent::openai_error(500, "gone");
   if (name != kBaseModel) {
     if (!decode->engine().serves(name) || !prefill->engine().serves(name))

@@ -1,0 +1,132 @@
+// In front of Dynamo: holds, the base model's names, prefill pins and generations.
+#include "gateway/frontend/frontend_fixture.h"
+
+namespace dynamod::gateway {
+namespace {
+
+class FrontendPathTest : public FrontendTest {
+ protected:
+  static Reply reply(int code, const std::string& body) {
+    return {.status = code, .headers = {}, .pieces = {body}};
+  }
+
+  static Reply answer_of(int instance) {
+    return reply(200,
+                 fmt::format(R"({{"nvext":{{"worker_id":{{"decode_worker_id":{}}}}}}})", instance));
+  }
+
+  ScriptedAgent& add_new_worker(const std::string& role) {
+    json::value pod = parsed(R"({"spec":{"containers":[{"name":"main","env":[
+        {"name":"DYN_NAMESPACE_WORKER_SUFFIX","value":"d0d00002"}]}]}})");
+    make_object(make_object(pod.get_object(), "metadata"),
+                "labels")["nvidia.com/dynamo-component-type"] = role;
+    return add_worker(pod);
+  }
+
+  // The instance IDs are 1, 2 and so on.
+  void start_with_holders(const std::set<std::uint64_t>& holders) {
+    declare_kept("k");
+    std::uint64_t id = 0;
+    for (ScriptedAgent& agent : agents_) {
+      agent.state.instance.id = ++id;
+      if (holders.contains(id)) agent.state.copies.emplace_back(copy_of("k")).is_kept = true;
+    }
+    start();
+  }
+
+  [[nodiscard]] std::set<std::string> pins(const char* header) const {
+    std::set<std::string> found;
+    for (const ScriptedAgent::Seen& seen : frontend_.seen) found.insert(seen.headers.get(header));
+    return found;
+  }
+};
+
+TEST_F(FrontendPathTest, TheBaseModelWaitsForAFrontendThatIsNotReadyButNotForABusyOne) {
+  start();
+  frontend_.replies.assign(20, reply(503, "Service is not ready"));
+  EXPECT_EQ(send(chat("base")).status, 200);
+  frontend_.replies = {reply(503, "Service temporarily overloaded")};
+  EXPECT_EQ(send(chat("base")).status, 503);
+
+  frontend_.usual = reply(503, "Model `base@0123` is not ready to serve requests yet.");
+  const ClientCall& held = send(chat("base"));
+  EXPECT_GE(held.took, options_.hold_limit);
+  EXPECT_TRUE(held.headers.find("retry-after"));
+  EXPECT_FALSE(held.body.contains("@0123"));
+}
+
+TEST_F(FrontendPathTest, A404IsFinalOnlyIfTheFrontendListsTheBaseModel) {
+  start();
+  frontend_.replies = {status(404), reply(200, R"({"data":[]})")};
+  EXPECT_EQ(send(post(R"({"model":"base"})", "/v1/embeddings")).status, 200);
+  frontend_.replies = {status(404), reply(200, R"({"data":[{"id":"base"}]})")};
+  EXPECT_EQ(send(post(R"({"model":"base"})", "/v1/embeddings")).status, 404);
+}
+
+TEST_F(FrontendPathTest, TheFrontendGetsTheServedNameAndTheClientItsOwn) {
+  agent_.state.models = placement::EngineModels{.served_names = {"chat"}};
+  frontend_.usual = reply(200, R"({"model":"chat"})");
+  start();
+  for (const auto& [body, name] :
+       {std::pair(R"({"model":"chat"})", "chat"), std::pair(R"({"model":"base"})", "base"),
+        std::pair(R"({"model":null})", "base"), std::pair("{}", "base")}) {
+    EXPECT_EQ(string_at(parsed(send(post(body)).body), "model"), name);
+    EXPECT_EQ(parsed(frontend_.seen.back().body), parsed(R"({"model":"chat"})"));
+  }
+}
+
+TEST_F(FrontendPathTest, OutsideKvEveryAdapterIsPinnedToAPrefillWorkerThatHoldsIt) {
+  add_prefill_worker();
+  add_prefill_worker();
+  start_with_holders({1, 3});
+  for (int i = 0; i < 10; ++i) EXPECT_EQ(send(chat("k")).status, 200);
+  EXPECT_EQ(pins("x-prefill-instance-id"), std::set<std::string>{"3"});
+  EXPECT_EQ(pins("x-worker-instance-id"), std::set<std::string>{""});
+  send(chat("base"));
+  EXPECT_FALSE(frontend_.seen.back().headers.find("x-prefill-instance-id"));
+}
+
+TEST_F(FrontendPathTest, ARefusedPinIsDrawnAgainAndABadRequestStillEnds) {
+  options_.frontend_version = {{1, 3}};
+  add_prefill_worker();
+  add_new_worker("decode");
+  add_new_worker("prefill");
+  start_with_holders({1, 2, 3, 4});
+  frontend_.replies.assign(30, status(500));
+  EXPECT_EQ(send(chat("k")).status, 200);
+  EXPECT_EQ(pins("x-prefill-instance-id"), (std::set<std::string>{"2", "4"}));
+  EXPECT_FALSE(scrape().contains(R"(reason="errors")"));
+  frontend_.usual = status(400);
+  EXPECT_EQ(send(chat("k")).status, 400);
+}
+
+TEST_F(FrontendPathTest, ALoadOnDemandStaysInAGenerationWithBothRoles) {
+  const ScriptedAgent& decode = add_new_worker("decode");
+  const ScriptedAgent& prefill = add_new_worker("prefill");
+  start();
+  EXPECT_EQ(send(chat("a")).status, 200);
+  EXPECT_TRUE(agent_.seen.empty());
+  EXPECT_FALSE(decode.seen.empty() || prefill.seen.empty());
+}
+
+TEST_F(FrontendPathTest, AFrontendThatHasForgottenTheHoldersGetsPins) {
+  options_.frontend_router_mode = RouterMode::kKv;
+  add_worker();
+  start_with_holders({2});
+  frontend_.replies = {status(400)};
+  EXPECT_EQ(send(chat("k")).worker(), "w1");
+  EXPECT_EQ(pins("x-worker-instance-id"), (std::set<std::string>{"", "2"}));
+}
+
+TEST_F(FrontendPathTest, AnOldWorkersAnswerCountsOnlyIfItHoldsTheAdapter) {
+  options_.frontend_version = {{1, 4}};
+  add_worker();
+  start_with_holders({2});
+  frontend_.replies = {answer_of(1), answer_of(9), answer_of(2)};
+  EXPECT_EQ(send(post(R"({"nvext":{"top":1},"model":"k"})")).body, answer_of(2).pieces[0]);
+  EXPECT_EQ(parsed(frontend_.seen.back().body),
+            parsed(R"({"model":"k","nvext":{"top":1,"extra_fields":["worker_id"]}})"));
+}
+
+}  // namespace
+}  // namespace dynamod::gateway

@@ -190,7 +190,7 @@ void ModelOperator::pod_changed(const PodPtr& before, const PodPtr& now) {
   if (!before || !now || before->metadata.annotations != now->metadata.annotations)
     served_changed(pod.metadata.ns);
   if (now && !debts_of(*now).empty()) debts_.queue().add(now->metadata.key());
-  if (now && has_gate(*now)) gates_.queue().add(now->metadata.key());
+  if (now && reports_adapters(*now)) gates_.queue().add(now->metadata.key());
 }
 
 void ModelOperator::wake_slug(const std::string& slug, Duration delay) {

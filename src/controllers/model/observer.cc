@@ -170,6 +170,7 @@ ModelWorld Observer::observe(ModelPtr object) {
     world.demand = services_.pool.demand_of(model.metadata.uid);
     world.trials = services_.trials.find(model);
     services_.placer.observe_resolution(world);
+    services_.placer.observe_frontends(world);
   }
   observe_endpoints(names, world);
   if (!deleting && base.fleet.groups().empty()) world.served = served_in(model.metadata.ns);

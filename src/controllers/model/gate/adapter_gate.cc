@@ -93,7 +93,8 @@ std::vector<std::string> GateReconciler::missing_on(const kube::Pod& pod) const 
   for (const auto& model : models) {
     if (!model || model->metadata.deleting() || gets_no_loads(*model)) continue;
     if (worker.listed_once && worker.traits.enforces < lora::Enforcement::kWithin &&
-        worker.traits.enforces < describe_source(services_.policy.policy(), *model, {}).version.needs)
+        worker.traits.enforces <
+            describe_source(services_.policy.policy(), *model, {}).version.needs)
       continue;
     // During a rename, clients use the accepted name.
     const auto& accepted = model->status.accepted;
@@ -123,12 +124,13 @@ GateView GateReconciler::observe(const kube::Pod& pod) const {
   if (worker.contact) view.no_answer = worker.contact->message;
   view.is_asked = worker.contact || worker.listed_once;
   view.missing = missing_on(pod);
+  if (!has_gate(pod) && view.missing.empty()) view.no_answer.reset();
   return view;
 }
 
 Async<runtime::Requeue> GateReconciler::reconcile(kube::ObjectKey key) {
   const auto pod = services_.caches.pods.find(key);
-  if (!pod || !has_gate(*pod) || kube::terminating(*pod)) co_return runtime::Requeue{};
+  if (!pod || !reports_adapters(*pod) || kube::terminating(*pod)) co_return runtime::Requeue{};
   const WallTime now = services_.clock.wall();
   const GatePlan plan = plan_gate(observe(*pod), now);
   if (plan.step != GateStep::kNone) {
@@ -140,7 +142,7 @@ Async<runtime::Requeue> GateReconciler::reconcile(kube::ObjectKey key) {
       co_return std::unexpected(
           Error(written.error()).within("write the adapter gate of pod " + key.text()));
   }
-  if (plan.step == GateStep::kOpenLate) {
+  if (plan.step == GateStep::kOpenLate && has_gate(*pod)) {
     services_.log.warning("A worker counts as ready without all adapters",
                           {{"pod", key.text()}, {"error", plan.message}});
     services_.events.record(kube::reference_to(kube::Pod::kType, pod->metadata),

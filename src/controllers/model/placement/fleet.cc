@@ -6,6 +6,8 @@
 
 #include <fmt/format.h>
 
+#include "controllers/model/placement/generation_copies.h"
+
 namespace dynamod::controllers::model {
 
 namespace {
@@ -37,6 +39,13 @@ Obstacle capacity_exceeded(const Occupancy& occupancy, const WorkerView& full, s
 std::optional<Obstacle> find_shortage(const Occupancy& occupancy, const Assignment& assignment,
                                       std::size_t wanted, bool accepts_fewer) {
   const std::vector<WorkerView>& workers = occupancy.fleet.workers();
+  for (const std::size_t index : assignment.full) {
+    if (!workers[index].needs_every_copy) continue;
+    return Obstacle{"CapacityExceeded",
+                    fmt::format("Every prefill worker needs a copy, and {} is full: raise its host "
+                                "slots, use the router mode kv, or add a gateway",
+                                workers[index].pod_name.view())};
+  }
   for (const auto& [group, endpoints] : occupancy.fleet.groups()) {
     const auto is_in_group = [&](std::size_t index) { return workers[index].group == group; };
     const auto placed =
@@ -56,13 +65,29 @@ std::optional<Obstacle> find_shortage(const Occupancy& occupancy, const Assignme
   return std::nullopt;
 }
 
+// The first worker of a generation gets a copy of every model, so that must be few enough.
+Coverage coverage_for(const Occupancy& occupancy) {
+  constexpr std::size_t kModelsMax = 64;
+  const std::size_t models = occupancy.ledger.entries().size();
+  const auto has_room_for_all = [&](const WorkerView& one) {
+    return occupancy.shares(one).kept >= models;
+  };
+  return models <= kModelsMax && std::ranges::all_of(occupancy.fleet.workers(), has_room_for_all)
+             ? Coverage::kEveryGeneration
+             : Coverage::kSomeGeneration;
+}
+
 }  // namespace
 
 Fleet::Fleet(std::vector<WorkerView> workers)
     : workers_(std::make_shared<const std::vector<WorkerView>>(std::move(workers))) {
+  std::map<std::uint64_t, std::uint64_t> generation_of_group;
   for (const WorkerView& worker : *workers_) {
     indexes_.emplace(worker.pod_uid, indexes_.size());
-    if (worker.is_in_service) ++groups_[worker.group];
+    if (!worker.is_in_service) continue;
+    ++groups_[worker.group];
+    const auto first = generation_of_group.emplace(worker.group, worker.generation).first;
+    has_generations_ |= worker.group != 0 && first->second != worker.generation;
   }
 }
 
@@ -86,10 +111,11 @@ Assignment assign_copies(const Occupancy& occupancy, const CopiesWanted& wanted)
   if (wanted.copies == 0) return assignment;
   const std::vector<WorkerView>& workers = occupancy.fleet.workers();
   std::vector<Candidate> candidates;
-  std::vector<std::size_t> indexes;
+  std::vector<const WorkerView*> views;
   for (std::size_t i = 0; i < workers.size(); ++i) {
     const WorkerView& worker = workers[i];
-    if (!worker.is_in_service) continue;
+    const bool is_offered = std::ranges::count(wanted.offered, i) > 0;
+    if (!worker.is_in_service && !is_offered) continue;
     const bool is_own = std::ranges::binary_search(wanted.own, i);
     if (!is_own && !occupancy.has_room(worker)) {
       assignment.full.push_back(i);
@@ -97,19 +123,27 @@ Assignment assign_copies(const Occupancy& occupancy, const CopiesWanted& wanted)
     }
     const bool is_suitable =
         !lacks_agent(worker, wanted.needs) && !wanted.avoided.contains(worker.pod_uid);
-    candidates.push_back(
-        candidate_of(worker, is_suitable && (is_own ? stays_usable(worker) : worker.is_usable())));
-    indexes.push_back(i);
+    candidates.push_back(candidate_of(
+        worker,
+        is_suitable && (is_offered || (is_own ? stays_usable(worker) : worker.is_usable()))));
+    views.push_back(&worker);
   }
-  for (const std::size_t chosen :
-       place_copies(wanted.model_key, wanted.copies + wanted.spares, candidates))
-    assignment.workers.push_back(indexes[chosen]);
+  const std::size_t copies = wanted.copies + wanted.spares;
+  const std::vector<std::size_t> chosen =
+      occupancy.fleet.has_generations() ? place_in_generations(wanted.model_key, copies, candidates,
+                                                               views, coverage_for(occupancy))
+                                        : place_copies(wanted.model_key, copies, candidates);
+  for (std::size_t i = 0; i < views.size(); ++i) {
+    if (std::ranges::binary_search(chosen, i) || (views[i]->needs_every_copy && views[i]->callable))
+      assignment.workers.push_back(static_cast<std::size_t>(views[i] - workers.data()));
+  }
   assignment.shortage = find_shortage(occupancy, assignment, wanted.copies, wanted.accepts_fewer);
   return assignment;
 }
 
-bool would_move(const Fleet& fleet, const LedgerEntry& entry,
+bool would_move(const Occupancy& occupancy, const LedgerEntry& entry,
                 std::span<const std::size_t> offered) {
+  const Fleet& fleet = occupancy.fleet;
   std::vector<Candidate> candidates;
   std::vector<std::size_t> assigned;
   for (const KeptCopy& copy : entry.copies) {
@@ -121,9 +155,18 @@ bool would_move(const Fleet& fleet, const LedgerEntry& entry,
     assigned.push_back(*index);
   }
   std::ranges::sort(assigned);
+  if (fleet.has_generations()) {
+    const Assignment next = assign_copies(occupancy, {.model_key = entry.model_key,
+                                                      .copies = entry.wanted,
+                                                      .own = assigned,
+                                                      .needs = entry.needs,
+                                                      .offered = offered});
+    return std::ranges::find_first_of(next.workers, offered) != next.workers.end();
+  }
   for (const std::size_t index : offered) {
-    if (!std::ranges::binary_search(assigned, index))
-      candidates.push_back(candidate_of(fleet.workers()[index], true));
+    if (std::ranges::binary_search(assigned, index)) continue;
+    if (fleet.workers()[index].needs_every_copy) return entry.wanted > 0;
+    candidates.push_back(candidate_of(fleet.workers()[index], true));
   }
   const std::vector<std::size_t> chosen = place_copies(entry.model_key, entry.wanted, candidates);
   return !chosen.empty() && chosen.back() >= assigned.size();

@@ -29,12 +29,16 @@ class Fleet {
   // The number of endpoints in each group that has any.
   [[nodiscard]] const std::map<std::uint64_t, std::size_t>& groups() const { return groups_; }
 
+  // Returns whether some group has workers of several generations.
+  [[nodiscard]] bool has_generations() const { return has_generations_; }
+
   [[nodiscard]] std::optional<std::size_t> index_of(const Text& pod_uid) const;
 
  private:
   std::shared_ptr<const std::vector<WorkerView>> workers_;
   std::map<Text, std::size_t> indexes_;
   std::map<std::uint64_t, std::size_t> groups_;
+  bool has_generations_ = false;
 };
 
 // A fleet and what uses its slots.
@@ -54,8 +58,9 @@ struct CopiesWanted {
   std::size_t spares = 0;             // in addition, where there is room
   std::vector<std::size_t> own = {};  // sorted indexes of workers where the model has a slot
   lora::Enforcement needs = lora::Enforcement::kNone;  // of a worker
-  std::set<Text> avoided = {};  // pods whose engines fail this model's requests
-  bool accepts_fewer = false;   // in a group with too few workers
+  std::set<Text> avoided = {};                // pods whose engines fail this model's requests
+  bool accepts_fewer = false;                 // in a group with too few workers
+  std::span<const std::size_t> offered = {};  // These workers count as usable already.
 };
 
 struct Assignment {
@@ -68,8 +73,9 @@ struct Assignment {
 [[nodiscard]] Assignment assign_copies(const Occupancy& occupancy, const CopiesWanted& wanted);
 
 // Whether one of the workers `offered`, if usable and with room, would get a copy of the model. The
-// cost depends on the copies and the offer, not on the size of the fleet.
-[[nodiscard]] bool would_move(const Fleet& fleet, const LedgerEntry& entry,
+// cost depends on the copies and the offer, not on the size of the fleet, unless it has
+// generations.
+[[nodiscard]] bool would_move(const Occupancy& occupancy, const LedgerEntry& entry,
                               std::span<const std::size_t> offered);
 
 }  // namespace dynamod::controllers::model

@@ -131,7 +131,7 @@ TEST(WouldMove, AgreesWithAFullAssignment) {
     const CopiesWanted wanted{key, entry.wanted};
     for (const std::size_t index : assign_copies({fleet, ledger, {}}, wanted).workers)
       entry.copies.push_back({workers[index].pod_uid});
-    EXPECT_EQ(would_move(grown, entry, added),
+    EXPECT_EQ(would_move({grown, ledger, {}}, entry, added),
               assign_copies({grown, ledger, {}}, wanted).workers.back() == 6);
   }
 }
@@ -211,6 +211,58 @@ TEST(SummarizeFleet, NeedsAReadyAgentWithAFreeSlotForDemand) {
   EXPECT_EQ(obstacle(2)->reason, "CapacityExceeded");
   only.pod_ready = false;
   EXPECT_EQ(obstacle(1)->reason, "NoReadyEndpoints");
+}
+
+// Each word is a role's letter and a generation's digit.
+std::vector<WorkerView> generations_of(const std::vector<std::string>& words, std::uint32_t slots) {
+  std::vector<WorkerView> workers;
+  for (const std::string& word : words) {
+    WorkerView& one =
+        workers.emplace_back(fleet_worker(word + std::to_string(workers.size()), slots));
+    one.is_prefill = word[0] == 'p';
+    one.group = one.is_prefill ? 1 : 2;
+    one.generation = placement::rendezvous_key(word.substr(1));
+  }
+  return workers;
+}
+
+TEST(AssignCopies, KeepsBothRolesInOneGeneration) {
+  const struct {
+    std::vector<std::string> workers;
+    std::uint32_t slots;
+    std::set<std::string> placements;
+  } cases[] = {
+      {{"d1", "d1", "p1", "p1", "d2", "p2"}, 0, {"d1p1d2p2"}},
+      {{"d1", "d1", "p1", "p1", "d2", "p2"}, 1, {"d1p1", "d2p2"}},
+      {{"d1", "p1", "d2", "d2"}, 1, {"d1p1"}},
+      {{"p1", "p1", "d2", "p2"}, 1, {"d2p2"}},
+  };
+
+  Ledger ledger;
+  for (const char* name : {"a", "b"}) ledger.set({"ns", name}, {.wanted = 1});
+  for (const auto& one : cases) {
+    const Fleet fleet(generations_of(one.workers, one.slots));
+    std::set<std::string> placements;
+    for (std::uint64_t key = 0; key < 100; ++key) {
+      const Assignment assignment = assign_copies({fleet, ledger, {}}, {key, 1});
+      EXPECT_FALSE(assignment.shortage);
+      std::string text;
+      for (const std::size_t index : assignment.workers) text += one.workers[index];
+      placements.insert(text);
+    }
+    EXPECT_EQ(placements, one.placements);
+  }
+}
+
+TEST(AssignCopies, GivesEveryPrefillWorkerACopyIfTheFrontendMayUseAny) {
+  std::vector<WorkerView> workers = generations_of({"p1", "p1", "d1", "d1"}, 1);
+  workers[0].needs_every_copy = workers[1].needs_every_copy = true;
+  const Fleet fleet(workers);
+  Ledger ledger;
+  EXPECT_EQ(assign_copies({fleet, ledger, {}}, {1, 1}).workers.size(), 3);
+  ledger.set({"ns", "other"}, {.wanted = 1, .copies = {{workers[0].pod_uid}}});
+  EXPECT_EQ(assign_copies({fleet, ledger, {}}, {1, 1}).shortage.value_or(Obstacle()).reason,
+            "CapacityExceeded");
 }
 
 }  // namespace

@@ -44,6 +44,8 @@ Placer::Placer(Services services, Enqueue enqueue)
                [this](const kube::ObjectKey& model) {
                  if (services_.caches.models.find(model)) enqueue_(model, Priority::kNormal);
                }),
+      frontend_lists_(services.context(), services.caches, services.workers,
+                      [this](const kube::ObjectKey& model) { enqueue_(model, Priority::kNormal); }),
       tasks_(services.executor) {}
 
 void Placer::model_changed(const ModelPtr& before, const ModelPtr& now) {
@@ -121,7 +123,20 @@ void Placer::observe_resolution(ModelWorld& world) {
     source.has_resolver = resolver_.has_agent(base_of(model).id, source.version);
 }
 
+void Placer::observe_frontends(ModelWorld& world) {
+  const FleetSummary& summary = base_of(*world.model).summary;
+  if (!summary.has_dynamo || std::ranges::none_of(*world.workers, [](const WorkerView& one) {
+        return one.traits.holds_versions;
+      }))
+    return;
+  if (services_.caches.watch_frontends()) tasks_.spawn("await frontends", await_frontends());
+  world.frontends.reset();
+  if (knows_frontends_) world.frontends = frontend_lists_.find(world.model->metadata.ns);
+}
+
 void Placer::resolve(const kinds::DynamoModel& model, const ModelPlan& plan) {
+  for (const std::string& pod : plan.listing.frontends)
+    frontend_lists_.ask(model.metadata.key(), pod);
   if (!plan.canary.is_active && (model.spec.canary || model.status.canary))
     resolver_.forget(model.metadata.key(), Track::kCanary);
   for (const ResolveCall& call : plan.resolves) resolver_.submit(base_of(model).id, model, call);
@@ -229,7 +244,7 @@ std::vector<kube::ObjectKey> Placer::models_for(const kube::Pod& pod) {
     for (const auto& [model, entry] : base->ledger.entries()) {
       const auto copy = std::ranges::find(entry.copies, pod_uid, &KeptCopy::pod_uid);
       const bool is_here = copy != entry.copies.end() && copy->is_assigned;
-      if (is_here || (has_room && would_move(base->fleet, entry, std::span(&*index, 1))))
+      if (is_here || (has_room && would_move(occupancy_of(*base), entry, std::span(&*index, 1))))
         models.push_back(model);
     }
   }
@@ -242,6 +257,7 @@ Task<> Placer::stop() {
   co_await tasks_.stop();
   co_await resolver_.stop();
   co_await revoker_.stop();
+  co_await frontend_lists_.stop();
 }
 
 }  // namespace dynamod::controllers::model

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "controllers/model/calls/frontend_lists.h"
 #include "controllers/model/calls/resolver.h"
 #include "controllers/model/calls/revoker.h"
 #include "controllers/model/placement/fleet_summary.h"
@@ -74,7 +75,9 @@ class Placer {
   // For a lora of any policy, before assign(): completes world.source and world.canary.
   void observe_resolution(ModelWorld& world);
 
-  // Starts the plan's resolves.
+  // Likewise completes world.frontends.
+  void observe_frontends(ModelWorld& world);
+  // Starts the plan's resolves, and its calls to frontends.
   void resolve(const kinds::DynamoModel& model, const ModelPlan& plan);
 
   [[nodiscard]] bool is_assigned(const kinds::DynamoModel& model, const Text& pod_uid);
@@ -108,6 +111,7 @@ class Placer {
   bool stopped_ = false;
   Resolver resolver_;
   Revoker revoker_;
+  FrontendLists frontend_lists_;
   TaskGroup tasks_;
 };
 

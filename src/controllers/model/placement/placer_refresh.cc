@@ -16,6 +16,18 @@ using kinds::PlacementPolicy;
 // A base model without models is kept until its revocations expire, which causes no event.
 constexpr Duration kUnusedBaseRecheck = std::chrono::minutes(10);
 
+// A gateway pins each request to a prefill worker that holds its adapter.
+bool prefills_every_adapter(const Caches& caches, const WorkerView& worker) {
+  const PodPtr pod = caches.pods.find({worker.name_space.str(), worker.pod_name.str()});
+  if (worker.graph.empty() || pod->metadata.annotation(kinds::kGatewayAnnotation) == "true")
+    return false;
+  return std::ranges::any_of(
+      caches.frontends.by_index(kByNamespace, pod->metadata.ns), [&](const PodPtr& frontend) {
+        return frontend->metadata.label(kinds::kGraphDeploymentLabel) == worker.graph &&
+               kinds::prefills_anywhere(frontend->spec, pod->spec);
+      });
+}
+
 }  // namespace
 
 PlacedBase& Placer::find_or_add(const kinds::DynamoModel& model) {
@@ -115,7 +127,7 @@ void Placer::refresh(PlacedBase& base) {
   });
   if (!offered.empty()) {
     for (const auto& [model, entry] : base.ledger.entries()) {
-      if (would_move(base.fleet, entry, offered)) enqueue_(model, Priority::kNormal);
+      if (would_move(occupancy, entry, offered)) enqueue_(model, Priority::kNormal);
     }
   }
   std::optional<std::vector<PodPtr>> frontends;
@@ -140,6 +152,7 @@ std::vector<std::size_t> Placer::rebuild(PlacedBase& base) {
                            !graph.empty() && kinds::predates_holder_routing(pod->spec);
   }
   for (WorkerView& worker : members.all) {
+    worker.needs_every_copy = worker.is_prefill && prefills_every_adapter(caches, worker);
     if (base.has_old_dynamo) worker.group = worker.key;
     static_cast<WorkerContact&>(worker) = services_.pool.contact_of(worker.pod_uid);
     if (worker.traits.host_slots != 0) worker.host_slots = worker.traits.host_slots;
@@ -170,16 +183,21 @@ std::vector<std::size_t> Placer::rebuild(PlacedBase& base) {
     const WorkerView* old = index ? &before.workers()[*index] : nullptr;
     if (old != nullptr && *old == worker) continue;
     enqueue_models_on(worker.pod_uid);
-    const bool was_usable = old != nullptr && old->is_usable() && old->group == worker.group;
+    const bool was_usable = old != nullptr && old->is_usable() && old->group == worker.group &&
+                            old->needs_every_copy == worker.needs_every_copy;
     if (worker.is_usable() && !was_usable) opened.push_back(i);
     enqueue_listed(base, worker);
   }
-  if (before.groups() == base.fleet.groups()) return opened;
+  // A generation serves or stops as a whole, which concerns the copies on its other workers too.
+  const bool generations_changed = (before.has_generations() || base.fleet.has_generations()) &&
+                                   before.workers() != base.fleet.workers();
+  if (before.groups() == base.fleet.groups() && !generations_changed) return opened;
   // A new role needs copies of every model, and a short model reports the number of workers.
   const bool has_other_roles =
       !std::ranges::equal(std::views::keys(before.groups()), std::views::keys(base.fleet.groups()));
   for (const auto& [model, entry] : base.ledger.entries()) {
-    if (entry.is_short || has_other_roles) enqueue_(model, Priority::kBackground);
+    if (entry.is_short || has_other_roles || generations_changed)
+      enqueue_(model, Priority::kBackground);
   }
   return opened;
 }

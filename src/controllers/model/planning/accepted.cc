@@ -2,7 +2,8 @@
 //   - while the spec is invalid, denied or suspended, or the workers are unknown;
 //   - while the source is unresolved, or no agent has found content that meets its pin or keys;
 //   - during an update or a rename, until as many kept copies serve the new version as the old one,
-//     and at least one; with versioned names, one for each Dynamo frontend and role. An OnDemand
+//     and at least one; with versioned names, one for each Dynamo frontend and role, in one
+//     generation, under a name that the frontend lists. An OnDemand
 //     model without kept copies waits for its trial, and one that is scaled to zero for the
 //     scale-up.
 // If an update has failed and workers hold only the last good version, that one is accepted.
@@ -12,6 +13,7 @@
 #include <map>
 #include <ranges>
 
+#include "controllers/model/planning/pairs.h"
 #include "controllers/model/planning/plan_parts.h"
 #include "kinds/model/reasons.h"
 #include "kinds/model/serving.h"
@@ -35,11 +37,13 @@ bool new_version_serves(const ModelWorld& world, const ModelPlan& plan,
   std::size_t old_copies = 0;
   std::size_t assigned = 0;
   std::map<std::uint64_t, bool> is_in_group;  // of the groups that hold versions side by side
+  Pairs ready;
   for (const EndpointPlan& one : plan.endpoints) {
     // A worker without the agent will never hold the new version.
     if (!one.view.is_endpoint || one.state == CopyState::kAgentRequired) continue;
     assigned += one.view.should_hold ? 1 : 0;
     new_copies += one.is_ready() ? 1 : 0;
+    if (one.is_ready() && one.worker.traits.holds_versions) ready.add(one.worker);
     const bool holds_old = is_renamed
                                ? one.view.adapter(old.model_name).listed && !one.worker.contact
                                : one.remaining() == Loaded::kOther;
@@ -49,6 +53,8 @@ bool new_version_serves(const ModelWorld& world, const ModelPlan& plan,
   }
   if (is_in_group.size() > 1 && std::ranges::count(std::views::values(is_in_group), false) > 0)
     return false;
+  const auto is_split = [&](const EndpointPlan& one) { return ready.is_split(one.worker.graph); };
+  if (std::ranges::any_of(plan.endpoints, is_split) || plan.listing.holds_back()) return false;
   // Old copies that are on their way out will never be replaced.
   if (world.placement) {
     const std::size_t wanted = world.placement->copies * world.placement->groups.size();

@@ -3,6 +3,7 @@
 #include <map>
 
 #include "controllers/model/planning/copy_rules.h"
+#include "controllers/model/planning/pairs.h"
 #include "controllers/model/state/witness.h"
 #include "kinds/model/serving.h"
 
@@ -34,7 +35,7 @@ bool is_idle_old(const EndpointPlan& one) {
 }
 
 void count_assigned(const ModelWorld& world, const Goal& goal, const EndpointPlan& one,
-                    PlanTime now, Group& group) {
+                    PlanTime now, Group& group, Pairs& established) {
   ++group.assigned;
   if (!one.worker.pod_ready) return;
   group.expects_new |= one.loaded != Loaded::kOther && !one.worker.contact;
@@ -49,6 +50,7 @@ void count_assigned(const ModelWorld& world, const Goal& goal, const EndpointPla
     wake_at(group.next_established_at, now.steady + left);
   } else {
     ++group.established;
+    established.add(one.worker);
     if (!goal.versions.is_update) group.reachable += healthy;
   }
 }
@@ -101,10 +103,28 @@ void await_handovers(const ModelWorld& world, const Goal& goal, std::span<Endpoi
   if (std::ranges::none_of(endpoints, unloads) && std::ranges::none_of(endpoints, reloads)) return;
 
   std::map<std::uint64_t, Group> groups;
+  Pairs assigned;
+  Pairs established;
   for (const EndpointPlan& one : endpoints) {
     Group& group = groups[one.worker.group];
     if (is_idle_old(one)) ++group.idle_old;
-    if (one.view.should_hold) count_assigned(world, goal, one, now, group);
+    if (!one.view.should_hold) continue;
+    count_assigned(world, goal, one, now, group, established);
+    assigned.add(one.worker);
+  }
+  // Copies that move to another generation serve only once both roles have arrived there.
+  for (EndpointPlan& one : endpoints) {
+    const WorkerView& worker = one.worker;
+    const auto is_elsewhere = [&](const EndpointPlan& other) {
+      return other.view.should_hold && other.worker.graph == worker.graph &&
+             other.worker.generation != worker.generation;
+    };
+    if (!unloads(one) || worker.terminating || !assigned.has_pair(worker.graph) ||
+        established.has_pair(worker.graph) || std::ranges::none_of(endpoints, is_elsewhere))
+      continue;
+    for (const auto& [key, group] : groups) {
+      if (one.blocker != Blocker::kHandoverStatus) group.block(one);
+    }
   }
   // Terminating holders come last, and do not stand in for each other.
   for (const bool terminating : {false, true}) {

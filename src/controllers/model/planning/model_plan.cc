@@ -14,6 +14,9 @@ namespace {
 // By then an agent has confirmed a deletion or failed to, and the status can name it.
 constexpr Duration kRevocationRecheck = std::chrono::seconds(10);
 
+// An answer of a frontend wakes the model, but the loss of one does not.
+constexpr Duration kListingRecheck = std::chrono::seconds(1);
+
 Goal goal_of(const ModelWorld& world) {
   Goal goal{.mode = mode_of(world)};
   if (!world.is_lora()) return goal;
@@ -24,7 +27,8 @@ Goal goal_of(const ModelWorld& world) {
 }
 
 bool is_rolled_out(const ModelWorld& world, const ModelPlan& plan) {
-  if (plan.versions.is_unresolved() || plan.update.holds_back()) return false;
+  if (plan.versions.is_unresolved() || plan.update.holds_back() || plan.listing.holds_back())
+    return false;
   bool has_copy = false;
   for (const EndpointPlan& one : plan.endpoints) {
     if (!one.is_in_rollout()) continue;
@@ -103,6 +107,8 @@ ModelPlan plan_model(const ModelWorld& world, PlanTime now, const PlanOptions& o
   if (plan.mode == Mode::kActive) {
     plan_resolve(world, plan, now.steady, plan);
     plan.update = plan_update_trial(world, plan.versions, now.steady, plan);
+    plan.listing = check_listing(world, plan, plan.endpoints, now.wall);
+    if (plan.listing.holds_back()) wake_at(plan.recheck_at, now.steady + kListingRecheck);
     plan.is_rolled_out = is_rolled_out(world, plan);
     if (!has_finalizer) plan.finalizer = FinalizerChange::kAdd;
   } else if (plan.mode == Mode::kDeleting && has_finalizer) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "controllers/model/planning/endpoint_plan.h"
+#include "controllers/model/planning/listing.h"
 #include "controllers/model/state/trial_results.h"
 
 namespace dynamod::controllers::model {
@@ -52,6 +53,7 @@ struct ModelPlan : Goal, Agenda {
   bool awaits_status = false;   // an unload or a reload does: Blocker::kHandoverStatus
 
   UpdateTrial update = {};
+  Listing listing = {};
   // Every worker that answers and should hold the wanted version does, and there is one. An
   // OnDemand model without kept copies is resolved, and has passed its trial.
   bool is_rolled_out = false;

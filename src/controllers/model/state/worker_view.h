@@ -69,7 +69,11 @@ struct WorkerView : WorkerIdentity, WorkerContact {
   // The workers of one Dynamo frontend are a group, or one for each role. Plain engines are 0.
   std::uint64_t group = 0;
   std::string graph;
-  std::uint32_t host_slots = 0;  // 0 means no limit
+  // A frontend pairs only workers with equal values. They share a Dynamo namespace, and agree on
+  // versioned names.
+  std::uint64_t generation = 0;
+  bool needs_every_copy = false;  // Its frontend sends it the requests of every adapter.
+  std::uint32_t host_slots = 0;   // 0 means no limit
 
   [[nodiscard]] bool is_reachable() const { return callable && !contact; }
 

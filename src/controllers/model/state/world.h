@@ -11,6 +11,7 @@
 
 #include "base/system/clock.h"
 #include "base/text/text.h"
+#include "controllers/model/state/frontend_list.h"
 #include "controllers/model/state/record.h"
 #include "controllers/model/state/operation.h"
 #include "controllers/model/state/pending_load.h"
@@ -95,6 +96,8 @@ struct ModelWorld {
   CanaryView canary;  // if the spec has one
   std::shared_ptr<const std::vector<WorkerView>> workers;  // all of the base model, by pod name
   bool may_have_dynamo = true;  // false once workers have answered, and none is Dynamo's
+  // Only a model with versioned names has these. They are unknown until the pods are listed.
+  std::optional<std::vector<FrontendList>> frontends = std::vector<FrontendList>();
   std::vector<DemandReport> demand;
   std::map<Track, TrialProgress> trials;
   HistoryView history;

@@ -99,6 +99,13 @@ std::optional<Obstacle> failed_update(const ModelWorld& world, const ModelPlan& 
                                       const kinds::DynamoModelStatus& status) {
   const kinds::DynamoModel& model = *world.model;
   if (plan.mode != Mode::kActive) return std::nullopt;
+  if (plan.listing.state == Listing::State::kOverdue) {
+    return explain(kinds::reason::kUpdateFailed,
+                   {EndpointReason::kTimeout, "the frontend does not list the new version",
+                    plan.listing.frontends.front()},
+                   "the previous version serves; see the logs of the frontend and the workers, or "
+                   "run `kubectl dynamo rollout undo`");
+  }
   const bool is_on_demand = kinds::is_served_on_demand(model.spec, plan.accepted);
   const bool serves_previous =
       status.outdated_endpoints > 0 ||

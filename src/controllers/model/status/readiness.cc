@@ -42,6 +42,9 @@ bool has_all_copies(const ModelWorld& world, const ModelPlan& plan) {
   std::map<std::uint64_t, std::size_t> ready;
   for (const EndpointPlan& one : plan.endpoints) {
     if (one.remaining() == Loaded::kOther && one.view.should_hold) return false;
+    if (one.worker.needs_every_copy && one.worker.pod_ready && one.view.should_hold &&
+        !one.is_ready() && !one.is_covered())
+      return false;
     if (one.is_ready() || one.is_covered()) ++ready[one.worker.group];
   }
   return std::ranges::all_of(world.placement->groups, [&](std::uint64_t group) {
@@ -182,6 +185,8 @@ Readiness readiness(const ModelWorld& world, const ModelPlan& plan,
             Scope::kEndpoints,
             ConditionStatus::kUnknown};
   }
+  if (plan.listing.holds_back() && status.ready_endpoints == status.total_endpoints)
+    return {{"Loading", "The previous version serves until Dynamo's frontend lists the new one"}};
   std::optional<Readiness> placed = world.placement ? of_placement(world, plan) : std::nullopt;
   return placed ? *std::move(placed) : of_endpoints(world, plan, status);
 }

@@ -4,9 +4,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "controllers/model/state/placement_view.h"
 #include "controllers/model/state/applied.h"
+#include "controllers/model/state/placement_view.h"
 #include "kinds/group_pod.h"
+#include "kinds/worker/dynamo_pod.h"
+#include "protocol/engines/dynamo_namespace.h"
 #include "protocol/lora/base_model.h"
 #include "protocol/lora/discovery_slug.h"
 #include "protocol/lora/lora_id.h"
@@ -38,7 +40,7 @@ bool found_no_worker(const kinds::DynamoModel& model) {
 
 bool has_closed_gate(const kube::Pod& pod) {
   const kube::PodCondition* gate = kube::find_condition(pod, kinds::kAdaptersLoadedCondition);
-  return has_gate(pod) && (gate == nullptr || gate->status != kube::ConditionStatus::kTrue);
+  return reports_adapters(pod) && (gate == nullptr || gate->status != kube::ConditionStatus::kTrue);
 }
 
 template <class T>
@@ -102,6 +104,10 @@ std::vector<std::string> slug_keys(const kinds::DynamoModel& model) {
   return keys;
 }
 
+bool reports_adapters(const kube::Pod& pod) {
+  return has_gate(pod) || engines::is_minted_suffix(kinds::worker_suffix_of(pod.spec));
+}
+
 bool has_gate(const kube::Pod& pod) {
   return std::ranges::count(pod.spec.readiness_gates, kinds::kAdaptersLoadedCondition,
                             &kube::PodReadinessGate::condition_type) > 0;
@@ -123,7 +129,8 @@ Caches::Caches(runtime::InformerServices all, const std::string& name_space)
   });
   models.add_index(kByPolicy, [](const kinds::DynamoModel& model) {
     const bool is_lora = model.spec.model_type == kinds::ModelType::kLora;
-    return std::vector{is_lora ? policy_key(base_key(model), model.spec.policy()) : base_key(model)};
+    return std::vector{is_lora ? policy_key(base_key(model), model.spec.policy())
+                               : base_key(model)};
   });
   models.add_index(kByUid,
                    [](const kinds::DynamoModel& model) { return std::vector{model.metadata.uid}; });

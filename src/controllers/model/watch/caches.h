@@ -47,6 +47,8 @@ inline constexpr const char* kBySlug = "slug";
 
 // Its component asks for the adapter gate (adapter_gate.h).
 [[nodiscard]] bool has_gate(const kube::Pod& pod);
+// Returns whether the pod gets the gate's condition. Without the gate, that only paces updates.
+[[nodiscard]] bool reports_adapters(const kube::Pod& pod);
 
 // A DynamoComponentDeployment, as far as it names its base model.
 struct ModelUser {
@@ -86,7 +88,8 @@ class Caches {
   Caches(runtime::InformerServices services, const std::string& name_space);
 
   void start(ComponentWatch components = ComponentWatch::kOn);
-  // Starts the watch of frontend pods, which only placed models need. False if it runs already.
+  // Starts the watch of frontend pods, for placed models and versioned names. False if it runs
+  // already.
   bool watch_frontends();
   Task<> stop();
   // Pods, slices and Services are known, or refused.

@@ -178,6 +178,9 @@ Members join_members(const std::string& base_model, const std::vector<PodPtr>& p
         parse_number<std::uint32_t>(pod->metadata.annotation(kinds::kHostSlotsAnnotation));
     member.host_slots = annotated > 0U ? *annotated : stated_slots;
     std::string group = kinds::dynamo_namespace_of(pod->spec);
+    member.generation = placement::rendezvous_key(
+        member.graph + "/" + kinds::worker_suffix_of(pod->spec) +
+        (pod->metadata.annotation(kinds::kVersionedNamesAnnotation) == "true" ? "/versioned" : ""));
     if (graphs_with_prefill.contains(member.graph))
       group = member.graph + (kinds::has_prefill_role(*pod) ? "/prefill" : "/decode");
     if (!group.empty()) member.group = placement::rendezvous_key(group);

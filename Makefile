@@ -7,7 +7,7 @@ SHELL := /bin/bash
   test-browser test-monitoring test-monitoring-go test-traces test-trainers test-standalone test-sim test-threads test-upgrade test-cluster-ipv6 test-cluster-users \
   bench bench-apiserver bench-engines bench-fetch bench-gateway bench-placement bench-publishing clean configure-dev dev release release-for-tests \
   dist test-cluster-upgrade test-cluster-weights deb portable portable-root image-root-arm64 test-arm64 test-multinode test-kubernetes-lws docs \
-  test-local test-combinations test-slice test-rebuilds test-go test-root test-real-engines test-dist
+  test-local test-combinations test-slice test-rebuilds test-go test-root test-real-engines test-dist test-generations test-dynamo-vllm
 MAKEFLAGS += --no-print-directory
 
 PYTHON := tools/python
@@ -94,9 +94,9 @@ test-core: configure-dev ## Run `test` without the tests of src/local, the whole
 # Apart from `test` and `test-combinations`, a suite is a list of targets that need the same things.
 LOCAL_TESTS := test-up test-browser test-gateway test-dynamo test-monitoring test-streams test-kill test-openapi
 REBUILD_TESTS := test-sim test-threads test-standalone test-upgrade
-GO_TESTS := test-kubernetes test-kubernetes-lws test-clients test-differential test-oracles test-sources test-monitoring-go
+GO_TESTS := test-kubernetes test-generations test-kubernetes-lws test-clients test-differential test-oracles test-sources test-monitoring-go
 ROOT_TESTS := test-cluster test-cluster-weights test-cluster-ipv6 test-cluster-users test-cluster-upgrade test-multinode
-ENGINE_TESTS := test-engines test-engine-rules test-traces test-trainers
+ENGINE_TESTS := test-engines test-dynamo-vllm test-engine-rules test-traces test-trainers
 DIST_TESTS := test-packages test-demo test-arm64
 
 test-local: ## Test the program on this machine, with kubectl, SDKs, a browser and Dynamo's runtime
@@ -202,6 +202,13 @@ test-gateway: release-for-tests ## Send the gateway aiperf's load and bad input,
 
 test-dynamo: release-for-tests ## Release versions, fail workers and flood a gateway in front of Dynamo's real runtime and frontend
 	@tests/e2e/dynamo/run
+
+test-generations: release-for-tests ## Edit prefill and decode workers under traffic, with Kubernetes' own controllers (Go 1.26 in PATH)
+	@tools/bootstrap previous-release
+	@tests/e2e/dynamo/run -m real_controllers
+
+test-dynamo-vllm: release-for-tests ## Change the context length of real dynamo.vllm workers under traffic (6 GB of packages, 12 GB of memory)
+	@tests/e2e/dynamo/run -m real_engine
 
 test-monitoring: release-for-tests ## Scrape the demo with Prometheus, test the alerts with promtool and Argo CD's health checks with Lua
 	@tools/bootstrap monitoring

@@ -620,6 +620,9 @@ spec:
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
+    - name: Update
+      type: string
+      jsonPath: .status.rollingUpdate.progress
     subresources:
       status: {}
     schema:
@@ -4791,6 +4794,8 @@ spec:
                     type: array
                     items:
                       type: string
+                  progress:
+                    type: string
               checkpoints:
                 type: object
                 additionalProperties:

@@ -620,6 +620,9 @@ spec:
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
+    - name: Update
+      type: string
+      jsonPath: .status.rollingUpdate.progress
     subresources:
       status: {}
     schema:
@@ -6073,6 +6076,8 @@ spec:
                   endTime:
                     type: string
                     format: date-time
+                  progress:
+                    type: string
                   updatedServices:
                     type: array
                     items:
@@ -6176,6 +6181,9 @@ spec:
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
+    - name: Update
+      type: string
+      jsonPath: .status.rollingUpdate.progress
     subresources:
       status: {}
     schema:
@@ -10347,6 +10355,8 @@ spec:
                     type: array
                     items:
                       type: string
+                  progress:
+                    type: string
               checkpoints:
                 type: object
                 additionalProperties:

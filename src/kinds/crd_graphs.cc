@@ -22,7 +22,10 @@ constexpr Column kAge = {"Age", "date", ".metadata.creationTimestamp"};
 constexpr Column kBackend = {"Backend", "string", ".spec.backendFramework"};
 
 constexpr Column kGraphColumns[] = {
-    {"Ready", "string", R"(.status.conditions[?(@.type=="Ready")].status)"}, kBackend, kAge};
+    {"Ready", "string", R"(.status.conditions[?(@.type=="Ready")].status)"},
+    kBackend,
+    kAge,
+    {"Update", "string", ".status.rollingUpdate.progress"}};
 constexpr Column kComponentColumns[] = {
     {"Available", "string", R"(.status.conditions[?(@.type=="Available")].status)"},
     kBackend,

@@ -30,6 +30,9 @@ spec:
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
+    - name: Update
+      type: string
+      jsonPath: .status.rollingUpdate.progress
     subresources:
       status: {}
     schema:
@@ -5483,6 +5486,8 @@ spec:
                   endTime:
                     type: string
                     format: date-time
+                  progress:
+                    type: string
                   updatedServices:
                     type: array
                     items:
@@ -5586,6 +5591,9 @@ spec:
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
+    - name: Update
+      type: string
+      jsonPath: .status.rollingUpdate.progress
     subresources:
       status: {}
     schema:
@@ -9757,6 +9765,8 @@ spec:
                     type: array
                     items:
                       type: string
+                  progress:
+                    type: string
               checkpoints:
                 type: object
                 additionalProperties:

@@ -1,6 +1,7 @@
 // Indexes, and one way to look at typed and untyped copies.
 #include "controllers/graph/caches.h"
 
+#include "controllers/graph/generations/observed_workers.h"
 #include "controllers/graph/render/render_graph.h"
 #include "kube/encode.h"
 
@@ -34,6 +35,7 @@ Caches::Caches(const runtime::InformerServices& services, const std::string& nam
     return std::vector{kube::ObjectKey{meta.ns, place_of(component).graph}.text()};
   });
   adapters.add_index(kByOwner, owner_uid<kinds::DynamoGraphDeploymentScalingAdapter>);
+  graphs.add_index(kByOtherNamespace, other_namespaces);
   graphs.add_index(kBySharedAccount, [](const kinds::DynamoGraphDeployment& graph) {
     std::vector<std::string> values;
     for (const std::string_view type : {kinds::kPlanner, kinds::kEpp})

@@ -24,6 +24,10 @@ inline constexpr const char* kBySharedAccount = "account";
 // their owner. Values: "<namespace>/<graph>".
 inline constexpr const char* kByFormerGraph = "former graph";
 
+// Index of the graphs that choose Dynamo namespaces by hand, under the value "". A graph whose own
+// namespace looks like a generation of another one is also listed under that other namespace.
+inline constexpr const char* kByOtherNamespace = "other namespace";
+
 class Caches {
  public:
   // `name_space` "" is all of them.

@@ -8,6 +8,7 @@
 #include "controllers/graph/apply/documents.h"
 #include "controllers/graph/apply/finalizer.h"
 #include "controllers/graph/apply/ownership.h"
+#include "controllers/graph/generations/observed_workers.h"
 #include "controllers/graph/injection/agent_role.h"
 #include "controllers/graph/render/accounts.h"
 #include "controllers/graph/render/render_component.h"
@@ -17,6 +18,7 @@
 #include "controllers/graph/workload/workload.h"
 #include "kinds/graph/graph_validation.h"
 #include "kube/encode.h"
+#include "protocol/engines/dynamo_namespace.h"
 
 namespace dynamod::controllers::graph {
 
@@ -25,8 +27,9 @@ namespace {
 using kinds::DynamoComponentDeployment;
 
 constexpr Duration kWaitPeriod = std::chrono::seconds(1);  // for a name that is about to be free
-constexpr kube::ResourceType kSecurityConstraints{
-    "security.openshift.io", "v1", "securitycontextconstraints", "SecurityContextConstraints", false};
+constexpr kube::ResourceType kSecurityConstraints{"security.openshift.io", "v1",
+                                                  "securitycontextconstraints",
+                                                  "SecurityContextConstraints", false};
 
 const kube::OwnerReference* graph_of(const DynamoComponentDeployment& component) {
   const kube::OwnerReference* owner = component.metadata.controller_owner();
@@ -34,12 +37,21 @@ const kube::OwnerReference* graph_of(const DynamoComponentDeployment& component)
   return is_graph ? owner : nullptr;
 }
 
+std::string namespace_to_see(const DynamoComponentDeployment& component) {
+  const kube::ObjectMeta& meta = component.metadata;
+  if (component.spec.type != kinds::kFrontend || !meta.annotations.contains(kWorkerSuffix))
+    return "";
+  return engines::suffixed_namespace(place_of(component).dynamo_namespace,
+                                     meta.annotation(kWorkerSuffix));
+}
+
 // What its user wrote, without what does not concern pods. A graph says it for its components.
 PodSource source_of(const DynamoComponentDeployment& component) {
   const std::string_view source = component.metadata.annotation(kSource);
   if (!source.empty())
     return {.source = std::string(source),
-            .adopt = component.metadata.annotation(kAdopted) == source};
+            .adopt = component.metadata.annotation(kAdopted) == source,
+            .worker_namespace = namespace_to_see(component)};
   kinds::ComponentDeploymentSpec spec = component.spec;
   inherit_weights(spec, component.metadata);
   spec.replicas.reset();
@@ -189,6 +201,7 @@ Async<> ComponentController::apply_all(ComponentPtr component, Rendered rendered
   const auto& pods = component->spec.multinode ? children.group_pods : children.pods;
   const auto own_pods = pods.by_index(kByComponent, rendered.workload.text());
   outcome->trouble = pod_trouble(own_pods);
+  outcome->serving_suffix = serving_suffix(place_of(*component).worker_suffix, own_pods);
   outcome->progress = weights_progress(own_pods);
   if (outcome->deployment) outcome->trouble += stuck_update_remedy(*outcome->deployment, own_pods);
   if (tally->error || !outcome->current) co_return Result<>{};

@@ -9,6 +9,7 @@
 #include "controllers/graph/apply/finalizer.h"
 #include "controllers/graph/apply/ownership.h"
 #include "controllers/graph/apply/restart.h"
+#include "controllers/graph/generations/generation_plan.h"
 #include "controllers/graph/picker/endpoint_picker.h"
 #include "controllers/graph/render/disruption_budget.h"
 #include "controllers/graph/status/report_component.h"
@@ -107,15 +108,20 @@ Async<runtime::Requeue> GraphController::bring_about(GraphPtr graph) {
   }
   const GraphPast past = look_back(*graph, components_of(services_.caches, *graph));
   const RestartPlan restart = plan_restart(*graph, progress_of(*graph, past));
-  const GraphContext context = context_of(services_.caches, *graph, past, restart);
+  GraphContext context = context_of(services_.caches, *graph, past, restart);
+  const ObservedGraph observed = observe_graph(services_.caches, *graph, past, context);
+  const GenerationPlan plan =
+      plan_generation(*graph, observed, {services_.clock.wall(), started_at_});
+  context.generation = plan.generation;
   RenderedGraph rendered = render_graph(*graph, context);
+  follow_plan(plan, observed, rendered);
   if (!rendered.gateway) {
     GraphOutcome refused{.invalid = rendered.gateway.error().message};
     co_return co_await report(graph, std::move(refused));
   }
   std::optional<GatewayPlan> gateway = *std::move(rendered.gateway);
 
-  GraphOutcome outcome{.restart = restart.status};
+  GraphOutcome outcome{.restart = restart.status, .awaits_frontends = plan.awaits_frontends};
   Tally tally;
   CO_CHECK(co_await apply_all(graph, std::move(rendered), &outcome, &tally));
   if (gateway) {
@@ -128,7 +134,7 @@ Async<runtime::Requeue> GraphController::bring_about(GraphPtr graph) {
   if (tally.error) outcome.error = tally.error->message;
   CO_TRY(const auto again, co_await report(graph, std::move(outcome)));
   if (tally.error) co_return std::unexpected(*std::move(tally.error));
-  co_return tally.waiting ? runtime::Requeue{kWaitPeriod} : again;
+  co_return tally.waiting || plan.is_under_way() ? runtime::Requeue{kWaitPeriod} : again;
 }
 
 Async<> GraphController::apply_all(GraphPtr graph, RenderedGraph rendered, GraphOutcome* outcome,
@@ -142,10 +148,11 @@ Async<> GraphController::apply_all(GraphPtr graph, RenderedGraph rendered, Graph
   for (const AppliedObject& object : objects) tally->count(object);
   for (std::size_t i = 0; i < rendered.components.size(); ++i) {
     const AppliedObject& object = objects[others + i];
+    const bool is_postponed = rendered.components[i].is_postponed;
     outcome->components.push_back({.name = rendered.components[i].name,
                                    .object = object.key.name,
                                    .deployment = services_.caches.components.find(object.key),
-                                   .current = object.is_current()});
+                                   .current = object.is_current() && !is_postponed});
     if (object.applied != Applied::kWritten) continue;
     for (const Addition& addition : rendered.components[i].additions)
       record(*graph,

@@ -43,6 +43,7 @@ class GraphController final : public runtime::Reconciler {
               std::string reason, std::string note);
 
   ReconcilerServices services_;
+  WallTime started_at_ = services_.clock.wall();
   GatewayApplier gateways_;
   StatusWriter<kinds::DynamoGraphDeployment> statuses_;
 };

@@ -4,6 +4,7 @@
 #include "base/document/json_fields.h"
 #include "base/system/files.h"
 #include "controllers/graph/apply/documents.h"
+#include "controllers/graph/generations/generation_plan.h"
 #include "controllers/graph/operator_fixture.h"
 #include "controllers/graph/render/render_fixture.h"
 
@@ -104,7 +105,10 @@ TEST_F(GraphOperatorTest, MakesWhatStockManifestsNeedAndThenWritesNothing) {
     apply(make_real_files()->read("testdata/" + manifest).value());
     kinds::DynamoGraphDeployment graph = graph_of(manifest);
     graph.metadata.ns = "default";
-    for (Wanted& object : all_objects(graph)) wanted.push_back(std::move(object));
+    ObservedGraph absent{.components = inherited_components(graph)};
+    absent.states.resize(absent.components.size());
+    const Generation first = plan_generation(graph, absent, {}).generation;
+    for (Wanted& object : all_objects(graph, first)) wanted.push_back(std::move(object));
   }
   run(std::chrono::seconds(30));
   for (const Wanted& object : wanted) {

@@ -16,6 +16,8 @@ Place place_of(const kinds::DynamoComponentDeployment& deployment) {
   place.graph = graph.empty() ? meta.name : std::string(graph);
   place.component = deployment.spec.name.empty() ? meta.name : deployment.spec.name;
   place.dynamo_namespace = dynamo_namespace(place.ns, place.graph, deployment.spec);
+  if (kinds::is_worker_type(deployment.spec.type))
+    place.worker_suffix = meta.annotation(kWorkerSuffix);
   return place;
 }
 

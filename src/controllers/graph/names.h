@@ -63,7 +63,9 @@ inline constexpr std::string_view kDrainSeconds = "dynamod.dev/drain-seconds";
 inline constexpr std::string_view kStallLimit = "dynamod.dev/stall-limit";
 inline constexpr std::string_view kStallRestartLimit = "dynamod.dev/stall-restart-limit";
 // "true" on a graph with a gateway: Dynamo's workers give each version of an adapter its own name.
-inline constexpr std::string_view kVersionedNames = "dynamod.dev/versioned-names";
+inline constexpr std::string_view kVersionedNames = kinds::kVersionedNamesAnnotation;
+// On a graph: "true" starts a generation of workers at every edit, and "false" at none.
+inline constexpr std::string_view kWorkerGenerations = "dynamod.dev/worker-generations";
 // "false" turns the fair queues off.
 inline constexpr std::string_view kFairQueue = "dynamod.dev/fair-queue";
 // The base URL of a collector, to which the gateway and the agents send traces.
@@ -79,6 +81,11 @@ inline constexpr std::string_view kCustomType = "dynamod.dev/type";
 inline constexpr std::string_view kAdopted = "dynamod.dev/adopted-source";
 // On a component with a frontend: its NamespaceScope, unless that is kExact.
 inline constexpr std::string_view kNamespaceScope = "dynamod.dev/namespace-scope";
+// On a worker's component deployment: the suffix of its Dynamo namespace. On a frontend's: a suffix
+// that its pods must see, even if that replaces them.
+inline constexpr std::string_view kWorkerSuffix = "dynamod.dev/worker-suffix";
+// On a worker's component deployment, during a paced update: how many of its old pods may go.
+inline constexpr std::string_view kReleasedPods = "dynamod.dev/released-pods";
 // On a Deployment: the pod template as we wrote it, for the time when we would write another.
 inline constexpr std::string_view kTemplate = "dynamod.dev/template";
 // Hash of an object as we wrote it last: what we no longer want has to go.
@@ -96,6 +103,7 @@ struct Place {
   std::string graph = {};      // a component deployment that no graph made is a graph by itself
   std::string component = {};  // "Worker"
   std::string dynamo_namespace = {};  // where discovery finds it
+  std::string worker_suffix = {};     // A worker appends it to that namespace.
 
   [[nodiscard]] std::string service_account() const { return graph + "-k8s-service-discovery"; }
 };

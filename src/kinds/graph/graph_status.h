@@ -107,6 +107,7 @@ struct RollingUpdateStatus {
   std::optional<WallTime> start_time = {};
   std::optional<WallTime> end_time = {};
   std::vector<std::string> updated_components = {};
+  std::string progress = {};
 
   static constexpr void fields(auto&& field) {
     field("phase", &RollingUpdateStatus::phase, kube::kOptional, "How far it is.",
@@ -115,6 +116,9 @@ struct RollingUpdateStatus {
     field("endTime", &RollingUpdateStatus::end_time, kube::kOptional, "When it ended.");
     field("updatedComponents", &RollingUpdateStatus::updated_components, kube::kOptional,
           "Components whose pods are all new.");
+    field("progress", &RollingUpdateStatus::progress, kube::kOptional,
+          "How many of the wanted workers are new and ready, such as 2/6. It is absent once the "
+          "update has ended.");
   }
 
   friend bool operator==(const RollingUpdateStatus&, const RollingUpdateStatus&) = default;

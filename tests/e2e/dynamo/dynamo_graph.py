@@ -66,7 +66,7 @@ class Graph(Up):
         }
         self.url = ""
 
-    def set_up(self):
+    def images(self):
         variables = {
             "PYTHONPATH": f"{STAND_INS}:{REPOSITORY}/examples/dynamo/engine",
             "PYTHONDONTWRITEBYTECODE": "1",
@@ -76,11 +76,13 @@ class Graph(Up):
             "HF_HUB_OFFLINE": "1",
             **NO_METADATA,
         }
-        images = [
+        return [
             {"pattern": "nvcr.io/*", "virtualenv": str(workers.ensure_dynamo(VERSION)), "env": variables},
             {"pattern": "dynamod*", "entrypoint": [str(DYNAMOD)], "env": variables},
         ]
-        (self.folder / "images.yaml").write_text(json.dumps({"images": images}))
+
+    def set_up(self):
+        (self.folder / "images.yaml").write_text(json.dumps({"images": self.images()}))
         self.start("--image-map=images.yaml")
         canary.wait_for(lambda: self.execute("kubectl", "get", "dgd").returncode == 0, "the definitions")
         if self.keys:

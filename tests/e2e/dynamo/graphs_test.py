@@ -78,6 +78,22 @@ def test_ten_updates_and_an_undo_fail_no_request_and_mix_no_weights(graph, tmp_p
     assert not graph.warnings() & {"ContentDiffers", "DigestsDiffer", "CheckDynamoWorker"}
 
 
+def test_an_update_that_the_frontend_never_lists_leaves_the_old_version_serving(graph, tmp_path):
+    tiny_model.write_adapter(tmp_path / "unlisted", seed=300, rank=4)
+    switches = [graph.folder / pod["metadata"]["name"] for pod in graph.pods(next(iter(graph.roles)))]
+    for switch in switches:
+        switch.write_text("silent")
+    with Clients(lambda _: graph.ask(), 1) as clients:
+        graph.patch("support", source={"uri": version(tmp_path / "unlisted").uri})
+        graph.kubectl("wait", "--for=condition=Degraded", f"--timeout={canary.WAIT_SECONDS}s", "dm/support")
+        assert "frontend does not list" in graph.dynamod("kubectl", "why", "support").stdout
+        for switch in switches:
+            switch.unlink()
+        graph.patch("support", source={"uri": ALPHA.uri})
+        graph.wait_rolled_out()
+    assert {reply.text for reply in clients.replies} == {ALPHA.answer}
+
+
 def test_the_request_after_a_publishing_call_gets_its_weights(graph, tmp_path):
     for step in range(4):
         tiny_model.write_adapter(tmp_path / "latest", seed=200 + step, rank=4)

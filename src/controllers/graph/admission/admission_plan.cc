@@ -10,12 +10,13 @@
 #include "controllers/graph/admission/field_names.h"
 #include "controllers/graph/admission/pod_rules.h"
 #include "controllers/graph/apply/pod_upkeep.h"
+#include "controllers/graph/gateway/dynamo_gateway.h"
 #include "controllers/graph/gateway/render_gateway.h"
+#include "controllers/graph/generations/edit_review.h"
 #include "controllers/graph/picker/endpoint_picker.h"
 #include "controllers/graph/render/render_component.h"
 #include "controllers/graph/render/render_graph.h"
 #include "controllers/graph/weights/weights_choice.h"
-#include "controllers/graph/weights/weights_rollout.h"
 #include "controllers/graph/workload/workload.h"
 #include "kinds/conversion/conversion.h"
 #include "kinds/graph/component_validation.h"
@@ -160,13 +161,35 @@ void plan_part(Part part, const Part* stored, AdmissionPlan& plan) {
 }
 
 // `parts` starts with the components, in their order.
-void refuse_mixed_weights(const kube::AdmissionRequest& request, const std::vector<Part>& parts,
-                          AdmissionPlan& plan) {
-  const auto stored = read_leniently<DynamoGraphDeployment>(request.old_object);
-  const auto graph = read_leniently<DynamoGraphDeployment>(request.object);
-  for (WeightsConflict& conflict : mixed_weights(stored, graph)) {
-    plan.verdict.problems.push_back(
-        kinds::forbidden(parts.at(conflict.component).path, std::move(conflict.message)));
+void review_workers(const kube::AdmissionRequest& request, const std::vector<Part>& parts,
+                    kube::Verdict& verdict) {
+  const auto read_graph = [&](const json::value& written) {
+    json::object object = written.get_object();
+    (void)kinds::convert_graph_object(object, "nvidia.com/v1beta1");
+    auto graph = read_leniently<DynamoGraphDeployment>(object);
+    graph.metadata.ns = request.ns;
+    return graph;
+  };
+  const DynamoGraphDeployment graph = read_graph(request.object);
+  const std::string_view choice = graph.metadata.annotation(kWorkerGenerations);
+  if (!choice.empty() && choice != "true" && choice != "false") {
+    verdict.problems.push_back(
+        kinds::forbidden(fmt::format("metadata.annotations[{}]", kWorkerGenerations),
+                         R"(it must be "true" or "false")"));
+  }
+  std::vector<EditFinding> findings;
+  if (request.old_object.is_object()) findings = review_edit(read_graph(request.old_object), graph);
+  const std::vector<kinds::Component> components = inherited_components(graph);
+  for (std::size_t i = 0; i < components.size(); ++i) {
+    if (auto gap = adapter_gap(graph, components[i])) findings.push_back({i, *std::move(gap)});
+  }
+  for (auto& [component, message, is_refusal] : findings) {
+    const std::string& path = parts.at(component).path;
+    if (is_refusal) {
+      verdict.problems.push_back(kinds::forbidden(path, std::move(message)));
+    } else {
+      verdict.warnings.push_back(fmt::format("{}: {}", path, message));
+    }
   }
 }
 
@@ -180,7 +203,7 @@ AdmissionPlan plan_admission(const kube::AdmissionRequest& request, const Render
   if (!request.sub_resource.empty()) return plan;
   const std::vector<Part> stored = parts_of(request.old_object, request.ns, options);
   std::vector<Part> parts = parts_of(request.object, request.ns, options);
-  if (is_graph && !stored.empty() && !parts.empty()) refuse_mixed_weights(request, parts, plan);
+  if (is_graph && !parts.empty()) review_workers(request, parts, plan.verdict);
   for (Part& part : parts) {
     const auto before = std::ranges::find(stored, part.key, &Part::key);
     plan_part(std::move(part), before == stored.end() ? nullptr : &*before, plan);

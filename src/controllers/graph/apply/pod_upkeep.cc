@@ -9,6 +9,8 @@
 #include "controllers/graph/render/pod_parts.h"
 #include "controllers/graph/workload/workload.h"
 #include "kinds/gateway_pod.h"
+#include "kinds/graph/pod_template.h"
+#include "protocol/engines/dynamo_namespace.h"
 
 namespace dynamod::controllers::graph {
 
@@ -56,6 +58,11 @@ bool lacks_needed_prefix(const json::object& pods, const json::object& rendered)
          !encode_json(pods).contains("\"DYN_NAMESPACE_PREFIX\"");
 }
 
+bool sees_workers(const json::value& pods, const PodSource& source) {
+  return source.worker_namespace.empty() ||
+         engines::frontend_sees(kinds::main_container(pods), source.worker_namespace);
+}
+
 // Which Secrets there are is no matter of the version.
 json::value without_pull_secrets(json::object pod_template) {
   make_object(pod_template, "spec").erase("imagePullSecrets");
@@ -75,6 +82,7 @@ PodUpkeep keep_pods(Wanted& deployment, const Child* live, const PodSource& sour
   const bool is_restored = kept && live->metadata.controller_owner() == nullptr;
   if (is_restored && names_other_namespace(*kept, deployment.key().ns)) kept.reset();
   if (kept && !source.adopt && lacks_needed_prefix(*kept, rendered)) kept.reset();
+  if (kept && !sees_workers(*kept, source) && sees_workers(rendered, source)) kept.reset();
   if (kept) {
     const bool same = equal_json(without_pull_secrets(*kept), without_pull_secrets(rendered));
     upkeep = same ? PodUpkeep::kKept : PodUpkeep::kOutdated;

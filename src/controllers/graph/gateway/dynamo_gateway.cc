@@ -8,8 +8,11 @@
 
 #include "base/document/json_fields.h"
 #include "controllers/graph/injection/agent_role.h"
+#include "controllers/graph/injection/cache_volume.h"
+#include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/dynamo_settings.h"
 #include "controllers/graph/render/env.h"
+#include "controllers/graph/render/pod_parts.h"
 #include "kinds/gateway_pod.h"
 #include "kinds/graph/pod_template.h"
 #include "kube/validation.h"
@@ -49,9 +52,7 @@ std::optional<engines::EngineVersion> oldest_dynamo(std::span<const GraphMember>
   std::optional<engines::EngineVersion> oldest;
   for (const GraphMember& member : members) {
     if (!serves_requests(member.component)) continue;
-    kinds::Component component = member.component;
-    state_runtime_version(component);
-    const auto version = engines::dynamo_version(kinds::main_container(component.pod_template));
+    const auto version = runtime_version(member.component);
     if (!version) return std::nullopt;
     oldest = std::min(*version, oldest.value_or(*version));
   }
@@ -107,8 +108,45 @@ kube::Labels frontend_variables(const kinds::DynamoGraphDeployment& graph,
   return variables;
 }
 
+std::optional<std::string> adapter_gap(const kinds::DynamoGraphDeployment& graph,
+                                       const kinds::Component& worker) {
+  if (has_prefill_role(worker) || worker.type == kinds::kDecode) {
+    for (const kinds::Component& other : graph.spec.components) {
+      if (worker.model_ref || !takes_adapters(other) ||
+          has_prefill_role(other) == has_prefill_role(worker))
+        continue;
+      return fmt::format(
+          "it lacks the modelRef that {} has, and Dynamo serves an adapter only if "
+          "both roles hold it: give it the modelRef {}",
+          other.name, other.model_ref->name);
+    }
+  }
+  const auto is_sidecar = [](const std::string& word) {
+    return word.contains("dynamo") && word.ends_with("-sidecar");
+  };
+  if (!is_beside_dynamo(agent_role(worker)) ||
+      std::ranges::none_of(words_of(kinds::main_container(worker.pod_template)), is_sidecar))
+    return std::nullopt;
+  for (const json::value& one : array_in(kinds::template_spec(worker.pod_template), "containers")) {
+    const json::object& container = fields_of(one);
+    if (text_in(container, "name") != kinds::kMainContainer && runs_plain_engine(container) &&
+        named(array_in(container, "volumeMounts"), kCacheVolume) == nullptr) {
+      return fmt::format(
+          "the engine in its container {} cannot read the agent's adapters: mount the volume {} at "
+          "{} there",
+          text_in(container, "name"), kCacheVolume, kCachePath);
+    }
+  }
+  return std::nullopt;
+}
+
 std::optional<Addition> review_dynamo_worker(const kinds::DynamoGraphDeployment& graph,
                                              kinds::Component worker) {
+  const auto warning = [&](const std::string& text) {
+    return Addition{
+        .reason = "CheckDynamoWorker", .message = worker.name + ": " + text, .is_warning = true};
+  };
+  if (const auto gap = adapter_gap(graph, worker)) return warning(*gap);
   if (!takes_adapters(worker)) return std::nullopt;
   state_runtime_version(worker);
   const json::object& main = kinds::main_container(worker.pod_template);
@@ -124,6 +162,13 @@ std::optional<Addition> review_dynamo_worker(const kinds::DynamoGraphDeployment&
                                        : "dynamo.sglang may answer for it with the base model",
         kinds::kGatewayAnnotation, kVersionedNames));
   }
+  if (!is_sglang && !wants_gateway(graph) &&
+      engines::dynamo_lacks(engines::dynamo_version(main),
+                            engines::Behavior::kRefusesUnknownNames)) {
+    warnings.emplace_back(
+        "dynamo.vllm before 1.5 may answer with the base model while an adapter "
+        "moves or reloads: upgrade it");
+  }
   constexpr auto kNeeded = engines::Behavior::kSglangTakesSalt;
   if (is_sglang && !graph.metadata.annotation(kGatewayApiKeysSecret).empty() &&
       !engines::dynamo_has(main, kNeeded)) {
@@ -132,9 +177,7 @@ std::optional<Addition> review_dynamo_worker(const kinds::DynamoGraphDeployment&
                     engines::first_version_with(kNeeded).text()));
   }
   if (warnings.empty()) return std::nullopt;
-  return Addition{.reason = "CheckDynamoWorker",
-                  .message = fmt::format("{}: {}", worker.name, fmt::join(warnings, "; ")),
-                  .is_warning = true};
+  return warning(fmt::format("{}", fmt::join(warnings, "; ")));
 }
 
 }  // namespace dynamod::controllers::graph

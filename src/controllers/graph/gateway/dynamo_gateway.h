@@ -21,6 +21,10 @@ namespace dynamod::controllers::graph {
                                               const kinds::Component& frontend,
                                               std::span<const GraphMember> members);
 
+// Says why adapters would be reported as loaded, and yet fail on this worker's account.
+[[nodiscard]] std::optional<std::string> adapter_gap(const kinds::DynamoGraphDeployment& graph,
+                                                     const kinds::Component& worker);
+
 // A warning if a completed Dynamo worker can give wrong answers, or lets tenants share a cache.
 [[nodiscard]] std::optional<Addition> review_dynamo_worker(
     const kinds::DynamoGraphDeployment& graph, kinds::Component worker);

@@ -18,6 +18,7 @@ struct GatewayPlan {
   std::vector<std::string> base_models = {};  // sorted
   std::string frontend_url = {};              // "" unless the workers are Dynamo's
   kube::Labels variables = {};       // likewise; unlike a flag, an older gateway ignores one
+  bool has_generations = false;      // Its workers have a minted suffix.
   bool has_versioned_names = false;  // on Dynamo's workers
   json::array trace_variables = {};
   std::optional<std::int32_t> replicas = {};  // empty leaves them to an autoscaler

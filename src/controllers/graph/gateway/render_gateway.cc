@@ -227,6 +227,8 @@ PodSource gateway_source(const GatewayPlan& plan) {
   if (!plan.trace_variables.empty()) source["traces"] = plan.trace_variables;
   // A gateway of release 0.2.0 would go on sending the plain names.
   if (plan.has_versioned_names) source["versionedNames"] = true;
+  // One of release 0.3.0 would load an adapter on workers of different generations.
+  if (plan.has_generations) source["generations"] = true;
   // Release 0.2.0 passed none of these on.
   const std::string former = fingerprint(source);
   source["inherited"] =

@@ -11,6 +11,7 @@
 namespace dynamod::controllers::graph {
 
 inline constexpr std::string_view kCacheVolume = "dynamod-adapters";
+inline constexpr std::string_view kCachePath = "/dynamod/adapters";
 inline constexpr std::string_view kCacheInitContainer = "dynamod-share-cache";
 inline constexpr std::string_view kWeightsInitContainer = "dynamod-share-weights";
 

@@ -10,6 +10,7 @@
 #include "controllers/graph/injection/agent_access.h"
 #include "controllers/graph/injection/agent_resources.h"
 #include "controllers/graph/injection/cache_volume.h"
+#include "controllers/graph/injection/data_mounts.h"
 #include "controllers/graph/injection/dynamo_port.h"
 #include "controllers/graph/injection/engine_flags.h"
 #include "controllers/graph/injection/engine_keys.h"
@@ -28,7 +29,6 @@ namespace dynamod::controllers::graph {
 
 namespace {
 
-constexpr std::string_view kCachePath = "/dynamod/adapters";
 constexpr std::string_view kVersionedNamesVariable = "DYNAMOD_VERSIONED_NAMES";
 
 using engines::EngineKind;
@@ -431,6 +431,7 @@ Result<> add_agent(json::object& pod_spec, const kinds::ComponentDeploymentSpec&
     share_base_model(agent, main, line);
   }
   if (is_beside_dynamo(role)) share_adapter_sources(agent, main, line);
+  share_data_mounts(agent, component.pod_template, role);
   share_proxy(agent, main, line);
   share_slots(agent, line, role);
   if (role == AgentRole::kCarrier || has_versioned_names(component))

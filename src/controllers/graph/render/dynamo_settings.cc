@@ -1,6 +1,9 @@
 // What the user has set is never replaced; a setting that cannot work gets a warning.
 #include "controllers/graph/render/dynamo_settings.h"
 
+#include <algorithm>
+#include <array>
+
 #include <fmt/format.h>
 
 #include "base/document/json_fields.h"
@@ -8,14 +11,16 @@
 #include "controllers/graph/render/env.h"
 #include "controllers/graph/render/pod_parts.h"
 #include "kinds/graph/pod_template.h"
+#include "protocol/engines/dynamo_namespace.h"
 #include "protocol/engines/dynamo_runtime.h"
 
 namespace dynamod::controllers::graph {
 
 namespace {
 
-constexpr std::string_view kGenerationsScope = "generations";
-constexpr std::string_view kPrefixScope = "prefix";
+// These are the values of kNamespaceScope, in the order of NamespaceScope.
+constexpr auto kScopeWords =
+    std::to_array<std::string_view>({"", "minted", "generations", "prefix"});
 constexpr std::string_view kCheckRouterMode = "CheckRouterMode";
 
 bool mentions(const json::object& container, std::string_view text) {
@@ -56,7 +61,7 @@ void set_namespace_scope(kinds::Component& component, NamespaceScope scope) {
       component.type == kinds::kFrontend || !component.frontend_sidecar.empty();
   if (!has_frontend || scope == NamespaceScope::kExact) return;
   set_annotation(component.pod_template, kNamespaceScope,
-                 scope == NamespaceScope::kPrefix ? kPrefixScope : kGenerationsScope);
+                 kScopeWords.at(static_cast<std::size_t>(scope)));
 }
 
 NamespaceScope namespace_scope_of(const kinds::DynamoComponentDeployment& component) {
@@ -66,8 +71,9 @@ NamespaceScope namespace_scope_of(const kinds::DynamoComponentDeployment& compon
   const kube::Labels annotations = kinds::template_annotations(component.spec.pod_template);
   const auto found = annotations.find(kNamespaceScope);
   if (found == annotations.end()) return NamespaceScope::kExact;
-  return found->second == kGenerationsScope ? NamespaceScope::kGenerations
-                                            : NamespaceScope::kPrefix;
+  const auto* word = std::ranges::find(kScopeWords, found->second);
+  return word == kScopeWords.end() ? NamespaceScope::kPrefix
+                                   : static_cast<NamespaceScope>(word - kScopeWords.begin());
 }
 
 json::array dynamo_env(std::string_view type, const json::object& written, const Place& place,
@@ -76,8 +82,13 @@ json::array dynamo_env(std::string_view type, const json::object& written, const
   // A frontend prefers the prefix to its namespace, so a user's own namespace had no effect.
   const bool has_namespace =
       mentions(written, "DYN_NAMESPACE\"") || mentions(written, "--namespace");
-  if (type == kinds::kFrontend && (scope != NamespaceScope::kExact || has_namespace))
-    default_variable(defaults, "DYN_NAMESPACE_PREFIX", place.dynamo_namespace);
+  if (type == kinds::kFrontend && (scope != NamespaceScope::kExact || has_namespace)) {
+    const std::string_view mark = scope == NamespaceScope::kMinted ? engines::kEveryEditMark : "";
+    default_variable(defaults, "DYN_NAMESPACE_PREFIX",
+                     engines::suffixed_namespace(place.dynamo_namespace, mark));
+  }
+  if (kinds::is_worker_type(type) && !place.worker_suffix.empty())
+    default_variable(defaults, engines::kWorkerSuffixVariable, place.worker_suffix);
   if (type == kinds::kFrontend && scope == NamespaceScope::kGenerations &&
       !mentions(written, "DYN_NAMESPACE_PREFIX") && !mentions(written, "--namespace-prefix"))
     default_variable(defaults, "DYN_NAMESPACE_PREFIX_STRICT", "true");
@@ -90,6 +101,17 @@ void state_runtime_version(kinds::Component& component) {
   if (component.runtime_version_override.empty()) return;
   default_variable(make_main_container(component.pod_template), engines::kDynamoVersionVariable,
                    component.runtime_version_override);
+}
+
+std::optional<engines::EngineVersion> runtime_version(kinds::Component component) {
+  state_runtime_version(component);
+  return engines::dynamo_version(kinds::main_container(component.pod_template));
+}
+
+bool has_prefill_role(const kinds::Component& component) {
+  const kube::ObjectMeta pod{.labels = kinds::template_labels(component.pod_template)};
+  return component.type == kinds::kPrefill ||
+         pod.label(kinds::kSubComponentTypeLabel) == kinds::kPrefill;
 }
 
 std::vector<Addition> complete_frontend(kinds::Component& component) {
@@ -118,10 +140,9 @@ std::vector<Addition> complete_frontend(kinds::Component& component) {
   return additions;
 }
 
-std::optional<Addition> review_runtime(kinds::Component component) {
+std::optional<Addition> review_runtime(const kinds::Component& component) {
   using enum engines::EngineKind;
-  state_runtime_version(component);
-  const auto version = engines::dynamo_version(kinds::main_container(component.pod_template));
+  const auto version = runtime_version(component);
   if (!version || !engines::is_newer_than_known(kDynamo, version)) return std::nullopt;
   return Addition{
       .reason = "UnknownDynamoVersion",

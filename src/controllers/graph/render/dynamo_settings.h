@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "controllers/graph/render/engine.h"
+#include "protocol/engines/engine_version.h"
 
 namespace dynamod::controllers::graph {
 
@@ -15,7 +16,8 @@ namespace dynamod::controllers::graph {
 // graphs, such as chat-staging beside chat, so a frontend gets the narrowest scope that works.
 enum class NamespaceScope : std::uint8_t {
   kExact,
-  kGenerations,  // Dynamo's operator gives each generation of workers a suffix
+  kMinted,       // This matches only minted suffixes, for a frontend without the strict prefix.
+  kGenerations,  // Each generation of workers has a suffix.
   kPrefix,       // the user has chosen the workers' namespaces
 };
 
@@ -35,10 +37,14 @@ void set_namespace_scope(kinds::Component& component, NamespaceScope scope);
 // Gives the main container the component's runtimeVersionOverride, where others can read it.
 void state_runtime_version(kinds::Component& component);
 
+// Returns the version of Dynamo that the component's image or runtimeVersionOverride states.
+[[nodiscard]] std::optional<engines::EngineVersion> runtime_version(kinds::Component component);
+[[nodiscard]] bool has_prefill_role(const kinds::Component& component);
+
 // A frontend beside workers that take adapters.
 [[nodiscard]] std::vector<Addition> complete_frontend(kinds::Component& component);
 
 // A warning if the component's Dynamo is newer than the versions whose behaviour is known.
-[[nodiscard]] std::optional<Addition> review_runtime(kinds::Component component);
+[[nodiscard]] std::optional<Addition> review_runtime(const kinds::Component& component);
 
 }  // namespace dynamod::controllers::graph

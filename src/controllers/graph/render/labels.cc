@@ -42,6 +42,8 @@ ComponentLabels component_labels(const kinds::DynamoComponentDeployment& deploym
   result.pods = result.deployment;
   if (!component.type.empty()) set(result.pods, kinds::kComponentTypeLabel, component.type);
   set(result.pods, kinds::kSelectorLabel, place.object);
+  if (!place.worker_suffix.empty())
+    set(result.pods, kWorkerHashLabel, short_name(place.worker_suffix));
   if (has_managed_weights(component)) set(result.pods, weights::kPodLabel, "true");
   if (!has_value(result.annotations, kEnableMetrics, "false"))
     set(result.pods, kMetricsEnabledLabel, "true");

@@ -18,6 +18,7 @@
 #include "controllers/graph/weights/weights_pod.h"
 #include "kinds/graph/pod_template.h"
 #include "kube/encode.h"
+#include "protocol/engines/dynamo_namespace.h"
 
 namespace dynamod::controllers::graph {
 
@@ -180,8 +181,9 @@ Result<json::object> render_pod_template(const kinds::DynamoComponentDeployment&
   if (role != AgentRole::kNone || has_weights) {
     CHECK_OK(set_agent_settings(pod_spec, labels.annotations));
     const json::array& engine_env = array_in(kinds::main_container(component.pod_template), "env");
-    if (const auto collector = labels.annotations.find(kTracesEndpoint); collector != labels.annotations.end())
- CHECK_OK(add_trace_variables(pod_spec, engine_env, collector->second));
+    if (const auto collector = labels.annotations.find(kTracesEndpoint);
+        collector != labels.annotations.end())
+      CHECK_OK(add_trace_variables(pod_spec, engine_env, collector->second));
     CHECK_OK(authenticate_callers(pod_spec, component, labels.annotations, options.agent_auth));
   }
   add_claimed_volumes(pod_spec);
@@ -192,6 +194,9 @@ Result<json::object> render_pod_template(const kinds::DynamoComponentDeployment&
 
   json::object metadata{{"labels", kube::to_json(labels.pods)}};
   if (!labels.annotations.empty()) metadata["annotations"] = kube::to_json(labels.annotations);
+  // A paced update counts the pods of the newest template by this.
+  if (engines::is_minted_suffix(place.worker_suffix))
+    make_object(metadata, "annotations")[kSource] = deployment.metadata.annotation(kSource);
   return json::object{{"metadata", std::move(metadata)}, {"spec", std::move(pod_spec)}};
 }
 

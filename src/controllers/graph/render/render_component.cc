@@ -6,6 +6,7 @@
 
 #include "base/document/json_fields.h"
 #include "base/text/ascii.h"
+#include "controllers/graph/generations/pacing.h"
 #include "controllers/graph/picker/endpoint_picker.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/container.h"
@@ -53,6 +54,8 @@ Wanted render_deployment(const kinds::DynamoComponentDeployment& component, cons
     spec["strategy"] = rollout_strategy(with_weights_rollout(labels.annotations));
     spec["progressDeadlineSeconds"] = kNoProgressDeadline;
   }
+  if (const auto released = component.metadata.annotation(kReleasedPods); !released.empty())
+    hold_old_pods(spec, released);
   if (component.spec.replicas) spec["replicas"] = *component.spec.replicas;
   wanted.object["spec"] = std::move(spec);
   return wanted;

@@ -30,8 +30,10 @@ kinds::DynamoGraphDeployment graph_of(const std::string& path) {
   return *std::move(graph);
 }
 
-std::vector<Wanted> all_objects(const kinds::DynamoGraphDeployment& graph) {
-  RenderedGraph rendered = render_graph(graph, {.planners = {owner_of(graph, OwnerRole::kSharer)}});
+std::vector<Wanted> all_objects(const kinds::DynamoGraphDeployment& graph,
+                                const Generation& generation) {
+  RenderedGraph rendered = render_graph(
+      graph, {.planners = {owner_of(graph, OwnerRole::kSharer)}, .generation = generation});
   std::vector<Wanted> objects = std::move(rendered.first);
   for (const RenderedComponent& component : rendered.components) {
     objects.push_back(component.object);

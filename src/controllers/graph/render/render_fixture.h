@@ -34,6 +34,7 @@ inline constexpr const char* kStockManifests[] = {"diffusers",
 [[nodiscard]] kinds::DynamoGraphDeployment graph_of(const std::string& path);
 
 // In the order they are made.
-[[nodiscard]] std::vector<Wanted> all_objects(const kinds::DynamoGraphDeployment& graph);
+[[nodiscard]] std::vector<Wanted> all_objects(const kinds::DynamoGraphDeployment& graph,
+                                              const Generation& generation = {});
 
 }  // namespace dynamod::controllers::graph

@@ -23,6 +23,7 @@
 #include "kinds/graph/graph_scaling_adapter.h"
 #include "kinds/graph/pod_template.h"
 #include "kube/encode.h"
+#include "protocol/engines/dynamo_namespace.h"
 
 namespace dynamod::controllers::graph {
 
@@ -68,7 +69,8 @@ void inherit(Component& component, const DynamoGraphDeployment& graph,
   // Before 1.0, Dynamo ran vLLM on several nodes with Ray, and its images may have nothing else.
   if (component.multinode && graph.metadata.annotation(kOriginVersion).starts_with("0."))
     add_below(pod_template, "annotations", {{std::string(kVllmExecutor), "ray"}});
-  for (const std::string_view key : {kDrainSeconds, kStallLimit, kStallRestartLimit, kFairQueue, kTracesEndpoint}) {
+  for (const std::string_view key :
+       {kDrainSeconds, kStallLimit, kStallRestartLimit, kFairQueue, kTracesEndpoint}) {
     const std::string_view value = graph.metadata.annotation(key);
     if (!value.empty() && kinds::is_worker_type(component.type))
       add_below(pod_template, "annotations", {{std::string(key), std::string(value)}});
@@ -83,15 +85,19 @@ void inherit(Component& component, const DynamoGraphDeployment& graph,
 
 // All of it decides how pods look; how many there are does not.
 std::string source_of(const Component& written, const std::string& framework, bool beside_adapters,
-                      const std::string& restarted_by) {
+                      const std::string& restarted_by, std::string_view suffix) {
   Component component = written;
   component.replicas.reset();
   component.min_available.reset();
   component.scaling_adapter.reset();
-  return fingerprint(json::object{{"component", kube::to_json(component)},
-                                  {"framework", framework},
-                                  {"adapters", beside_adapters},
-                                  {"restart", restarted_by}});
+  json::object source{{"component", kube::to_json(component)},
+                      {"framework", framework},
+                      {"adapters", beside_adapters},
+                      {"restart", restarted_by}};
+  // The pods already have a suffix that was taken over, so recording it must not replace them.
+  if (kinds::is_worker_type(written.type) && engines::is_minted_suffix(suffix))
+    source["suffix"] = suffix;
+  return fingerprint(source);
 }
 
 kube::Labels component_deployment_labels(const DynamoGraphDeployment& graph,
@@ -120,9 +126,21 @@ struct Shared {
   const DynamoGraphDeployment& graph;
   json::object leftovers;  // v1alpha1's services
   std::string framework;
+  const Generation& generation;
   bool takes_adapters = false;
-  NamespaceScope scope = NamespaceScope::kExact;
+  NamespaceScope scope = generation.scope;
 };
+
+kube::Labels generation_annotations(const Component& component, const Generation& generation) {
+  kube::Labels annotations;
+  if ((kinds::is_worker_type(component.type) && !generation.suffix.empty()) ||
+      (component.type == kinds::kFrontend && generation.updates_frontends))
+    annotations.emplace(kWorkerSuffix, generation.suffix);
+  const auto released = generation.released_pods.find(component.name);
+  if (released != generation.released_pods.end())
+    annotations.emplace(kReleasedPods, std::to_string(released->second));
+  return annotations;
+}
 
 RenderedComponent render_one(const Component& written, const Shared& shared,
                              const ComponentPast& past) {
@@ -133,7 +151,8 @@ RenderedComponent render_one(const Component& written, const Shared& shared,
   const json::object& leftovers = object_in(shared.leftovers, written.name);
   inherit(spec, graph, leftovers);
   const bool beside_adapters = shared.takes_adapters && spec.type == kinds::kFrontend;
-  const std::string source = source_of(spec, shared.framework, beside_adapters, past.restarted_by);
+  const std::string source = source_of(spec, shared.framework, beside_adapters, past.restarted_by,
+                                       shared.generation.suffix);
 
   result.additions = beside_adapters ? complete_frontend(spec)
                                      : complete_worker(spec, graph.spec.backend_framework);
@@ -158,7 +177,8 @@ RenderedComponent render_one(const Component& written, const Shared& shared,
               {{std::string(kGatewayAccounts), gateway_key(graph.metadata.key()).name}});
   if (!past.restarted_by.empty()) set_annotation(spec.pod_template, kRestartAt, past.restarted_by);
 
-  kube::Labels annotations = {{std::string(kSource), source}};
+  kube::Labels annotations = generation_annotations(spec, shared.generation);
+  annotations.emplace(kSource, source);
   if (!spec.type.empty() && !kinds::has_defaults(spec.type))
     annotations.emplace(kCustomType, std::exchange(spec.type, ""));
   if (past.adopt) annotations.emplace(kAdopted, source);
@@ -222,22 +242,38 @@ bool has_component_of(const DynamoGraphDeployment& graph, std::string_view type)
          graph.spec.components.end();
 }
 
+std::vector<Component> inherited_components(const DynamoGraphDeployment& graph) {
+  const json::object leftovers = leftovers_of(graph.metadata, kinds::kGraphSpecAnnotation);
+  std::vector<Component> components = graph.spec.components;
+  for (Component& component : components)
+    inherit(component, graph, object_in(object_in(leftovers, "services"), component.name));
+  return components;
+}
+
+std::string worker_source(const DynamoGraphDeployment& graph, const Component& worker,
+                          const std::string& restarted_by, std::string_view suffix) {
+  return source_of(worker, framework_of(graph), false, restarted_by, suffix);
+}
+
+bool is_adopted(const DynamoGraphDeployment& graph, const std::string& name,
+                const ComponentPast& past) {
+  return past.adopt || !past.adopted_source.empty() ||
+         (!past.object.empty() && past.object != object_name(graph.metadata.name, name));
+}
+
 RenderedGraph render_graph(const DynamoGraphDeployment& graph, const GraphContext& context) {
   const json::object leftovers = leftovers_of(graph.metadata, kinds::kGraphSpecAnnotation);
   Shared shared{.graph = graph,
                 .leftovers = object_in(leftovers, "services"),
-                .framework = framework_of(graph)};
+                .framework = framework_of(graph),
+                .generation = context.generation};
   std::vector<GraphMember> members;
-  for (Component component : graph.spec.components) {
-    inherit(component, graph, object_in(shared.leftovers, component.name));
+  for (Component& component : inherited_components(graph)) {
     shared.takes_adapters = shared.takes_adapters || takes_adapters(component);
     const auto past = context.past.find(component.name);
-    const bool is_adopted =
-        past != context.past.end() &&
-        (past->second.adopt || !past->second.adopted_source.empty() ||
-         (!past->second.object.empty() &&
-          past->second.object != object_name(graph.metadata.name, component.name)));
-    shared.scope = std::max(shared.scope, scope_needed_by(component, is_adopted));
+    const bool was_adopted =
+        past != context.past.end() && is_adopted(graph, component.name, past->second);
+    shared.scope = std::max(shared.scope, scope_needed_by(component, was_adopted));
     members.push_back({.component = std::move(component)});
   }
 
@@ -253,6 +289,8 @@ RenderedGraph render_graph(const DynamoGraphDeployment& graph, const GraphContex
   for (std::size_t i = 0; i < members.size(); ++i)
     members[i].object = result.components[i].object.key().name;
   result.gateway = plan_gateway(graph, members);
+  if (result.gateway && *result.gateway)
+    (*result.gateway)->has_generations = engines::is_minted_suffix(context.generation.suffix);
   if (graph.metadata.annotation(kDiscoveryBackend) != "etcd")
     append(result.first, discovery_account(graph.metadata.ns, graph.metadata.name));
   if (has_component_of(graph, kinds::kPlanner))
@@ -269,7 +307,10 @@ RenderedGraph render_graph(const DynamoGraphDeployment& graph, const GraphContex
                                .dynamo_namespace = dynamo_namespace(ns, name, member.component)}));
   }
   append(result.first, render_claims(graph, leftovers));
-  append(result.first, render_budgets(graph));
+  for (Wanted& budget : render_budgets(graph)) {
+    budget.add_labels(graph.spec.labels);
+    result.first.push_back(std::move(budget));
+  }
   return result;
 }
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "controllers/graph/gateway/gateway_plan.h"
+#include "controllers/graph/render/dynamo_settings.h"
 #include "controllers/graph/render/engine.h"
 #include "controllers/graph/render/wanted.h"
 #include "kinds/graph/graph_deployment.h"
@@ -22,6 +23,14 @@ struct ComponentPast {
   std::string adopted_source = {};  // the source of which its pods were when it was taken over
 };
 
+// Says how the graph's generation of workers is rendered. generations/generation_plan.h decides it.
+struct Generation {
+  std::string suffix = {};
+  NamespaceScope scope = NamespaceScope::kExact;  // The frontends need at least this one.
+  bool updates_frontends = false;  // A frontend that does not see the suffix is replaced.
+  std::map<std::string, std::int32_t> released_pods = {};  // See kReleasedPods.
+};
+
 struct GraphContext {
   std::map<std::string, ComponentPast> past = {};  // by the component's name; new ones have none
   // All graphs of the namespace that have a planner, this one among them if it has.
@@ -29,12 +38,14 @@ struct GraphContext {
   std::vector<kube::OwnerReference> pickers = {};  // the same for endpoint pickers
   // Of the scaling adapters. They count, whatever a client has written into the graph meanwhile.
   kinds::ReplicaCounts scaled = {};
+  Generation generation = {};
 };
 
 struct RenderedComponent {
   std::string name = {};  // "Worker"
   Wanted object = {};
   std::vector<Addition> additions = {};
+  bool is_postponed = false;  // The object still has the stored spec, apart from its replicas.
 };
 
 struct RenderedGraph {
@@ -47,6 +58,17 @@ struct RenderedGraph {
 
 [[nodiscard]] RenderedGraph render_graph(const kinds::DynamoGraphDeployment& graph,
                                          const GraphContext& context);
+
+// Returns the components in their order, with what each inherits from the graph.
+[[nodiscard]] std::vector<kinds::Component> inherited_components(
+    const kinds::DynamoGraphDeployment& graph);
+// Returns the value of kSource for one of those that is a worker.
+[[nodiscard]] std::string worker_source(const kinds::DynamoGraphDeployment& graph,
+                                        const kinds::Component& worker,
+                                        const std::string& restarted_by, std::string_view suffix);
+// Returns whether Dynamo's operator created the component.
+[[nodiscard]] bool is_adopted(const kinds::DynamoGraphDeployment& graph, const std::string& name,
+                              const ComponentPast& past);
 
 [[nodiscard]] bool has_component_of(const kinds::DynamoGraphDeployment& graph,
                                     std::string_view type);

@@ -23,6 +23,8 @@ struct Wanted {
   std::vector<kube::OwnerReference> shared_by = {};
 
   [[nodiscard]] kube::ObjectKey key() const;
+  // A label that the object already has keeps its value.
+  void add_labels(const kube::Labels& labels);
 };
 
 // With apiVersion, kind and metadata; the rest is for the caller to add.

@@ -12,6 +12,7 @@
 #include "controllers/graph/render/env.h"
 #include "controllers/graph/render/pod_parts.h"
 #include "controllers/graph/workload/workload.h"
+#include "protocol/engines/dynamo_namespace.h"
 #include "protocol/engines/dynamo_runtime.h"
 
 namespace dynamod::controllers::graph {
@@ -34,6 +35,8 @@ constexpr auto kRestartGains = std::to_array<RestartGain>(
       "let the frontend serve in its router mode, in which it now answers 404"},
      {"DYN_NAMESPACE_PREFIX", Cure::kRemoved, kOwnWorkersOnly},
      {"DYN_NAMESPACE_PREFIX_STRICT", Cure::kAdded, kOwnWorkersOnly},
+     {engines::kWorkerSuffixVariable, Cure::kAdded,
+      "return the worker to the Dynamo namespace of the graph's other workers"},
      {"DYN_HEALTH_CHECK_ENABLED", Cure::kTurnedOn,
       "turn on Dynamo's health check, which restarts a worker that fails its requests"},
      {engines::kDynamoVersionVariable, Cure::kAdded,

@@ -7,6 +7,7 @@
 #include "controllers/graph/names.h"
 #include "controllers/graph/render/pod_parts.h"
 #include "controllers/graph/workload/workload.h"
+#include "protocol/engines/dynamo_namespace.h"
 
 namespace dynamod::controllers::graph {
 
@@ -145,8 +146,9 @@ kinds::ComponentDeploymentStatus report_component(const kinds::DynamoComponentDe
   else if (conflicted)
     set(kOwnershipCondition, {ConditionStatus::kFalse, "NoConflict", "All objects are its own"});
   const auto counts_of = component.spec.multinode ? group_status : replica_status;
-  if (outcome.deployment)
-    status.component = counts_of(*outcome.deployment, place_of(component).dynamo_namespace);
+  const std::string runtime_namespace =
+      engines::suffixed_namespace(place_of(component).dynamo_namespace, outcome.serving_suffix);
+  if (outcome.deployment) status.component = counts_of(*outcome.deployment, runtime_namespace);
   return status;
 }
 

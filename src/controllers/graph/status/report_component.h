@@ -23,6 +23,7 @@ struct ComponentOutcome {
   std::string progress = {};  // weights_progress()
   std::string error = {};    // why reconciling failed; "" if it did not
   std::string foreign = {};  // the objects of others that are in the way; "" for none
+  std::string serving_suffix = {};
 };
 
 // "" when all pods are of the newest template and serve, and there is none too many; else why not,

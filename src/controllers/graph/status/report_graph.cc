@@ -52,8 +52,11 @@ GraphVerdict judge(const GraphOutcome& outcome, bool is_rolling) {
     return {GraphState::kFailed, "failed_to_reconcile_the_resources", outcome.error};
   std::vector<std::string> unready;
   for (const ComponentState& component : outcome.components) {
-    if (const std::string text = unready_text(component); !text.empty())
-      unready.push_back(component.object + ": " + text);
+    std::string text = unready_text(component);
+    if (outcome.awaits_frontends && component.deployment &&
+        kinds::is_worker_type(component.deployment->spec.type))
+      text = "its edit waits until every frontend can see the new workers";
+    if (!text.empty()) unready.push_back(component.object + ": " + text);
   }
   if (outcome.gateway && outcome.gateway->unready)
     unready.push_back(outcome.gateway->object + ": " + *outcome.gateway->unready);

@@ -31,6 +31,7 @@ struct GraphOutcome {
   std::string error = {};    // why reconciling failed; "" if it did not
   std::string foreign = {};  // the objects of others that are in the way; "" for none
   bool awaits_adoption = false;  // it has component deployments that Dynamo's operator made
+  bool awaits_frontends = false;  // See GenerationPlan.
 };
 
 // All pods of the component are of its newest spec, and serve.

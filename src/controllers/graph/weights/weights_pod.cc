@@ -21,6 +21,7 @@
 #include "controllers/graph/weights/weights_engine.h"
 #include "kinds/graph/pod_template.h"
 #include "kube/quantity.h"
+#include "protocol/engines/dynamo_runtime.h"
 #include "protocol/engines/engine_environment.h"
 #include "protocol/engines/hub/hub_cache.h"
 
@@ -177,6 +178,10 @@ void connect_weights(json::object& pod_spec, std::string_view engine,
   if (container == nullptr || is_agent_container(*container)) return;
   default_variable(*container, engines::kHubCacheVariable, kWeightsHubPath);
   default_variable(*container, engines::kHubOfflineVariable, "1");
+  // Otherwise the frontend asks the hub for the tokenizer.
+  if (runs_dynamo(*container) &&
+      !engines::dynamo_has(*container, engines::Behavior::kHostsMetadata))
+    default_variable(*container, "DYN_SELF_HOST_METADATA", "1");
   mount_weights(*container, WeightsAccess::kRead);
 }
 

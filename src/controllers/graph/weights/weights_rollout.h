@@ -3,8 +3,8 @@
 
 #include <cstdint>
 #include <limits>
+#include <set>
 #include <string>
-#include <vector>
 
 #include "kinds/graph/graph_deployment.h"
 #include "kube/metadata.h"
@@ -18,13 +18,8 @@ inline constexpr std::int64_t kNoProgressDeadline = std::numeric_limits<std::int
 // annotations decide otherwise.
 [[nodiscard]] kube::Labels with_weights_rollout(kube::Labels annotations);
 
-struct WeightsConflict {
-  std::size_t component = 0;  // an index into the new graph's components
-  std::string message = {};
-};
-
-// The workers of a prefill/decode graph whose old and new weights would serve at the same time.
-[[nodiscard]] std::vector<WeightsConflict> mixed_weights(const kinds::DynamoGraphDeployment& stored,
-                                                         const kinds::DynamoGraphDeployment& graph);
+// Returns the base models that a worker's annotation names, without their digests. A digest only
+// approves code, and does not change the weights.
+[[nodiscard]] std::set<std::string> managed_models(const kinds::Component& worker);
 
 }  // namespace dynamod::controllers::graph

@@ -1,0 +1,44 @@
+// Reads from the caches what the plan of a graph's generation depends on.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "controllers/graph/apply/past.h"
+#include "controllers/graph/caches.h"
+#include "controllers/graph/render/render_graph.h"
+
+namespace dynamod::controllers::graph {
+
+using Pods = std::vector<std::shared_ptr<const kube::Pod>>;
+
+struct ObservedComponent {
+  ComponentPtr stored = nullptr;
+  std::string suffix = {};  // A worker has this one now.
+  bool is_edited = false;   // The worker differs from the stored one by more than its rollout.
+  std::string restarted_by = {};  // This is the restart ID that its pods are to have.
+  Pods pods = {};
+};
+
+struct ObservedGraph {
+  // These have inherited from the graph, and have their current replicas.
+  std::vector<kinds::Component> components = {};
+  std::vector<ObservedComponent> states = {};  // They are in the same order.
+  bool is_new = true;
+  // Only a new graph has these two. They name another graph, or are empty.
+  std::string bound_to = {};  // It names this graph's namespace, or looks like a generation of it.
+  std::string seen_by = {};   // Its frontend would use this graph's workers.
+};
+
+[[nodiscard]] ObservedGraph observe_graph(const Caches& caches,
+                                          const kinds::DynamoGraphDeployment& graph,
+                                          const GraphPast& past, const GraphContext& context);
+
+// Returns the graph's values in the index kByOtherNamespace.
+[[nodiscard]] std::vector<std::string> other_namespaces(const kinds::DynamoGraphDeployment& graph);
+
+// Returns the suffix of an older generation while one of its pods is ready, and otherwise `wanted`.
+[[nodiscard]] std::string serving_suffix(const std::string& wanted, const Pods& pods);
+
+}  // namespace dynamod::controllers::graph

@@ -1,0 +1,96 @@
+#include "controllers/graph/generations/pacing.h"
+
+#include <algorithm>
+
+#include "base/document/json_fields.h"
+#include "base/text/number.h"
+#include "controllers/graph/names.h"
+#include "controllers/graph/render/dynamo_settings.h"
+#include "controllers/graph/weights/weights_choice.h"
+#include "controllers/graph/weights/weights_rollout.h"
+#include "controllers/graph/workload/workload.h"
+#include "kinds/graph/pod_template.h"
+
+namespace dynamod::controllers::graph {
+namespace {
+
+using Stage = RoleProgress::Stage;
+
+// Returns a number of pods, or a percentage of the replicas, in hundredths of a pod.
+std::int64_t pod_hundredths(std::string_view text, std::int64_t replicas) {
+  if (text.empty()) text = kDefaultRolloutShare;
+  const bool is_share = text.ends_with('%');
+  text.remove_suffix(is_share ? 1 : 0);
+  return parse_number<std::int32_t>(text).value_or(0) * (is_share ? replicas : 100);
+}
+
+std::int32_t released_pods(const RoleProgress& role, std::span<const RoleProgress> roles) {
+  std::int64_t replaced = role.replicas;
+  for (const RoleProgress& other : roles) {
+    if (other.replicas > 0)
+      replaced =
+          std::min(replaced, std::int64_t{other.new_serving} * role.replicas / other.replicas);
+  }
+  std::int64_t released = role.unavailable_max + replaced;
+  // This role may have taken the only spare GPU. It gives one back, but keeps its last old pod.
+  if (std::ranges::any_of(roles, &RoleProgress::lacks_room))
+    released = std::max<std::int64_t>(released, std::min(role.new_serving, role.replicas - 1));
+  // If that last pod holds the spare GPU, the role that waits must free one of its own.
+  const auto is_replaced = [](const RoleProgress& other) {
+    return other.replicas > 0 && other.new_serving >= other.replicas;
+  };
+  if (role.lacks_room && role.replicas > 1 && std::ranges::any_of(roles, is_replaced))
+    released = std::max<std::int64_t>(released, role.new_serving + 1);
+  return static_cast<std::int32_t>(std::min<std::int64_t>(released, role.replicas));
+}
+
+}  // namespace
+
+std::vector<std::int32_t> pace_update(std::span<const RoleProgress> roles) {
+  std::vector<std::int32_t> released;
+  for (const RoleProgress& role : roles) released.push_back(released_pods(role, roles));
+  const auto has_ended = [&](bool prefills) {
+    bool has_role = false;
+    for (std::size_t i = 0; i < roles.size(); ++i) {
+      if ((roles[i].stage == Stage::kPrefill) != prefills || roles[i].replicas == 0) continue;
+      if (released[i] < roles[i].replicas) return false;
+      has_role = true;
+    }
+    return has_role;
+  };
+  if (!has_ended(true) && !has_ended(false)) return released;
+  // The old pods of the other stage cannot serve any more, and only hold GPUs.
+  for (std::size_t i = 0; i < roles.size(); ++i) {
+    if (roles[i].stage != Stage::kBoth) released[i] = roles[i].replicas;
+  }
+  return released;
+}
+
+RoleProgress role_at_start(const kinds::Component& worker) {
+  RoleProgress role{.stage = worker.type == kinds::kDecode ? Stage::kDecode : Stage::kBoth,
+                    .replicas = worker.replicas.value_or(1)};
+  if (has_prefill_role(worker)) role.stage = Stage::kPrefill;
+  kube::ObjectMeta pod{.annotations = kinds::template_annotations(worker.pod_template)};
+  if (has_managed_weights(worker)) pod.annotations = with_weights_rollout(pod.annotations);
+  std::int64_t unavailable = pod_hundredths(pod.annotation(kMaxUnavailable), role.replicas) / 100;
+  if (unavailable == 0 && pod_hundredths(pod.annotation(kMaxSurge), role.replicas) == 0)
+    unavailable = 1;
+  if (is_recreated(worker)) unavailable = role.replicas;
+  role.unavailable_max =
+      static_cast<std::int32_t>(std::min<std::int64_t>(unavailable, role.replicas));
+  return role;
+}
+
+bool is_recreated(const kinds::Component& worker) {
+  const kube::ObjectMeta pod{.annotations = kinds::template_annotations(worker.pod_template)};
+  return pod.annotation(kStrategy) == "Recreate";
+}
+
+void hold_old_pods(json::object& spec, std::string_view released) {
+  make_object(make_object(spec, "strategy"), "rollingUpdate")["maxUnavailable"] =
+      pods_or_percent(released);
+  spec["progressDeadlineSeconds"] = kNoProgressDeadline;
+  spec["minReadySeconds"] = kNoProgressDeadline - 1;  // It must be below the deadline.
+}
+
+}  // namespace dynamod::controllers::graph

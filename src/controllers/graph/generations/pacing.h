@@ -1,0 +1,42 @@
+// Paces the change from one generation of workers to the next. A generation serves only while it
+// has every role, so no role may lose its old pods much faster than the slowest role gains new
+// ones.
+//
+// Each Deployment still replaces its own pods. But its new pods never count as available, so its
+// maxUnavailable is exactly the number of old pods that may go. If the operator stops, the update
+// pauses with both generations serving. Pure.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "base/document/json.h"
+#include "kinds/graph/graph_component.h"
+
+namespace dynamod::controllers::graph {
+
+struct RoleProgress {
+  enum class Stage : std::uint8_t { kPrefill, kDecode, kBoth };
+
+  Stage stage = Stage::kBoth;
+  std::int32_t replicas = 0;
+  std::int32_t unavailable_max = 0;  // The user allows this many.
+  std::int32_t new_serving = 0;
+  bool lacks_room = false;  // One of its new pods cannot be scheduled.
+};
+
+// Returns how many of its old pods each role may have lost by now.
+[[nodiscard]] std::vector<std::int32_t> pace_update(std::span<const RoleProgress> roles);
+
+// Returns the progress of a worker that has no new pod yet. It resolves the user's annotations as
+// Kubernetes does.
+[[nodiscard]] RoleProgress role_at_start(const kinds::Component& worker);
+
+[[nodiscard]] bool is_recreated(const kinds::Component& worker);
+
+// Edits the spec of a Deployment with a rolling update, so that only `released` old pods can go.
+void hold_old_pods(json::object& spec, std::string_view released);
+
+}  // namespace dynamod::controllers::graph

@@ -1,0 +1,195 @@
+"""Edits of three prefill and three decode workers under traffic, with the real kube-controller-manager."""
+
+import itertools
+import time
+from collections import Counter
+from contextlib import ExitStack, contextmanager
+
+import pytest
+
+from dynamo_graph import BASE, TINY, Clients, Graph, version
+from harness import canary, operator, releases, tiny_model
+from harness.cluster import Cluster
+from harness.machine import Machine
+from harness.paths import DYNAMOD
+from harness.up import lora
+
+pytestmark = pytest.mark.real_controllers
+
+ROLES = {"prefill": 3, "decode": 3}
+ALPHA, BETA = version(TINY / "adapters/alpha"), version(TINY / "adapters/beta")
+PLACEMENTS = {"few": {"policy": "Replicas", "replicas": 1}, "rare": {"policy": "OnDemand"}}
+ANSWERS = {BASE: tiny_model.answer(TINY / "model", None, 4), "support": ALPHA.answer}
+ANSWERS |= dict.fromkeys(PLACEMENTS, BETA.answer)
+_numbers = itertools.count()
+
+
+class RealGraph(Graph):
+    """The stand-in decodes other words if a worker of another generation has prefilled the request."""
+
+    def __init__(self, folder, mode, program=DYNAMOD):
+        super().__init__(folder, ROLES, mode)
+        self._stack = ExitStack()
+        self.program = folder / "dynamod"
+        self.program.symlink_to(program)
+        self.templates = {one["name"]: one["podTemplate"] for one in self.manifest["spec"]["components"]}
+        for role in ROLES:
+            self.main(role)["startupProbe"] = {"periodSeconds": 1, "failureThreshold": 600}
+            self.main(role)["env"] = [{"name": "DYN_CANARY_WAIT_TIME", "value": "1"}]
+        # This role starts later, so without pacing the other would lose all its old pods first.
+        self.main("decode")["startupProbe"]["initialDelaySeconds"] = 10
+
+    def images(self):
+        """The pods share a network here, so an engine is at its pod's address and not on loopback."""
+        engine, agent = super().images()
+        script = 'DYNAMOD_ENGINE_URL=http://$DYN_SYSTEM_HOST:9091 exec "$0" "$@"'
+        return [engine, agent | {"entrypoint": ["sh", "-c", script, str(self.program)]}]
+
+    def start(self, *_):
+        cluster = self._stack.enter_context(Cluster(self.folder / "cluster"))
+        self.kubeconfig = cluster.kubeconfig
+        account = operator.install(cluster)
+        self.kubectl("delete", "validatingwebhookconfigurations,mutatingwebhookconfigurations", "--all")
+        self.operator = self._stack.enter_context(
+            operator.Operator(self.folder, account, "--leader-elect=false", program=self.program)
+        )
+        self._stack.enter_context(Machine(cluster, self.folder, self.folder / "images.yaml"))
+
+    def __exit__(self, *_):
+        self._stack.close()
+
+    def main(self, role):
+        return self.templates[role]["spec"]["containers"][0]
+
+    def edit(self, *roles, flag="--kv-cache-dtype"):
+        word = f"{flag}={next(_numbers) + 100}"
+        for role in roles:
+            self.main(role)["args"].append(word)
+        self.apply(self.manifest)
+
+    def workers(self):
+        """Returns the generation of each pod that is not terminating."""
+        pods = [pod["metadata"] for role in ROLES for pod in self.pods(role)]
+        return {
+            pod["name"]: pod["labels"].get("nvidia.com/dynamo-worker-hash")
+            for pod in pods
+            if "deletionTimestamp" not in pod
+        }
+
+    def wait_until_halfway(self, old):
+        canary.wait_for(lambda: len(old.keys() - self.workers().keys()) >= 2, "the end of the first old pods")
+        assert old.keys() & self.workers().keys()
+
+    def has_settled(self):
+        time.sleep(1)
+        stored = self.get("dgd", "fleet")
+        return (stored["status"]["observedGeneration"], stored["status"]["state"]) == (
+            stored["metadata"]["generation"],
+            "successful",
+        )
+
+
+@pytest.fixture(scope="module", params=["round-robin", "kv"])
+def graph(request, tmp_path_factory):
+    with RealGraph(tmp_path_factory.mktemp("graph"), request.param) as started:
+        started.apply(*(lora(name, BASE, BETA.uri, placement=placement) for name, placement in PLACEMENTS.items()))
+        started.kubectl("wait", "--for=condition=Ready", "--timeout=120s", "dm", "--all")
+        yield started
+
+
+@contextmanager
+def updating(graph):
+    """Yields the workers from before the update. No request may fail or get other words until it has ended."""
+
+    def send(number):
+        time.sleep(0.05)
+        name = list(ANSWERS)[number % len(ANSWERS)]
+        return name, graph.ask(name, stream=number >= len(ANSWERS))
+
+    frontends = {pod["metadata"]["uid"] for pod in graph.pods("frontend")}
+    with Clients(send, 2 * len(ANSWERS)) as clients:
+        clients.wait_for_more(20)
+        yield graph.workers()
+        canary.wait_for(graph.has_settled, "the end of the update")
+        clients.wait_for_more(100)
+    print(f"{len(clients.replies)} requests, the slowest in {max(reply.seconds for _, reply in clients.replies):.1f} s")
+    assert not Counter((name, reply.text) for name, reply in clients.replies if reply.text != ANSWERS[name])
+    [suffix] = set(graph.workers().values())
+    components = graph.get("dgd", "fleet")["status"]["components"]
+    assert {components[role]["runtimeNamespace"] for role in ROLES} == {f"default-fleet-{suffix}"}
+    assert not any("minReadySeconds" in one["spec"] for one in graph.get("deployments")["items"])
+    assert {pod["metadata"]["uid"] for pod in graph.pods("frontend")} == frontends
+
+
+def test_an_upgrade_replaces_no_pod_until_an_incompatible_edit(tmp_path):
+    def pods():
+        return {pod["metadata"]["name"] for pod in graph.get("pods")["items"]}
+
+    with RealGraph(tmp_path, "kv", releases.program_of(releases.PREVIOUS)) as graph:
+        before = pods()
+        graph.operator.process.stop()
+        graph.program.unlink()
+        graph.program.symlink_to(DYNAMOD)
+        graph.operator.start()
+        graph.manifest["spec"]["components"][1]["replicas"] += 1
+        graph.apply(graph.manifest)
+        canary.wait_for(graph.has_settled, "the new operator's first change")
+        assert len(pods() - before) == 1
+        assert before < pods()
+
+        graph.edit(*ROLES)
+        canary.wait_for(lambda: not any("gateway" in name for name in before & pods()), "the old gateway's end")
+        [graph.url] = graph.urls("gateway")
+        with Clients(lambda _: graph.ask(), 1) as clients:
+            canary.wait_for(graph.has_settled, "the end of the update")
+        assert {reply.text for reply in clients.replies} == {ALPHA.answer}
+        assert {suffix[:4] for suffix in graph.workers().values()} == {"d0d1"}
+
+
+def test_an_edit_of_one_role_replaces_both(graph):
+    with updating(graph) as old:
+        graph.edit("prefill", flag="--max-model-len")
+    assert not old.keys() & graph.workers().keys()
+
+
+def test_an_edit_of_both_roles_shows_its_progress(graph):
+    with updating(graph) as old:
+        graph.edit(*ROLES)
+        graph.wait_until_halfway(old)
+        assert graph.kubectl("get", "dgd", "--no-headers").split()[-1].endswith("/6")
+        assert "Graph fleet is being updated" in graph.dynamod("kubectl", "status").stdout
+
+
+def test_a_revert_halfway_returns_to_the_old_pods(graph):
+    with updating(graph) as old:
+        graph.edit(*ROLES)
+        graph.wait_until_halfway(old)
+        for role in ROLES:
+            graph.main(role)["args"].pop()
+        graph.apply(graph.manifest)
+    assert old.keys() & graph.workers().keys()
+    assert set(graph.workers().values()) == set(old.values())
+
+
+def test_the_update_pauses_while_the_operator_is_dead(graph):
+    with updating(graph) as old:
+        graph.edit(*ROLES)
+        graph.wait_until_halfway(old)
+        graph.operator.process.kill()
+        left = old.keys() & graph.workers().keys()
+        for role in ROLES:
+            graph.kubectl(
+                "wait", "--for=jsonpath={.status.readyReplicas}=4", "--timeout=120s", f"deployment/fleet-{role}"
+            )
+        time.sleep(5)
+        assert old.keys() & graph.workers().keys() == left
+        graph.operator.start()
+
+
+def test_an_edit_without_surge(graph):
+    for role in ROLES:
+        graph.templates[role]["metadata"] = {"annotations": {"nvidia.com/deployment-rolling-update-max-surge": "0"}}
+    with updating(graph) as old:
+        graph.edit(*ROLES)
+        graph.wait_until_halfway(old)
+        assert len(graph.workers()) <= sum(ROLES.values())

@@ -27,10 +27,12 @@ Result<> exit_status_of(const diagnosis::Report& report) {
   return {};
 }
 
-// What only the workers and the gateways know. Without permissions, there is nothing.
-Task<std::vector<view::Attention>> ask_pods(Session& session, view::ObserverOptions options) {
+// What only the workers, frontends and gateways know. Without permissions, there is nothing.
+template <class Facts>
+Task<> ask_pods(Session& session, view::ObserverOptions options, Facts* facts) {
   const auto view = co_await start_observer(session, std::move(options)).complete_view();
-  co_return view->attention;
+  facts->attention = view->attention;
+  facts->unasked_frontend = view->unasked_frontend;
 }
 
 Async<> run_why(Session& session, Arguments arguments) {
@@ -42,7 +44,7 @@ Async<> run_why(Session& session, Arguments arguments) {
     const view::ObserverOptions options{.ns = facts.ns,
                                         .only_model = facts.model->metadata.name,
                                         .only_base = facts.model->spec.base_model_name};
-    facts.attention = co_await ask_pods(session, options);
+    co_await ask_pods(session, options, &facts);
   }
   const diagnosis::Report report = diagnosis::diagnose_model(facts, commands);
   CO_CHECK(print_report(session, report));
@@ -55,7 +57,7 @@ Async<> run_doctor(Session& session, Arguments arguments) {
       co_await diagnosis::gather_installation_facts(reader, session.ns(), session.scope());
   // No model is needed, and any name keeps the observer from listing them all.
   const view::ObserverOptions options{.ns = session.scope(), .only_model = "none"};
-  if (facts.version) facts.attention = co_await ask_pods(session, options);
+  if (facts.version) co_await ask_pods(session, options, &facts);
   const diagnosis::Report report = diagnosis::diagnose_installation(facts, session.commands());
   CO_CHECK(print_report(session, report));
   if (const std::string path = arguments.text("--bundle"); !path.empty()) {

@@ -156,7 +156,8 @@ json::object api_json(const view::Gateway& gateway) {
 }
 
 json::object api_json(const view::Attention& item) {
-  constexpr std::array kSubjects = {"Operator", "Base", "Gateway", "Worker", "Model", "Tenant"};
+  constexpr std::array kSubjects = {"Operator", "Base",  "Graph", "Gateway",
+                                    "Worker",   "Model", "Tenant"};
   json::object object{
       {"severity", item.severity == view::Attention::Severity::kError ? "Error" : "Warning"},
       {"subject", kSubjects.at(std::to_underlying(item.subject))},

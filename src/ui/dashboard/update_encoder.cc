@@ -34,8 +34,8 @@ json::object summary_json(const view::View* before, const view::View& now) {
   json::object update{{"time", time_json(now.time)}};
   if (differs(&view::View::connection)) update["connection"] = api_json(now.connection);
   if (differs(&view::View::sees_requests)) update["seesRequests"] = now.sees_requests;
-  if (differs(&view::View::notices))
-    update["notices"] = json::array(now.notices.begin(), now.notices.end());
+  if (differs(&view::View::notices) || differs(&view::View::graph_notes))
+    update["notices"] = json::value_from(view::all_notices(now));
   if (differs(&view::View::bases)) update["bases"] = api_array(now.bases);
   if (differs(&view::View::gateways)) update["gateways"] = api_array(now.gateways);
   if (differs(&view::View::attention) || differs(&view::View::attention_total)) {

@@ -81,6 +81,13 @@ std::optional<Finding> from_attention(std::string check, const std::vector<view:
       {.advice = item->message, .inspect = {item->command}}};
 }
 
+std::optional<Finding> check_frontends(const std::vector<view::Attention>& items,
+                                       const std::string& unasked) {
+  std::optional<Finding> finding = from_attention("frontend", items, view::kFrontendTrouble);
+  if (finding || unasked.empty()) return finding;
+  return Finding{"frontend", Verdict::kUnknown, "NotChecked", unasked};
+}
+
 std::string short_list(const std::vector<std::string>& names) {
   const std::size_t shown = std::min(names.size(), kListedNamesMax);
   std::string text = fmt::format("{}", fmt::join(std::span(names).first(shown), ", "));

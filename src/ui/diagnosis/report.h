@@ -56,6 +56,9 @@ struct Report {
                                                     const std::vector<view::Attention>& items,
                                                     std::string_view reason);
 
+// Returns what is wrong with a graph's frontends, or why they could not be asked.
+[[nodiscard]] std::optional<Finding> check_frontends(const std::vector<view::Attention>& items,
+                                                     const std::string& unasked);
 // "a, b, c and 4 more"
 [[nodiscard]] std::string short_list(const std::vector<std::string>& names);
 

@@ -223,7 +223,7 @@ json::object status_document(const view::View& view) {
   document["attentionTotal"] = view.attention_total;
   document["attention"] = documents_of(view.attention);
   document["seesRequests"] = view.sees_requests;
-  document["notices"] = json::value_from(view.notices);
+  document["notices"] = json::value_from(view::all_notices(view));
   document["baseModels"] = documents_of(view.bases);
   document["workers"] = documents_of(view.workers);
   document["gateways"] = documents_of(view.gateways);
@@ -248,7 +248,7 @@ std::string_view severity_word(const view::Attention& item) {
 }
 
 std::string_view subject_word(const view::Attention& item) {
-  constexpr std::array kSubjectWords = {"operator", "base model", "gateway",
+  constexpr std::array kSubjectWords = {"operator", "base model", "graph", "gateway",
                                         "worker",   "model",      "tenant"};
   return kSubjectWords.at(std::to_underlying(item.subject));
 }

@@ -239,8 +239,11 @@ std::string attention_text(const view::View& view, const TextOptions& options) {
 
 std::string status_text(const view::View& view, const TextOptions& options) {
   if (view.bases.empty() && view.gateways.empty() && view.models.empty() &&
-      std::ranges::count(view.attention, view::Attention::Subject::kModel,
-                         &view::Attention::subject) == 0) {
+      view.graph_notes.empty() &&
+      std::ranges::none_of(view.attention, [](const view::Attention& item) {
+        return item.subject == view::Attention::Subject::kModel ||
+               item.subject == view::Attention::Subject::kGraph;
+      })) {
     if (options.ns.empty()) return "No namespace has workers or models.\n";
     return fmt::format("Namespace {} has no workers and no models. `{}` shows all namespaces.\n",
                        options.ns, options.commands.in("").plugin({"status", "-A"}));
@@ -258,6 +261,7 @@ std::string status_text(const view::View& view, const TextOptions& options) {
     text += fmt::format("\nThere are no models yet. `{}` adds one.\n",
                         options.commands.plugin({"add", "NAME", "URI"}));
   }
+  for (const std::string& note : view.graph_notes) text += fmt::format("\n{}\n", note);
   const std::string attention = attention_text(view, options);
   return options.columns == 0 ? attention + text : text.substr(1) + "\n" + attention;
 }

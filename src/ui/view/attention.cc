@@ -10,6 +10,7 @@
 
 #include <fmt/format.h>
 
+#include "ui/view/graph_items.h"
 #include "ui/view/model_health.h"
 #include "ui/view/pod_start.h"
 #include "ui/view/symptom_items.h"
@@ -287,6 +288,7 @@ std::vector<Attention> attention_of(const View& view, const Observation& observa
   if (observation.missing_operator) items.push_back(*observation.missing_operator);
   add_pods(view, observation, readings, items);
   add_missing_gateways(view, observation, readings, items);
+  add_graph_items(view, observation, readings, items);
   const std::string& logs_command = observation.commands.logs_command;
   for (Attention& item : items) {
     if (!logs_command.empty() && item.command.starts_with("kubectl ")) item.command = logs_command;

@@ -9,8 +9,8 @@
 namespace dynamod::view {
 
 // Errors come before warnings. Within each, what clients suffer comes first. Then causes come
-// before their effects: the operator, base models, gateways, workers, then models, the busiest
-// first. Models that only lack a ready worker are reported once, as their base model.
+// before their effects: the operator, base models, graphs, gateways, workers, then models, the
+// busiest first. Models that only lack a ready worker are reported once, as their base model.
 [[nodiscard]] std::vector<Attention> attention_of(const View& view, const Observation& observation,
                                                   const Readings& readings);
 

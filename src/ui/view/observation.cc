@@ -13,6 +13,7 @@
 #include "kinds/weights_pod.h"
 #include "ui/view/attention.h"
 #include "ui/view/fleet_activity.h"
+#include "ui/view/graph_items.h"
 #include "ui/view/model_health.h"
 #include "ui/view/model_row.h"
 
@@ -295,6 +296,7 @@ View build_view(const Observation& observation, const Readings& readings) {
             .sees_requests = observation.workers.has_value(),
             .notices = notices_of(observation, readings),
             .traffic = observation.traffic};
+  add_graph_notes(observation, readings, view);
   view.workers = observation.workers ? workers_of_pods(observation, readings)
                                      : workers_of_statuses(observation);
   for (const auto& pod : observation.gateways) {

@@ -9,9 +9,11 @@
 #include <string>
 #include <vector>
 
+#include "kinds/graph/graph_deployment.h"
 #include "kinds/model/dynamo_model.h"
 #include "kube/pod.h"
 #include "protocol/telemetry/agent_reports.h"
+#include "protocol/worker/frontend_api.h"
 #include "ui/view/gateway_sample.h"
 #include "ui/view/view.h"
 #include "ui/view/worker_list.h"
@@ -34,9 +36,11 @@ struct Reading {
   std::deque<GatewaySample> samples = {};              // of a gateway
   std::optional<telemetry::Activity> activity = {};    // likewise, from release 0.3.0 on
   std::optional<telemetry::EngineReport> engine = {};  // of a worker, also in kRejected
+  std::optional<worker::ServedNames> served = {};      // of a frontend
 };
 
 using Readings = std::map<kube::ObjectKey, Reading>;
+using Graphs = std::vector<std::shared_ptr<const kinds::DynamoGraphDeployment>>;
 using Pods = std::vector<std::shared_ptr<const kube::Pod>>;
 
 // An empty one for a pod that is not asked.
@@ -57,6 +61,10 @@ struct Observation {
   // For models with a change that the operator has not seen: since when. The start of the epoch
   // if it was so when they were first listed.
   std::map<kube::ObjectKey, WallTime> unseen_since = {};
+  // The graphs are absent if the user may not list them.
+  std::optional<Graphs> graphs = Graphs();
+  Pods graph_parts = {};      // These are the graphs' other pods, such as frontends and planners.
+  bool has_one_base = false;  // Only the graphs of `workers` matter then.
 };
 
 // Takes time linear in the number of objects and copies, apart from sorting.

@@ -12,6 +12,7 @@
 #include "base/with_timeout.h"
 #include "kinds/gateway_pod.h"
 #include "kinds/group_pod.h"
+#include "kinds/worker/dynamo_pod.h"
 #include "kinds/worker/worker_port.h"
 #include "kube/runtime/informer.h"
 #include "protocol/weights/pod_contract.h"
@@ -65,6 +66,12 @@ Connection connection_of(const runtime::Contact& models, const std::string& ns) 
 
 std::optional<PollTarget> target_of(const kube::Pod& pod, PollTarget::Kind kind) {
   if (pod.status.phase != "Running" || kinds::is_group_follower(pod)) return std::nullopt;
+  if (kind == PollTarget::Kind::kFrontend) {
+    if (pod.metadata.label(kinds::kComponentTypeLabel) != kinds::kFrontend ||
+        !kube::is_ready(pod) || kube::terminating(pod))
+      return std::nullopt;
+    return PollTarget{kind, kinds::frontend_port_of(pod.spec), pod.metadata.uid, true};
+  }
   const std::uint16_t port = kind == PollTarget::Kind::kWorker
                                  ? kinds::worker_port_of(pod, std::nullopt)
                                  : metrics_port(pod);
@@ -99,6 +106,13 @@ client::ListQuery weights_query(const ObserverOptions& options) {
   return {.ns = options.ns, .label_selector = std::string(weights::kPodLabel)};
 }
 
+client::ListQuery parts_query(const ObserverOptions& options) {
+  return {.ns = options.ns,
+          .label_selector =
+              fmt::format("{},!{},{}!={}", kinds::kGraphDeploymentLabel, kinds::kBaseModelHashLabel,
+                          kinds::kComponentTypeLabel, kinds::kGatewayType)};
+}
+
 client::ListQuery gateway_query(const ObserverOptions& options) {
   return {.ns = options.ns,
           .label_selector = fmt::format("{}={}", kinds::kComponentTypeLabel, kinds::kGatewayType)};
@@ -115,6 +129,8 @@ class Observer::State {
         workers_({services.context(), services.client}, worker_query(options_)),
         gateways_({services.context(), services.client}, gateway_query(options_)),
         weights_pods_({services.context(), services.client}, weights_query(options_)),
+        parts_({services.context(), services.client}, parts_query(options_)),
+        graphs_({services.context(), services.client}, {.ns = options_.ns}),
         poller_(services.context(), services.pod_transports, [this] { mark_stale(); }),
         tasks_(services.executor) {
     models_.on_change([this](const auto& before, const auto& now) {
@@ -124,6 +140,9 @@ class Observer::State {
     models_.on_contact([this](const runtime::Contact& contact) { on_contact(contact); });
     follow_pods(workers_, PollTarget::Kind::kWorker);
     follow_pods(gateways_, PollTarget::Kind::kGateway);
+    follow_pods(parts_, PollTarget::Kind::kFrontend);
+    graphs_.on_contact([this](const runtime::Contact& /*contact*/) { mark_stale(); });
+    graphs_.on_change([this](const auto& /*before*/, const auto& /*now*/) { mark_stale(); });
     weights_pods_.on_contact([this](const runtime::Contact& /*contact*/) { mark_stale(); });
     weights_pods_.on_change([this](const auto& /*before*/, const auto& /*now*/) { mark_stale(); });
   }
@@ -132,6 +151,8 @@ class Observer::State {
     models_.start();
     workers_.start();
     gateways_.start();
+    parts_.start();
+    graphs_.start();
     if (has_all_models()) weights_pods_.start();
     poller_.start();
     tasks_.spawn("refresh the view", refresh());
@@ -144,6 +165,8 @@ class Observer::State {
     co_await workers_.stop();
     co_await gateways_.stop();
     co_await weights_pods_.stop();
+    co_await parts_.stop();
+    co_await graphs_.stop();
     co_await poller_.stop();
   }
 
@@ -276,6 +299,7 @@ class Observer::State {
     if (connection.state != Connection::State::kConnected) {
       connection.data_from = data_from_;
     } else if (!has_answer(workers_.contact()) || !has_answer(gateways_.contact()) ||
+               !has_answer(parts_.contact()) || !has_answer(graphs_.contact()) ||
                (has_all_models() && !has_answer(weights_pods_.contact()))) {
       connection.state = Connection::State::kLoading;
     }
@@ -308,6 +332,10 @@ class Observer::State {
       observation.workers = workers_.all();
       observation.gateways = gateways_.all();
       observation.weights_pods = weights_pods_.all();
+      observation.graph_parts = parts_.all();
+      observation.has_one_base = !options_.only_base.empty();
+      if (parts_.synced()) observation.graphs = graphs_.all();
+      if (graphs_.contact().state == ContactState::kRefused) observation.graphs.reset();
     }
     std::vector<SampledGateway> sampled;
     for (const auto& [pod, reading] : poller_.readings()) {
@@ -340,6 +368,8 @@ class Observer::State {
   runtime::Informer<kube::Pod> workers_;
   runtime::Informer<kube::Pod> gateways_;
   runtime::Informer<kube::Pod> weights_pods_;
+  runtime::Informer<kube::Pod> parts_;
+  runtime::Informer<kinds::DynamoGraphDeployment> graphs_;
   Poller poller_;
   int subscribers_ = 0;
   bool was_complete_ = false;  // a pod that appears later does not make the view incomplete

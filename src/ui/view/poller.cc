@@ -157,6 +157,8 @@ Async<> Poller::poll(kube::ObjectKey pod, PollTarget target) {
 Async<Poller::PodAnswer> Poller::fetch(kube::ObjectKey pod, PollTarget target) {
   if (target.kind == PollTarget::Kind::kWorker)
     co_return co_await get(pod, target, std::string(worker::kLorasPath));
+  if (target.kind == PollTarget::Kind::kFrontend)
+    co_return co_await get(pod, target, std::string(worker::kServedModelsPath));
   CO_TRY(PodAnswer metrics, co_await get(pod, target, "/metrics"));
   CO_TRY(PodAnswer activity, co_await get(pod, target, std::string(telemetry::kActivityPath)));
   if (activity.body) metrics.activity = *std::move(activity.body);
@@ -199,6 +201,11 @@ bool Poller::record(Reading& reading, PollTarget::Kind kind, const PodAnswer& an
     if (!list) return fail_with(list.error());
     if (reading.list == *list) return false;
     reading.list = *std::move(list);
+  } else if (kind == PollTarget::Kind::kFrontend) {
+    std::optional<worker::ServedNames> served = worker::parse_served_names(*body);
+    if (!served) return fail_with({Error::Kind::kBadRequest, "its answer is no list of models"});
+    if (reading.served == served) return false;
+    reading.served = std::move(served);
   } else {
     Result<GatewaySample> sample = read_gateway_sample(*body, context_.clock.now());
     if (!sample) return fail_with(sample.error());
@@ -228,6 +235,7 @@ void Poller::forbid_namespace(const std::string& ns) {
 Duration Poller::pause_after(const Schedule& schedule, const Reading& reading) const {
   if (schedule.target.kind == PollTarget::Kind::kGateway)
     return reading.samples.size() == 1 ? kPollInterval / 2 : kPollInterval;
+  if (schedule.target.kind == PollTarget::Kind::kFrontend) return kPollInterval;
   if (schedule.is_hurried || (reading.list && reading.list->is_changing()))
     return scaled(kBusyInterval, kBusyIntervalPerPod, schedules_.size());
   return scaled(kPollInterval, kIntervalPerPod, schedules_.size());

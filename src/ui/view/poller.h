@@ -1,5 +1,5 @@
-// Asks workers for their lists and gateways for their metrics and activity, each pod on its own
-// schedule.
+// Asks workers and frontends for their lists, and gateways for their metrics and activity, each pod
+// on its own schedule.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@ namespace dynamod::view {
 [[nodiscard]] std::uint16_t metrics_port(const kube::Pod& pod);
 
 struct PollTarget {
-  enum class Kind : std::uint8_t { kWorker, kGateway };
+  enum class Kind : std::uint8_t { kWorker, kGateway, kFrontend };
 
   Kind kind = Kind::kWorker;
   std::uint16_t port = 0;

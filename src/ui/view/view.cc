@@ -25,4 +25,10 @@ const Model* View::find_model(std::string_view ns, std::string_view name) const 
   return found != models.end() && found->ns == ns && found->name == name ? &*found : nullptr;
 }
 
+std::vector<std::string> all_notices(const View& view) {
+  std::vector<std::string> all = view.notices;
+  all.insert(all.end(), view.graph_notes.begin(), view.graph_notes.end());
+  return all;
+}
+
 }  // namespace dynamod::view

@@ -169,11 +169,21 @@ struct CommandStyle {
 inline constexpr std::string_view kSickWorker = "WorkerSick";
 inline constexpr std::string_view kSickGateway = "GatewaySick";
 inline constexpr std::string_view kMissingGateway = "GatewayNotRunning";
+inline constexpr std::string_view kFrontendTrouble = "FrontendNotServing";
+inline constexpr std::string_view kGraphTrouble = "GraphNotReady";
 inline constexpr std::string_view kRequestTrouble = "RequestTrouble";
 
 struct Attention {
   enum class Severity : std::uint8_t { kError, kWarning };
-  enum class Subject : std::uint8_t { kOperator, kBase, kGateway, kWorker, kModel, kTenant };
+  enum class Subject : std::uint8_t {
+    kOperator,
+    kBase,
+    kGraph,
+    kGateway,
+    kWorker,
+    kModel,
+    kTenant
+  };
 
   Severity severity = Severity::kError;
   Subject subject = Subject::kModel;
@@ -213,7 +223,9 @@ struct View {
   bool is_complete = false;
   // False if requests may fail unseen: pods cannot be listed, or a ready gateway gives no report.
   bool sees_requests = true;
-  std::vector<std::string> notices = {};  // what the view lacks, and why: a missing permission
+  std::vector<std::string> notices = {};      // what the view lacks, and why: a missing permission
+  std::vector<std::string> graph_notes = {};  // These show updates, and what could not be asked.
+  std::string unasked_frontend = {};  // This says why a frontend's models are unknown, if they are.
   std::vector<Base> bases = {};
   std::vector<Worker> workers = {};
   std::vector<Gateway> gateways = {};
@@ -227,5 +239,8 @@ struct View {
   // Null if there is none.
   [[nodiscard]] const Model* find_model(std::string_view ns, std::string_view name) const;
 };
+
+// Returns the notices, and then the notes about graphs.
+[[nodiscard]] std::vector<std::string> all_notices(const View& view);
 
 }  // namespace dynamod::view

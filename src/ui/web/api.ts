@@ -227,7 +227,7 @@ export interface VersionTotals {
 
 export interface Attention {
   severity: "Error" | "Warning";
-  subject: "Operator" | "Base" | "Gateway" | "Worker" | "Model" | "Tenant";
+  subject: "Operator" | "Base" | "Graph" | "Gateway" | "Worker" | "Model" | "Tenant";
   namespace: string;
   name: string;
   summary: string;

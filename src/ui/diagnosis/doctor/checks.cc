@@ -242,10 +242,17 @@ Report diagnose_installation(const InstallationFacts& facts, const ui::ShellComm
   add_worse(check_workers(facts, commands), {view::kSickWorker});
   add_worse(check_health("gateways", facts.gateways, facts.scope, commands),
             {view::kSickGateway, view::kMissingGateway});
+  Redactor redactor(Suspects::kCredentials);
+  for (std::optional<Finding> part :
+       {from_attention("graphs", facts.attention, view::kGraphTrouble),
+        check_frontends(facts.attention, facts.unasked_frontend)}) {
+    if (!part) continue;
+    part->remedy.advice = redactor.text(part->remedy.advice);  // It may quote a log.
+    findings.push_back(*std::move(part));
+  }
   std::ranges::move(check_slot_costs(facts.workers.slot_costs, commands),
                     std::back_inserter(findings));
   std::ranges::move(check_platform(facts.platform, commands), std::back_inserter(findings));
-  Redactor redactor(Suspects::kCredentials);
   for (Finding& finding : findings) finding.message = redactor.text(finding.message);
   return report;
 }

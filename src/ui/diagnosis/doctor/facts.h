@@ -50,6 +50,7 @@ struct InstallationFacts {
   PlatformFacts platform = {};
   std::set<kube::ObjectKey> unreachable = {};   // workers that the operator reports so
   std::vector<view::Attention> attention = {};  // of a view of `scope`; the caller sets it
+  std::string unasked_frontend = {};            // It comes from the same view.
 };
 
 // It changes nothing: its only writes are dry runs and access reviews.

@@ -369,6 +369,14 @@ Step canary_link(const Scene& scene) {
   return finding;
 }
 
+Step frontend_link(const Scene& scene) {
+  return check_frontends(scene.facts.attention, scene.facts.unasked_frontend);
+}
+
+Step graph_link(const Scene& scene) {
+  return from_attention("graph", scene.facts.attention, view::kGraphTrouble);
+}
+
 // It is a warning, because it lasts for half a minute after the cause has gone.
 Step requests_link(const Scene& scene) {
   std::vector<view::Attention> items = scene.facts.attention;
@@ -399,16 +407,16 @@ Step weights_pods_link(const Scene& scene) {
 
 using LinkCheck = Step (*)(const Scene& scene);
 
-constexpr LinkCheck kChain[] = {model_link,      operator_link, deletion_link,
-                                checkpoint_link, spec_link,     check_unnamed_weights,
-                                base_model_link, pods_link,     sickness_link,
-                                worker_api_link, gateway_link,  placement_link,
-                                source_link,     adapter_link,  rollout_link,
-                                canary_link,     requests_link};
+constexpr LinkCheck kChain[] = {
+    model_link,    operator_link,         deletion_link,   checkpoint_link,
+    spec_link,     check_unnamed_weights, base_model_link, pods_link,
+    sickness_link, worker_api_link,       gateway_link,    placement_link,
+    source_link,   adapter_link,          rollout_link,    canary_link,
+    graph_link,    frontend_link,         requests_link};
 // For a base model that pods start from.
 constexpr LinkCheck kWeightsChain[] = {
-    model_link,    operator_link,     deletion_link, spec_link,    check_pin,
-    check_weights, weights_pods_link, sickness_link, gateway_link, requests_link};
+    model_link,        operator_link, deletion_link, spec_link,  check_pin,     check_weights,
+    weights_pods_link, sickness_link, gateway_link,  graph_link, frontend_link, requests_link};
 
 void follow_chain(const Scene& scene, Report& report) {
   // Pods that the user may not read are not known to be down.
@@ -483,7 +491,11 @@ void redact_messages(const ModelFacts& facts, Report& report) {
   for (const Listing* pods : {&facts.workers, &facts.gateways, &facts.weights_pods}) {
     for (const json::object& pod : pods->items) redactor.learn(object_in(pod, "spec"));
   }
-  for (Finding& finding : report.findings) finding.message = redactor.text(finding.message);
+  for (Finding& finding : report.findings) {
+    finding.message = redactor.text(finding.message);
+    if (finding.check == "frontend" || finding.check == "graph")
+      finding.remedy.advice = redactor.text(finding.remedy.advice);
+  }
 }
 
 void replace_kubectl(const std::string& logs_command, Remedy& remedy) {

@@ -32,6 +32,7 @@ struct ModelFacts {
   Listing events = {};             // if a pod is not ready: core/v1 Warnings about its pods
   std::map<std::string, Result<WorkerProbe>> probes = {};  // by pod
   std::vector<view::Attention> attention = {};  // of a view of the base model; the caller sets it
+  std::string unasked_frontend = {};            // It comes from the same view.
   Listing weights_pods = {};                    // the namespace's pods with managed weights
 };
 

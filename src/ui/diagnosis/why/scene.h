@@ -11,11 +11,12 @@
 #include "kube/pod.h"
 #include "ui/diagnosis/why/facts.h"
 #include "ui/diagnosis/why/workload.h"
+#include "ui/view/pod_start.h"
 
 namespace dynamod::diagnosis {
 
 // Without progress for this long, waiting is unlikely to help.
-inline constexpr Duration kPatience = std::chrono::minutes(5);
+inline constexpr Duration kPatience = view::kUsualStartMax;
 
 // Those of `pods` that serve `base_model` and are not terminating.
 [[nodiscard]] std::vector<kube::Pod> workers_of(const std::string& base_model,

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "adapter/secrets/source_secret.h"
+#include "kinds/worker/worker_port.h"
 #include "protocol/lora/source_uri.h"
 #include "ui/diagnosis/why/status_message.h"
 
@@ -206,8 +207,18 @@ Remedy change_source(const Scene& scene, const Problem& problem, std::string adv
 Remedy source_not_found(const Scene& scene, const Problem& problem) {
   const std::string uri = source_of(scene, problem).uri;
   std::string advice = "There is no adapter at the URI. Upload it there, or correct the URI.";
-  if (uri.starts_with("file://"))
+  const auto has_sidecar = [](const kube::Pod& pod) {
+    return std::ranges::any_of(pod.spec.init_containers, kinds::is_agent) ||
+           (pod.spec.containers.size() > 1 &&
+            std::ranges::any_of(pod.spec.containers, kinds::is_agent));
+  };
+  if (uri.starts_with("file://") && std::ranges::any_of(scene.workers, has_sidecar)) {
+    advice =
+        "The agent finds no adapter in that directory. If the engine's container has it, mount "
+        "the same volume in the container dynamod-agent. Otherwise correct the URI.";
+  } else if (uri.starts_with("file://")) {
     advice += " The directory must exist in every worker's container.";
+  }
   if (uri.starts_with("hf://"))
     advice += " Hugging Face also hides a private repository from a token without access to it.";
   if (const std::string hint = lora::source_uri_advice(uri); !hint.empty())

@@ -14,6 +14,7 @@ const SUBJECTS = {
   Worker: "worker",
   Model: "model",
   Tenant: "tenant",
+  Graph: "graph",
 };
 
 export function AttentionCard({ fleet, isLive }: { fleet: Fleet; isLive: boolean }) {
@@ -64,6 +65,7 @@ function Item({ item, qualified }: { item: Attention; qualified: boolean }) {
     Gateway: undefined,
     Operator: undefined,
     Tenant: undefined,
+    Graph: undefined,
   }[item.subject];
   const name = qualified ? keyOf(item) : item.name;
   return (

@@ -99,6 +99,7 @@ nav:
       - Requests:
           - Gateway: reference/gateway.md
           - In front of Dynamo: reference/dynamo-gateway.md
+          - Generations of workers: reference/generations.md
           - Routing: reference/routing.md
           - Failing workers: reference/failures.md
           - Overload: reference/overload.md

@@ -10,10 +10,12 @@ from typing import NamedTuple
 from judge import LATE_SECONDS, Finding, Rule
 from record import End
 from table import DYNAMO, PLAIN, Asked, Clients, Engine, Entry, Event, Roles, Router, SoakEvent
-from weights import MIXED_WEIGHTS
+from weights import BASE, MIXED_WEIGHTS
 
 CALL = Rule.REQUEST, Rule.PUBLISHING
 KILLS = Event.KILL_ENGINE, Event.KILL_AGENT
+EDITS = Event.EDIT_ONE_ROLE, Event.EDIT_ALL_ROLES
+NEW_WORKERS = *EDITS, Event.SCALE_UP, Event.SCALE_DOWN, Event.SCALE_TO_ZERO, Event.KILL_ENGINE
 API_OUTAGES = Event.API_DOWN, Event.KILL_OPERATOR
 SICKNESS = Event.WORKER_FAILS, Event.WORKER_HANGS
 # A busy machine may add this much to a time that the manual states.
@@ -34,6 +36,19 @@ def _meets_sick_dynamo_worker(it, seconds):
     """A pin saves a request that fails, but not one that hangs."""
     is_saved = it.has(Event.WORKER_FAILS) and _can_be_pinned(it)
     return it.has(Rule.REQUEST) and it.is_during(*SICKNESS, first=seconds) and not is_saved
+
+
+def _is_base_for_adapter(it):
+    return it.has(Engine.OLDEST_DYNAMO, Rule.WEIGHTS, (BASE, MIXED_WEIGHTS))
+
+
+def _meets_worker_without_adapter(it):
+    """Even an `All` adapter is missing on some workers while it is updated, or while they start."""
+    prefills_anywhere = it.has(Roles.PREFILL_DECODE, Router.ROUND_ROBIN) and (
+        not it.has((Asked.BASE, Asked.ALL)) or (it.has(Asked.ALL) and (it.meets_command or it.has(Event.STORE_DOWN)))
+    )
+    is_symptom = it.has(Rule.REQUEST, 400) or it.has(Rule.UNNAMED) or _is_base_for_adapter(it)
+    return is_symptom and (prefills_anywhere or it.has(NEW_WORKERS))
 
 
 EXCUSES = [
@@ -110,7 +125,34 @@ EXCUSES = [
         "With Kubernetes discovery, a worker announces each adapter through the API server, so loads fail while that is down.",
         lambda it: it.has(Rule.REQUEST, DYNAMO, Asked.ON_DEMAND, "LoadFailed") and it.is_during(*API_OUTAGES),
     ),
+    # These apply to a gateway of the previous release, in front of Dynamo.
+    Excuse(
+        "upgrading.md",
+        "It lets the frontend choose a worker that lacks the adapter",
+        lambda it: it.has(Entry.OLD_GATEWAY, DYNAMO) and _meets_worker_without_adapter(it),
+    ),
+    Excuse(
+        "upgrading.md",
+        "It passes on the errors of a frontend that is stopping or lacks workers.",
+        lambda it: (
+            it.has(Rule.REQUEST, Entry.OLD_GATEWAY, DYNAMO, (404, 500, 503))
+            and (it.has(Event.RESTART_FRONTEND, 503) or it.is_during(Event.SCALE_TO_ZERO, after=2))
+        ),
+    ),
+    Excuse(
+        "upgrading.md",
+        "It may load an `OnDemand` adapter or a canary on workers of different generations.",
+        lambda it: (
+            it.has(Rule.REQUEST, Entry.OLD_GATEWAY, Roles.PREFILL_DECODE, EDITS)
+            and it.has((Asked.ON_DEMAND, Asked.CANARY), (503, End.ANSWERED))
+        ),
+    ),
     # These apply without a gateway.
+    Excuse(
+        "reference/dynamo-gateway.md",
+        "Without a gateway, the base model can then answer for an adapter while its copies move or reload.",
+        lambda it: it.has(Entry.NO_GATEWAY) and _is_base_for_adapter(it) and (it.has(NEW_WORKERS) or it.meets_command),
+    ),
     Excuse(
         "reference/failures.md",
         "Without a gateway, no request is held or repeated: one that reaches a pod that is failing or stopping fails with it. "

@@ -110,6 +110,12 @@ class Fleet(Up):
         port = 30000 if (kind, self.shape.engine) == ("worker", Engine.SGLANG) else 8000
         return [(pod.address, port) for pod in self.pods(kind) if pod.serves]
 
+    def start(self, *arguments):
+        """Other fleets' pods must not starve the control plane. Only root may raise the priority of its session."""
+        super().start(*arguments)
+        with suppress(OSError), open(f"/proc/{self.process.pid}/autogroup", "w") as session:
+            session.write("-10")
+
     def plugin(self, *words, should_succeed=True, seconds=COMMAND_SECONDS):
         """Runs and records a command of `kubectl dynamo`. Returns whether it has succeeded."""
         began = self.record.now()
@@ -134,7 +140,9 @@ class Fleet(Up):
     def _run_plugin(self, words, seconds):
         command = [DYNAMOD, "kubectl", *words]
         try:
-            done = subprocess.run(command, env=self.environment(), text=True, capture_output=True, timeout=seconds)
+            done = subprocess.run(
+                command, env=self.environment(), text=True, capture_output=True, timeout=seconds, start_new_session=True
+            )
         except subprocess.TimeoutExpired:
             return None, ""
         return done.returncode, done.stderr if done.returncode else done.stdout

@@ -33,6 +33,7 @@ def run_isolated(directory, shape, function, *arguments):
 
 def _run_task(directory):
     namespace.enter()
+    os.setsid()  # Linux shares the CPUs among sessions, and each pod has its own.
     shape, function, arguments = pickle.loads((directory / "task.pickle").read_bytes())
     record = Record(shape)
     try:

@@ -4,7 +4,6 @@
 #include "base/document/json_fields.h"
 #include "base/system/files.h"
 #include "controllers/graph/apply/documents.h"
-#include "controllers/graph/generations/generation_plan.h"
 #include "controllers/graph/operator_fixture.h"
 #include "controllers/graph/render/render_fixture.h"
 
@@ -105,10 +104,7 @@ TEST_F(GraphOperatorTest, MakesWhatStockManifestsNeedAndThenWritesNothing) {
     apply(make_real_files()->read("testdata/" + manifest).value());
     kinds::DynamoGraphDeployment graph = graph_of(manifest);
     graph.metadata.ns = "default";
-    ObservedGraph absent{.components = inherited_components(graph)};
-    absent.states.resize(absent.components.size());
-    const Generation first = plan_generation(graph, absent, {}).generation;
-    for (Wanted& object : all_objects(graph, first)) wanted.push_back(std::move(object));
+    for (Wanted& object : objects_of_new_graph(graph)) wanted.push_back(std::move(object));
   }
   run(std::chrono::seconds(30));
   for (const Wanted& object : wanted) {

@@ -1,6 +1,7 @@
 """Dynamo's stock manifests in both versions: a real API server takes them, and all that the operator makes of them."""
 
 import json
+import re
 import subprocess
 from collections.abc import Iterator
 
@@ -14,6 +15,7 @@ from harness.paths import REPOSITORY
 _MANIFESTS = REPOSITORY / "src" / "controllers" / "graph" / "testdata" / "stock"
 _NAMESPACE = "demo"  # of the committed objects
 _SOURCE = "dynamod.dev/source"  # a hash of what the user wrote, and here of the server's defaults too
+_SUFFIX = re.compile("d0d0[0-9a-f]{4}")  # Its last digits come from that hash.
 
 
 @pytest.mark.parametrize("version", ["v1beta1", "v1alpha1"])
@@ -61,4 +63,6 @@ def missing(wanted, live, path: str) -> list[str]:
                 for text in missing(value, live.get(name), f"{path}.{name}")]
     if isinstance(wanted, list) and isinstance(live, list) and len(wanted) == len(live):
         return [text for i, value in enumerate(wanted) for text in missing(value, live[i], f"{path}[{i}]")]
+    if all(_SUFFIX.fullmatch(str(value)) for value in (wanted, live)):
+        return []
     return [] if wanted == live or (live is None and not wanted) else [f"{path}: {live} instead of {wanted}"]

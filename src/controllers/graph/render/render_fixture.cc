@@ -8,6 +8,7 @@
 #include "base/system/files.h"
 #include "controllers/graph/apply/ownership.h"
 #include "controllers/graph/gateway/render_gateway.h"
+#include "controllers/graph/generations/generation_plan.h"
 #include "controllers/graph/render/accounts.h"
 #include "controllers/graph/render/render_component.h"
 #include "kinds/conversion/conversion.h"
@@ -52,6 +53,12 @@ std::vector<Wanted> all_objects(const kinds::DynamoGraphDeployment& graph,
     std::ranges::move(gateway_account(plan->key, plan->args.publishes()), std::back_inserter(objects));
   }
   return objects;
+}
+
+std::vector<Wanted> objects_of_new_graph(const kinds::DynamoGraphDeployment& graph) {
+  ObservedGraph absent{.components = inherited_components(graph)};
+  absent.states.resize(absent.components.size());
+  return all_objects(graph, plan_generation(graph, absent, {}).generation);
 }
 
 }  // namespace dynamod::controllers::graph

@@ -37,4 +37,7 @@ inline constexpr const char* kStockManifests[] = {"diffusers",
 [[nodiscard]] std::vector<Wanted> all_objects(const kinds::DynamoGraphDeployment& graph,
                                               const Generation& generation = {});
 
+// Likewise, with the generation that the controller gives a new graph.
+[[nodiscard]] std::vector<Wanted> objects_of_new_graph(const kinds::DynamoGraphDeployment& graph);
+
 }  // namespace dynamod::controllers::graph

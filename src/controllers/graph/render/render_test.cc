@@ -19,7 +19,7 @@ std::string manifest_text(const kinds::DynamoGraphDeployment& graph) {
     for (const Addition& addition : component.additions)
       text += "# " + addition.reason + ": " + addition.message + "\n";
   }
-  for (const Wanted& wanted : all_objects(graph))
+  for (const Wanted& wanted : objects_of_new_graph(graph))
     text += "---\n" + testing::short_yaml(wanted.object);
   return text;
 }

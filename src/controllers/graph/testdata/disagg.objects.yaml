@@ -47,7 +47,7 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: disagg
     nvidia.com/dynamo-namespace: demo-disagg
-  annotations: {dynamod.dev/source: 9ba69c5e572f831a}
+  annotations: {dynamod.dev/source: 9ba69c5e572f831a, dynamod.dev/worker-suffix: d0d0db4e}
 spec:
   backendFramework: vllm
   name: Frontend
@@ -55,6 +55,7 @@ spec:
   podTemplate:
     spec:
       containers: [{name: main, image: "example.test/vllm-runtime:1.3.0", env: [{name: HF_HOME, value: /cache}]}]
+    metadata: {annotations: {dynamod.dev/namespace-scope: minted}}
   replicas: 1
 ---
 apiVersion: apps/v1
@@ -66,6 +67,7 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: disagg
     nvidia.com/dynamo-namespace: demo-disagg
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector: {matchLabels: {nvidia.com/selector: disagg-frontend}}
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 25%, maxUnavailable: 25%}}
@@ -80,6 +82,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-disagg
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: disagg-frontend
+      annotations: {dynamod.dev/namespace-scope: minted}
     spec:
       containers:
       - name: main
@@ -95,6 +98,7 @@ spec:
         - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
         - {name: DYNAMO_PORT, value: "8000"}
         - {name: DYN_HTTP_PORT, value: "8000"}
+        - {name: DYN_NAMESPACE_PREFIX, value: demo-disagg-d0d0}
         - {name: HF_HOME, value: /cache}
         command: [python3]
         args: [-m, dynamo.frontend]
@@ -131,6 +135,7 @@ metadata:
     nvidia.com/dynamo-discovery-enabled: "true"
     nvidia.com/dynamo-graph-deployment-name: disagg
     nvidia.com/dynamo-namespace: demo-disagg
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector:
     nvidia.com/dynamo-component: Frontend
@@ -147,7 +152,7 @@ metadata:
     nvidia.com/dynamo-component: Prefill
     nvidia.com/dynamo-graph-deployment-name: disagg
     nvidia.com/dynamo-namespace: demo-disagg
-  annotations: {dynamod.dev/source: 40995ad49a1732dc}
+  annotations: {dynamod.dev/source: f1f542e3c0fd5d8b, dynamod.dev/worker-suffix: d0d0db4e}
 spec:
   backendFramework: vllm
   name: Prefill
@@ -186,8 +191,10 @@ spec:
         nvidia.com/dynamo-graph-deployment-name: disagg
         nvidia.com/dynamo-namespace: demo-disagg
         nvidia.com/dynamo-sub-component-type: prefill
+        nvidia.com/dynamo-worker-hash: d0d0db4e
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: disagg-prefill
+      annotations: {dynamod.dev/source: f1f542e3c0fd5d8b}
     spec:
       containers:
       - name: main
@@ -212,6 +219,7 @@ spec:
         - {name: NIXL_TELEMETRY_ENABLE, value: "n"}
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
+        - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d0db4e}
         - {name: HF_HOME, value: /cache}
         livenessProbe:
           httpGet: {path: /live, port: system, scheme: HTTP}
@@ -268,7 +276,7 @@ metadata:
     nvidia.com/dynamo-component: Decode
     nvidia.com/dynamo-graph-deployment-name: disagg
     nvidia.com/dynamo-namespace: demo-disagg
-  annotations: {dynamod.dev/source: 8e9c76643c802344}
+  annotations: {dynamod.dev/source: d719f30f7c7a0656, dynamod.dev/worker-suffix: d0d0db4e}
 spec:
   backendFramework: vllm
   name: Decode
@@ -307,8 +315,10 @@ spec:
         nvidia.com/dynamo-graph-deployment-name: disagg
         nvidia.com/dynamo-namespace: demo-disagg
         nvidia.com/dynamo-sub-component-type: decode
+        nvidia.com/dynamo-worker-hash: d0d0db4e
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: disagg-decode
+      annotations: {dynamod.dev/source: d719f30f7c7a0656}
     spec:
       containers:
       - name: main
@@ -333,6 +343,7 @@ spec:
         - {name: NIXL_TELEMETRY_ENABLE, value: "n"}
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
+        - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d0db4e}
         - {name: HF_HOME, value: /cache}
         livenessProbe:
           httpGet: {path: /live, port: system, scheme: HTTP}

@@ -51,7 +51,7 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: fleet
     nvidia.com/dynamo-namespace: demo-fleet
-  annotations: {dynamod.dev/source: e35859aa633f25af}
+  annotations: {dynamod.dev/source: e35859aa633f25af, dynamod.dev/worker-suffix: d0d0236a}
 spec:
   backendFramework: vllm
   name: Frontend
@@ -62,6 +62,7 @@ spec:
       - name: main
         image: "nvcr.io/nvidia/ai-dynamo/vllm-runtime:1.6.1"
         env: [{name: DYN_LORA_ENABLED, value: "true"}]
+    metadata: {annotations: {dynamod.dev/namespace-scope: generations}}
   replicas: 1
 ---
 apiVersion: apps/v1
@@ -73,6 +74,7 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: fleet
     nvidia.com/dynamo-namespace: demo-fleet
+  annotations: {dynamod.dev/namespace-scope: generations}
 spec:
   selector: {matchLabels: {nvidia.com/selector: fleet-frontend}}
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 25%, maxUnavailable: 25%}}
@@ -87,6 +89,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-fleet
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: fleet-frontend
+      annotations: {dynamod.dev/namespace-scope: generations}
     spec:
       containers:
       - name: main
@@ -102,6 +105,8 @@ spec:
         - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
         - {name: DYNAMO_PORT, value: "8000"}
         - {name: DYN_HTTP_PORT, value: "8000"}
+        - {name: DYN_NAMESPACE_PREFIX, value: demo-fleet}
+        - {name: DYN_NAMESPACE_PREFIX_STRICT, value: "true"}
         - {name: DYN_LORA_ENABLED, value: "true"}
         - {name: DYN_LORA_ALLOCATION_ENABLED, value: "false"}
         command: [python3]
@@ -139,6 +144,7 @@ metadata:
     nvidia.com/dynamo-discovery-enabled: "true"
     nvidia.com/dynamo-graph-deployment-name: fleet
     nvidia.com/dynamo-namespace: demo-fleet
+  annotations: {dynamod.dev/namespace-scope: generations}
 spec:
   selector:
     nvidia.com/dynamo-component: Frontend
@@ -155,7 +161,7 @@ metadata:
     nvidia.com/dynamo-component: Worker
     nvidia.com/dynamo-graph-deployment-name: fleet
     nvidia.com/dynamo-namespace: demo-fleet
-  annotations: {dynamod.dev/source: 781d16448a9368cc}
+  annotations: {dynamod.dev/source: 887b9c2f26d87dba, dynamod.dev/worker-suffix: d0d0236a}
 spec:
   backendFramework: vllm
   name: Worker
@@ -202,12 +208,14 @@ spec:
         nvidia.com/dynamo-discovery-enabled: "true"
         nvidia.com/dynamo-graph-deployment-name: fleet
         nvidia.com/dynamo-namespace: demo-fleet
+        nvidia.com/dynamo-worker-hash: d0d0236a
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: fleet-worker
       annotations:
         dynamod.dev/gateway: "true"
         dynamod.dev/gateway-accounts: fleet-gateway
         nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B
+        dynamod.dev/source: 887b9c2f26d87dba
     spec:
       containers:
       - name: main
@@ -232,6 +240,7 @@ spec:
         - {name: NIXL_TELEMETRY_ENABLE, value: "n"}
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
+        - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d0236a}
         - {name: DYN_LORA_ENABLED, value: "true"}
         volumeMounts: [{name: dynamod-adapters, mountPath: /dynamod/adapters}, {name: shared-memory, mountPath: /dev/shm}]
         livenessProbe:

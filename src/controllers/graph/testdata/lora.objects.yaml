@@ -49,7 +49,7 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: lora
     nvidia.com/dynamo-namespace: demo-lora
-  annotations: {dynamod.dev/source: 2b5d299b65eaf4f5}
+  annotations: {dynamod.dev/source: 2b5d299b65eaf4f5, dynamod.dev/worker-suffix: d0d031b2}
 spec:
   backendFramework: vllm
   name: Frontend
@@ -58,6 +58,7 @@ spec:
     spec:
       containers:
       - {name: main, image: "example.test/vllm-runtime:1.3.0", env: [{name: DYN_LORA_ENABLED, value: "true"}]}
+    metadata: {annotations: {dynamod.dev/namespace-scope: minted}}
   replicas: 1
 ---
 apiVersion: apps/v1
@@ -69,6 +70,7 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: lora
     nvidia.com/dynamo-namespace: demo-lora
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector: {matchLabels: {nvidia.com/selector: lora-frontend}}
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 25%, maxUnavailable: 25%}}
@@ -83,6 +85,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-lora
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: lora-frontend
+      annotations: {dynamod.dev/namespace-scope: minted}
     spec:
       containers:
       - name: main
@@ -98,6 +101,7 @@ spec:
         - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
         - {name: DYNAMO_PORT, value: "8000"}
         - {name: DYN_HTTP_PORT, value: "8000"}
+        - {name: DYN_NAMESPACE_PREFIX, value: demo-lora-d0d0}
         - {name: DYN_LORA_ENABLED, value: "true"}
         - {name: DYN_LORA_ALLOCATION_ENABLED, value: "false"}
         command: [python3]
@@ -135,6 +139,7 @@ metadata:
     nvidia.com/dynamo-discovery-enabled: "true"
     nvidia.com/dynamo-graph-deployment-name: lora
     nvidia.com/dynamo-namespace: demo-lora
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector:
     nvidia.com/dynamo-component: Frontend
@@ -151,7 +156,7 @@ metadata:
     nvidia.com/dynamo-component: VllmWorker
     nvidia.com/dynamo-graph-deployment-name: lora
     nvidia.com/dynamo-namespace: demo-lora
-  annotations: {dynamod.dev/source: bc51105981a7644a}
+  annotations: {dynamod.dev/source: 39d807886aa72b81, dynamod.dev/worker-suffix: d0d031b2}
 spec:
   backendFramework: vllm
   name: VllmWorker
@@ -196,9 +201,10 @@ spec:
         nvidia.com/dynamo-discovery-enabled: "true"
         nvidia.com/dynamo-graph-deployment-name: lora
         nvidia.com/dynamo-namespace: demo-lora
+        nvidia.com/dynamo-worker-hash: d0d031b2
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: lora-vllmworker
-      annotations: {nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B}
+      annotations: {nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B, dynamod.dev/source: 39d807886aa72b81}
     spec:
       containers:
       - name: main
@@ -223,6 +229,7 @@ spec:
         - {name: NIXL_TELEMETRY_ENABLE, value: "n"}
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
+        - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d031b2}
         - {name: DYN_LORA_ENABLED, value: "true"}
         - {name: DYN_LORA_PATH, value: /tmp/loras}
         - {name: AWS_ENDPOINT, value: "http://minio:9000"}

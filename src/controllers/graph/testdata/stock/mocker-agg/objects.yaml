@@ -47,11 +47,13 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: mocker-agg
     nvidia.com/dynamo-namespace: demo-mocker-agg
-  annotations: {dynamod.dev/source: 3cb84aee6a7bd09e}
+  annotations: {dynamod.dev/source: 3cb84aee6a7bd09e, dynamod.dev/worker-suffix: d0d001c6}
 spec:
   name: Frontend
   type: frontend
-  podTemplate: {spec: {containers: [{name: main, image: "nvcr.io/nvidia/ai-dynamo/dynamo-planner:1.5.0"}]}}
+  podTemplate:
+    spec: {containers: [{name: main, image: "nvcr.io/nvidia/ai-dynamo/dynamo-planner:1.5.0"}]}
+    metadata: {annotations: {dynamod.dev/namespace-scope: minted}}
   replicas: 1
 ---
 apiVersion: apps/v1
@@ -63,6 +65,7 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: mocker-agg
     nvidia.com/dynamo-namespace: demo-mocker-agg
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector: {matchLabels: {nvidia.com/selector: mocker-agg-frontend}}
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 25%, maxUnavailable: 25%}}
@@ -77,6 +80,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-mocker-agg
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: mocker-agg-frontend
+      annotations: {dynamod.dev/namespace-scope: minted}
     spec:
       containers:
       - name: main
@@ -107,6 +111,7 @@ spec:
         - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
         - {name: DYNAMO_PORT, value: "8000"}
         - {name: DYN_HTTP_PORT, value: "8000"}
+        - {name: DYN_NAMESPACE_PREFIX, value: demo-mocker-agg-d0d0}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
@@ -127,6 +132,7 @@ metadata:
     nvidia.com/dynamo-discovery-enabled: "true"
     nvidia.com/dynamo-graph-deployment-name: mocker-agg
     nvidia.com/dynamo-namespace: demo-mocker-agg
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector:
     nvidia.com/dynamo-component: Frontend
@@ -143,7 +149,7 @@ metadata:
     nvidia.com/dynamo-component: decode
     nvidia.com/dynamo-graph-deployment-name: mocker-agg
     nvidia.com/dynamo-namespace: demo-mocker-agg
-  annotations: {dynamod.dev/source: dca2f07b23bb99cb}
+  annotations: {dynamod.dev/source: 896da55af598ea84, dynamod.dev/worker-suffix: d0d001c6}
 spec:
   name: decode
   type: decode
@@ -187,8 +193,10 @@ spec:
         nvidia.com/dynamo-graph-deployment-name: mocker-agg
         nvidia.com/dynamo-namespace: demo-mocker-agg
         nvidia.com/dynamo-sub-component-type: decode
+        nvidia.com/dynamo-worker-hash: d0d001c6
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: mocker-agg-decode
+      annotations: {dynamod.dev/source: 896da55af598ea84}
     spec:
       containers:
       - name: main
@@ -238,6 +246,7 @@ spec:
         - {name: NIXL_TELEMETRY_ENABLE, value: "n"}
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
+        - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d001c6}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]

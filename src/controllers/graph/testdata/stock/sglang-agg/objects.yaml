@@ -47,12 +47,14 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: sglang-agg
     nvidia.com/dynamo-namespace: demo-sglang-agg
-  annotations: {dynamod.dev/source: b1bb60bf9bec5d7c}
+  annotations: {dynamod.dev/source: b1bb60bf9bec5d7c, dynamod.dev/worker-suffix: d0d0873f}
 spec:
   backendFramework: sglang
   name: Frontend
   type: frontend
-  podTemplate: {spec: {containers: [{name: main, image: "nvcr.io/nvidia/ai-dynamo/sglang-runtime:1.3.1"}]}}
+  podTemplate:
+    spec: {containers: [{name: main, image: "nvcr.io/nvidia/ai-dynamo/sglang-runtime:1.3.1"}]}
+    metadata: {annotations: {dynamod.dev/namespace-scope: minted}}
   replicas: 1
 ---
 apiVersion: apps/v1
@@ -64,6 +66,7 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: sglang-agg
     nvidia.com/dynamo-namespace: demo-sglang-agg
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector: {matchLabels: {nvidia.com/selector: sglang-agg-frontend}}
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 25%, maxUnavailable: 25%}}
@@ -78,6 +81,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-sglang-agg
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: sglang-agg-frontend
+      annotations: {dynamod.dev/namespace-scope: minted}
     spec:
       containers:
       - name: main
@@ -108,6 +112,7 @@ spec:
         - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
         - {name: DYNAMO_PORT, value: "8000"}
         - {name: DYN_HTTP_PORT, value: "8000"}
+        - {name: DYN_NAMESPACE_PREFIX, value: demo-sglang-agg-d0d0}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
@@ -128,6 +133,7 @@ metadata:
     nvidia.com/dynamo-discovery-enabled: "true"
     nvidia.com/dynamo-graph-deployment-name: sglang-agg
     nvidia.com/dynamo-namespace: demo-sglang-agg
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector:
     nvidia.com/dynamo-component: Frontend
@@ -144,7 +150,7 @@ metadata:
     nvidia.com/dynamo-component: decode
     nvidia.com/dynamo-graph-deployment-name: sglang-agg
     nvidia.com/dynamo-namespace: demo-sglang-agg
-  annotations: {dynamod.dev/source: d9d98f470225cd48}
+  annotations: {dynamod.dev/source: 11127abe36d79431, dynamod.dev/worker-suffix: d0d0873f}
 spec:
   backendFramework: sglang
   name: decode
@@ -182,8 +188,10 @@ spec:
         nvidia.com/dynamo-discovery-enabled: "true"
         nvidia.com/dynamo-graph-deployment-name: sglang-agg
         nvidia.com/dynamo-namespace: demo-sglang-agg
+        nvidia.com/dynamo-worker-hash: d0d0873f
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: sglang-agg-decode
+      annotations: {dynamod.dev/source: 11127abe36d79431}
     spec:
       containers:
       - name: main
@@ -228,6 +236,7 @@ spec:
         - {name: NIXL_TELEMETRY_ENABLE, value: "n"}
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
+        - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d0873f}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]

@@ -47,12 +47,14 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: sglang-disagg
     nvidia.com/dynamo-namespace: demo-sglang-disagg
-  annotations: {dynamod.dev/source: b1bb60bf9bec5d7c}
+  annotations: {dynamod.dev/source: b1bb60bf9bec5d7c, dynamod.dev/worker-suffix: d0d033a6}
 spec:
   backendFramework: sglang
   name: Frontend
   type: frontend
-  podTemplate: {spec: {containers: [{name: main, image: "nvcr.io/nvidia/ai-dynamo/sglang-runtime:1.3.1"}]}}
+  podTemplate:
+    spec: {containers: [{name: main, image: "nvcr.io/nvidia/ai-dynamo/sglang-runtime:1.3.1"}]}
+    metadata: {annotations: {dynamod.dev/namespace-scope: minted}}
   replicas: 1
 ---
 apiVersion: apps/v1
@@ -64,6 +66,7 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: sglang-disagg
     nvidia.com/dynamo-namespace: demo-sglang-disagg
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector: {matchLabels: {nvidia.com/selector: sglang-disagg-frontend}}
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 25%, maxUnavailable: 25%}}
@@ -78,6 +81,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-sglang-disagg
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: sglang-disagg-frontend
+      annotations: {dynamod.dev/namespace-scope: minted}
     spec:
       containers:
       - name: main
@@ -108,6 +112,7 @@ spec:
         - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
         - {name: DYNAMO_PORT, value: "8000"}
         - {name: DYN_HTTP_PORT, value: "8000"}
+        - {name: DYN_NAMESPACE_PREFIX, value: demo-sglang-disagg-d0d0}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
@@ -128,6 +133,7 @@ metadata:
     nvidia.com/dynamo-discovery-enabled: "true"
     nvidia.com/dynamo-graph-deployment-name: sglang-disagg
     nvidia.com/dynamo-namespace: demo-sglang-disagg
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector:
     nvidia.com/dynamo-component: Frontend
@@ -144,7 +150,7 @@ metadata:
     nvidia.com/dynamo-component: decode
     nvidia.com/dynamo-graph-deployment-name: sglang-disagg
     nvidia.com/dynamo-namespace: demo-sglang-disagg
-  annotations: {dynamod.dev/source: dc8172519c9c5cff}
+  annotations: {dynamod.dev/source: 4edb1e799a9bb016, dynamod.dev/worker-suffix: d0d033a6}
 spec:
   backendFramework: sglang
   name: decode
@@ -191,8 +197,10 @@ spec:
         nvidia.com/dynamo-graph-deployment-name: sglang-disagg
         nvidia.com/dynamo-namespace: demo-sglang-disagg
         nvidia.com/dynamo-sub-component-type: decode
+        nvidia.com/dynamo-worker-hash: d0d033a6
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: sglang-disagg-decode
+      annotations: {dynamod.dev/source: 4edb1e799a9bb016}
     spec:
       containers:
       - name: main
@@ -244,6 +252,7 @@ spec:
         - {name: NIXL_TELEMETRY_ENABLE, value: "n"}
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
+        - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d033a6}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
@@ -281,7 +290,7 @@ metadata:
     nvidia.com/dynamo-component: prefill
     nvidia.com/dynamo-graph-deployment-name: sglang-disagg
     nvidia.com/dynamo-namespace: demo-sglang-disagg
-  annotations: {dynamod.dev/source: 2ff8177e84892c2c}
+  annotations: {dynamod.dev/source: 427033c1acb0f573, dynamod.dev/worker-suffix: d0d033a6}
 spec:
   backendFramework: sglang
   name: prefill
@@ -328,8 +337,10 @@ spec:
         nvidia.com/dynamo-graph-deployment-name: sglang-disagg
         nvidia.com/dynamo-namespace: demo-sglang-disagg
         nvidia.com/dynamo-sub-component-type: prefill
+        nvidia.com/dynamo-worker-hash: d0d033a6
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: sglang-disagg-prefill
+      annotations: {dynamod.dev/source: 427033c1acb0f573}
     spec:
       containers:
       - name: main
@@ -381,6 +392,7 @@ spec:
         - {name: NIXL_TELEMETRY_ENABLE, value: "n"}
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
+        - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d033a6}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]

@@ -47,12 +47,14 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: trtllm-agg
     nvidia.com/dynamo-namespace: demo-trtllm-agg
-  annotations: {dynamod.dev/source: 22b7eb24cd4e03fb}
+  annotations: {dynamod.dev/source: 22b7eb24cd4e03fb, dynamod.dev/worker-suffix: d0d0ef5b}
 spec:
   backendFramework: trtllm
   name: Frontend
   type: frontend
-  podTemplate: {spec: {containers: [{name: main, image: "nvcr.io/nvidia/ai-dynamo/tensorrtllm-runtime:1.3.1"}]}}
+  podTemplate:
+    spec: {containers: [{name: main, image: "nvcr.io/nvidia/ai-dynamo/tensorrtllm-runtime:1.3.1"}]}
+    metadata: {annotations: {dynamod.dev/namespace-scope: minted}}
   replicas: 1
 ---
 apiVersion: apps/v1
@@ -64,6 +66,7 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: trtllm-agg
     nvidia.com/dynamo-namespace: demo-trtllm-agg
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector: {matchLabels: {nvidia.com/selector: trtllm-agg-frontend}}
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 25%, maxUnavailable: 25%}}
@@ -78,6 +81,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-trtllm-agg
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: trtllm-agg-frontend
+      annotations: {dynamod.dev/namespace-scope: minted}
     spec:
       containers:
       - name: main
@@ -108,6 +112,7 @@ spec:
         - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
         - {name: DYNAMO_PORT, value: "8000"}
         - {name: DYN_HTTP_PORT, value: "8000"}
+        - {name: DYN_NAMESPACE_PREFIX, value: demo-trtllm-agg-d0d0}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
@@ -128,6 +133,7 @@ metadata:
     nvidia.com/dynamo-discovery-enabled: "true"
     nvidia.com/dynamo-graph-deployment-name: trtllm-agg
     nvidia.com/dynamo-namespace: demo-trtllm-agg
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector:
     nvidia.com/dynamo-component: Frontend
@@ -144,7 +150,7 @@ metadata:
     nvidia.com/dynamo-component: TRTLLMWorker
     nvidia.com/dynamo-graph-deployment-name: trtllm-agg
     nvidia.com/dynamo-namespace: demo-trtllm-agg
-  annotations: {dynamod.dev/source: 0c043da3693e02d4}
+  annotations: {dynamod.dev/source: 64d5bc5e21901246, dynamod.dev/worker-suffix: d0d0ef5b}
 spec:
   backendFramework: trtllm
   name: TRTLLMWorker
@@ -183,8 +189,10 @@ spec:
         nvidia.com/dynamo-discovery-enabled: "true"
         nvidia.com/dynamo-graph-deployment-name: trtllm-agg
         nvidia.com/dynamo-namespace: demo-trtllm-agg
+        nvidia.com/dynamo-worker-hash: d0d0ef5b
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: trtllm-agg-trtllmworker
+      annotations: {dynamod.dev/source: 64d5bc5e21901246}
     spec:
       containers:
       - name: main
@@ -231,6 +239,7 @@ spec:
         - {name: NIXL_TELEMETRY_ENABLE, value: "n"}
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
+        - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d0ef5b}
         terminationMessagePolicy: FallbackToLogsOnError
       volumes:
       - {name: nvidia-config, configMap: {name: nvidia-config}}

@@ -94,7 +94,7 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: trtllm-disagg-planner
     nvidia.com/dynamo-namespace: demo-trtllm-disagg-planner
-  annotations: {dynamod.dev/source: 8f608fb9d1745044}
+  annotations: {dynamod.dev/source: 8f608fb9d1745044, dynamod.dev/worker-suffix: d0d07c91}
 spec:
   backendFramework: trtllm
   name: Frontend
@@ -106,6 +106,7 @@ spec:
         image: "nvcr.io/nvidia/ai-dynamo/tensorrtllm-runtime:1.3.1"
         command: [python3]
         args: [-m, dynamo.frontend, --http-port, "8000", --router-mode, kv, --no-kv-events]
+    metadata: {annotations: {dynamod.dev/namespace-scope: minted}}
   replicas: 1
 ---
 apiVersion: apps/v1
@@ -117,6 +118,7 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: trtllm-disagg-planner
     nvidia.com/dynamo-namespace: demo-trtllm-disagg-planner
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector: {matchLabels: {nvidia.com/selector: trtllm-disagg-planner-frontend}}
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 25%, maxUnavailable: 25%}}
@@ -131,6 +133,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-trtllm-disagg-planner
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: trtllm-disagg-planner-frontend
+      annotations: {dynamod.dev/namespace-scope: minted}
     spec:
       containers:
       - name: main
@@ -161,6 +164,7 @@ spec:
         - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
         - {name: DYNAMO_PORT, value: "8000"}
         - {name: DYN_HTTP_PORT, value: "8000"}
+        - {name: DYN_NAMESPACE_PREFIX, value: demo-trtllm-disagg-planner-d0d0}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
@@ -181,6 +185,7 @@ metadata:
     nvidia.com/dynamo-discovery-enabled: "true"
     nvidia.com/dynamo-graph-deployment-name: trtllm-disagg-planner
     nvidia.com/dynamo-namespace: demo-trtllm-disagg-planner
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector:
     nvidia.com/dynamo-component: Frontend
@@ -309,7 +314,7 @@ metadata:
     nvidia.com/dynamo-component: TRTLLMDecodeWorker
     nvidia.com/dynamo-graph-deployment-name: trtllm-disagg-planner
     nvidia.com/dynamo-namespace: demo-trtllm-disagg-planner
-  annotations: {dynamod.dev/source: 8b723fd574865593}
+  annotations: {dynamod.dev/source: a0500c3465f80aa1, dynamod.dev/worker-suffix: d0d07c91}
 spec:
   backendFramework: trtllm
   name: TRTLLMDecodeWorker
@@ -351,8 +356,10 @@ spec:
         nvidia.com/dynamo-graph-deployment-name: trtllm-disagg-planner
         nvidia.com/dynamo-namespace: demo-trtllm-disagg-planner
         nvidia.com/dynamo-sub-component-type: decode
+        nvidia.com/dynamo-worker-hash: d0d07c91
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: trtllm-disagg-planner-trtllmdecodeworker
+      annotations: {dynamod.dev/source: a0500c3465f80aa1}
     spec:
       terminationGracePeriodSeconds: 600
       containers:
@@ -389,6 +396,7 @@ spec:
         - {name: NIXL_TELEMETRY_ENABLE, value: "n"}
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
+        - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d07c91}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
@@ -425,7 +433,7 @@ metadata:
     nvidia.com/dynamo-component: TRTLLMPrefillWorker
     nvidia.com/dynamo-graph-deployment-name: trtllm-disagg-planner
     nvidia.com/dynamo-namespace: demo-trtllm-disagg-planner
-  annotations: {dynamod.dev/source: 847a64612681f3d5}
+  annotations: {dynamod.dev/source: 442d88711bd6b8ff, dynamod.dev/worker-suffix: d0d07c91}
 spec:
   backendFramework: trtllm
   name: TRTLLMPrefillWorker
@@ -465,8 +473,10 @@ spec:
         nvidia.com/dynamo-graph-deployment-name: trtllm-disagg-planner
         nvidia.com/dynamo-namespace: demo-trtllm-disagg-planner
         nvidia.com/dynamo-sub-component-type: prefill
+        nvidia.com/dynamo-worker-hash: d0d07c91
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: trtllm-disagg-planner-trtllmprefillworker
+      annotations: {dynamod.dev/source: 442d88711bd6b8ff}
     spec:
       terminationGracePeriodSeconds: 600
       containers:
@@ -511,6 +521,7 @@ spec:
         - {name: NIXL_TELEMETRY_ENABLE, value: "n"}
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
+        - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d07c91}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]

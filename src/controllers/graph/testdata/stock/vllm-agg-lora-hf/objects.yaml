@@ -49,7 +49,7 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: vllm-agg-lora-hf
     nvidia.com/dynamo-namespace: demo-vllm-agg-lora-hf
-  annotations: {dynamod.dev/source: df16caced742b5f7}
+  annotations: {dynamod.dev/source: df16caced742b5f7, dynamod.dev/worker-suffix: d0d0f276}
 spec:
   backendFramework: vllm
   name: Frontend
@@ -60,6 +60,7 @@ spec:
       - name: main
         image: "nvcr.io/nvidia/ai-dynamo/vllm-runtime:1.3.1"
         env: [{name: DYN_LORA_ENABLED, value: "true"}]
+    metadata: {annotations: {dynamod.dev/namespace-scope: minted}}
   replicas: 1
 ---
 apiVersion: apps/v1
@@ -71,6 +72,7 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: vllm-agg-lora-hf
     nvidia.com/dynamo-namespace: demo-vllm-agg-lora-hf
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector: {matchLabels: {nvidia.com/selector: vllm-agg-lora-hf-frontend}}
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 25%, maxUnavailable: 25%}}
@@ -85,6 +87,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-vllm-agg-lora-hf
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-agg-lora-hf-frontend
+      annotations: {dynamod.dev/namespace-scope: minted}
     spec:
       containers:
       - name: main
@@ -100,6 +103,7 @@ spec:
         - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
         - {name: DYNAMO_PORT, value: "8000"}
         - {name: DYN_HTTP_PORT, value: "8000"}
+        - {name: DYN_NAMESPACE_PREFIX, value: demo-vllm-agg-lora-hf-d0d0}
         - {name: DYN_LORA_ENABLED, value: "true"}
         - {name: DYN_LORA_ALLOCATION_ENABLED, value: "false"}
         command: [python3]
@@ -137,6 +141,7 @@ metadata:
     nvidia.com/dynamo-discovery-enabled: "true"
     nvidia.com/dynamo-graph-deployment-name: vllm-agg-lora-hf
     nvidia.com/dynamo-namespace: demo-vllm-agg-lora-hf
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector:
     nvidia.com/dynamo-component: Frontend
@@ -153,7 +158,7 @@ metadata:
     nvidia.com/dynamo-component: worker
     nvidia.com/dynamo-graph-deployment-name: vllm-agg-lora-hf
     nvidia.com/dynamo-namespace: demo-vllm-agg-lora-hf
-  annotations: {dynamod.dev/source: 40f6fba867f38bc6}
+  annotations: {dynamod.dev/source: fcce9fed70c194f1, dynamod.dev/worker-suffix: d0d0f276}
 spec:
   backendFramework: vllm
   name: worker
@@ -197,9 +202,10 @@ spec:
         nvidia.com/dynamo-graph-deployment-name: vllm-agg-lora-hf
         nvidia.com/dynamo-namespace: demo-vllm-agg-lora-hf
         nvidia.com/dynamo-sub-component-type: decode
+        nvidia.com/dynamo-worker-hash: d0d0f276
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-agg-lora-hf-worker
-      annotations: {nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B}
+      annotations: {nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B, dynamod.dev/source: fcce9fed70c194f1}
     spec:
       containers:
       - name: main
@@ -224,6 +230,7 @@ spec:
         - {name: NIXL_TELEMETRY_ENABLE, value: "n"}
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
+        - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d0f276}
         - {name: DYN_LORA_ENABLED, value: "true"}
         - {name: HF_HOME, value: /home/dynamo/.cache/huggingface}
         resources: {limits: {nvidia.com/gpu: "1"}}

@@ -50,7 +50,7 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: vllm-agg-router-kv-approx
     nvidia.com/dynamo-namespace: demo-vllm-agg-router-kv-approx
-  annotations: {dynamod.dev/source: 515622546380fa85}
+  annotations: {dynamod.dev/source: 515622546380fa85, dynamod.dev/worker-suffix: d0d0dcf1}
 spec:
   backendFramework: vllm
   name: Frontend
@@ -63,6 +63,7 @@ spec:
         command: [python3]
         args: [-m, dynamo.frontend, --router-mode, kv, --no-kv-events]
         env: [{name: DYN_ROUTER_MODE, value: kv}]
+    metadata: {annotations: {dynamod.dev/namespace-scope: minted}}
   replicas: 1
 ---
 apiVersion: apps/v1
@@ -74,6 +75,7 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: vllm-agg-router-kv-approx
     nvidia.com/dynamo-namespace: demo-vllm-agg-router-kv-approx
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector: {matchLabels: {nvidia.com/selector: vllm-agg-router-kv-approx-frontend}}
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 25%, maxUnavailable: 25%}}
@@ -88,6 +90,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-vllm-agg-router-kv-approx
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-agg-router-kv-approx-frontend
+      annotations: {dynamod.dev/namespace-scope: minted}
     spec:
       containers:
       - name: main
@@ -105,6 +108,7 @@ spec:
         - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
         - {name: DYNAMO_PORT, value: "8000"}
         - {name: DYN_HTTP_PORT, value: "8000"}
+        - {name: DYN_NAMESPACE_PREFIX, value: demo-vllm-agg-router-kv-approx-d0d0}
         - {name: DYN_ROUTER_MODE, value: kv}
         livenessProbe:
           httpGet: {path: /live, port: http, scheme: HTTP}
@@ -139,6 +143,7 @@ metadata:
     nvidia.com/dynamo-discovery-enabled: "true"
     nvidia.com/dynamo-graph-deployment-name: vllm-agg-router-kv-approx
     nvidia.com/dynamo-namespace: demo-vllm-agg-router-kv-approx
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector:
     nvidia.com/dynamo-component: Frontend
@@ -155,7 +160,7 @@ metadata:
     nvidia.com/dynamo-component: VllmDecodeWorker
     nvidia.com/dynamo-graph-deployment-name: vllm-agg-router-kv-approx
     nvidia.com/dynamo-namespace: demo-vllm-agg-router-kv-approx
-  annotations: {dynamod.dev/source: cddbb4dabfe3f900}
+  annotations: {dynamod.dev/source: fee06d46c28c3704, dynamod.dev/worker-suffix: d0d0dcf1}
 spec:
   backendFramework: vllm
   name: VllmDecodeWorker
@@ -192,8 +197,10 @@ spec:
         nvidia.com/dynamo-discovery-enabled: "true"
         nvidia.com/dynamo-graph-deployment-name: vllm-agg-router-kv-approx
         nvidia.com/dynamo-namespace: demo-vllm-agg-router-kv-approx
+        nvidia.com/dynamo-worker-hash: d0d0dcf1
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-agg-router-kv-approx-vllmdecodeworker
+      annotations: {dynamod.dev/source: fee06d46c28c3704}
     spec:
       containers:
       - name: main
@@ -237,6 +244,7 @@ spec:
         - {name: NIXL_TELEMETRY_ENABLE, value: "n"}
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
+        - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d0dcf1}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]

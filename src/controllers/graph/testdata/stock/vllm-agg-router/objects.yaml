@@ -47,7 +47,7 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: vllm-agg-router
     nvidia.com/dynamo-namespace: demo-vllm-agg-router
-  annotations: {dynamod.dev/source: 2ceba7c921e7f1ec}
+  annotations: {dynamod.dev/source: 2ceba7c921e7f1ec, dynamod.dev/worker-suffix: d0d00ede}
 spec:
   backendFramework: vllm
   name: Frontend
@@ -58,6 +58,7 @@ spec:
       - name: main
         image: "nvcr.io/nvidia/ai-dynamo/vllm-runtime:1.3.1"
         env: [{name: DYN_ROUTER_MODE, value: kv}]
+    metadata: {annotations: {dynamod.dev/namespace-scope: minted}}
   replicas: 1
 ---
 apiVersion: apps/v1
@@ -69,6 +70,7 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: vllm-agg-router
     nvidia.com/dynamo-namespace: demo-vllm-agg-router
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector: {matchLabels: {nvidia.com/selector: vllm-agg-router-frontend}}
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 25%, maxUnavailable: 25%}}
@@ -83,6 +85,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-vllm-agg-router
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-agg-router-frontend
+      annotations: {dynamod.dev/namespace-scope: minted}
     spec:
       containers:
       - name: main
@@ -98,6 +101,7 @@ spec:
         - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
         - {name: DYNAMO_PORT, value: "8000"}
         - {name: DYN_HTTP_PORT, value: "8000"}
+        - {name: DYN_NAMESPACE_PREFIX, value: demo-vllm-agg-router-d0d0}
         - {name: DYN_ROUTER_MODE, value: kv}
         command: [python3]
         args: [-m, dynamo.frontend]
@@ -134,6 +138,7 @@ metadata:
     nvidia.com/dynamo-discovery-enabled: "true"
     nvidia.com/dynamo-graph-deployment-name: vllm-agg-router
     nvidia.com/dynamo-namespace: demo-vllm-agg-router
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector:
     nvidia.com/dynamo-component: Frontend
@@ -150,7 +155,7 @@ metadata:
     nvidia.com/dynamo-component: VllmDecodeWorker
     nvidia.com/dynamo-graph-deployment-name: vllm-agg-router
     nvidia.com/dynamo-namespace: demo-vllm-agg-router
-  annotations: {dynamod.dev/source: f5b6977dba907416}
+  annotations: {dynamod.dev/source: d8fd22d4ea5d032e, dynamod.dev/worker-suffix: d0d00ede}
 spec:
   backendFramework: vllm
   name: VllmDecodeWorker
@@ -188,8 +193,10 @@ spec:
         nvidia.com/dynamo-discovery-enabled: "true"
         nvidia.com/dynamo-graph-deployment-name: vllm-agg-router
         nvidia.com/dynamo-namespace: demo-vllm-agg-router
+        nvidia.com/dynamo-worker-hash: d0d00ede
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-agg-router-vllmdecodeworker
+      annotations: {dynamod.dev/source: d8fd22d4ea5d032e}
     spec:
       containers:
       - name: main
@@ -234,6 +241,7 @@ spec:
         - {name: NIXL_TELEMETRY_ENABLE, value: "n"}
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
+        - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d00ede}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]

@@ -47,7 +47,7 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: vllm-agg-tracing
     nvidia.com/dynamo-namespace: demo-vllm-agg-tracing
-  annotations: {dynamod.dev/source: b763b3ed45ebff4a}
+  annotations: {dynamod.dev/source: b763b3ed45ebff4a, dynamod.dev/worker-suffix: d0d0da1d}
 spec:
   backendFramework: vllm
   name: Frontend
@@ -62,6 +62,7 @@ spec:
         - name: OTEL_EXPORTER_OTLP_TRACES_ENDPOINT
           value: "http://tempo.observability.svc.cluster.local:4317"
         - {name: OTEL_SERVICE_NAME, value: dynamo-frontend}
+    metadata: {annotations: {dynamod.dev/namespace-scope: minted}}
   replicas: 1
 ---
 apiVersion: apps/v1
@@ -73,6 +74,7 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: vllm-agg-tracing
     nvidia.com/dynamo-namespace: demo-vllm-agg-tracing
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector: {matchLabels: {nvidia.com/selector: vllm-agg-tracing-frontend}}
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 25%, maxUnavailable: 25%}}
@@ -87,6 +89,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-vllm-agg-tracing
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-agg-tracing-frontend
+      annotations: {dynamod.dev/namespace-scope: minted}
     spec:
       containers:
       - name: main
@@ -102,6 +105,7 @@ spec:
         - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
         - {name: DYNAMO_PORT, value: "8000"}
         - {name: DYN_HTTP_PORT, value: "8000"}
+        - {name: DYN_NAMESPACE_PREFIX, value: demo-vllm-agg-tracing-d0d0}
         - {name: DYN_LOGGING_JSONL, value: "true"}
         - name: OTEL_EXPORTER_OTLP_TRACES_ENDPOINT
           value: "http://tempo.observability.svc.cluster.local:4317"
@@ -141,6 +145,7 @@ metadata:
     nvidia.com/dynamo-discovery-enabled: "true"
     nvidia.com/dynamo-graph-deployment-name: vllm-agg-tracing
     nvidia.com/dynamo-namespace: demo-vllm-agg-tracing
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector:
     nvidia.com/dynamo-component: Frontend
@@ -157,7 +162,7 @@ metadata:
     nvidia.com/dynamo-component: worker
     nvidia.com/dynamo-graph-deployment-name: vllm-agg-tracing
     nvidia.com/dynamo-namespace: demo-vllm-agg-tracing
-  annotations: {dynamod.dev/source: 9666d445c2f2a7f0}
+  annotations: {dynamod.dev/source: 3102bac887bce06f, dynamod.dev/worker-suffix: d0d0da1d}
 spec:
   backendFramework: vllm
   name: worker
@@ -198,8 +203,10 @@ spec:
         nvidia.com/dynamo-discovery-enabled: "true"
         nvidia.com/dynamo-graph-deployment-name: vllm-agg-tracing
         nvidia.com/dynamo-namespace: demo-vllm-agg-tracing
+        nvidia.com/dynamo-worker-hash: d0d0da1d
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-agg-tracing-worker
+      annotations: {dynamod.dev/source: 3102bac887bce06f}
     spec:
       containers:
       - name: main
@@ -223,6 +230,7 @@ spec:
         - {name: NIXL_TELEMETRY_ENABLE, value: "n"}
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
+        - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d0da1d}
         - {name: DYN_LOGGING_JSONL, value: "true"}
         - name: OTEL_EXPORTER_OTLP_TRACES_ENDPOINT
           value: "http://tempo.observability.svc.cluster.local:4317"

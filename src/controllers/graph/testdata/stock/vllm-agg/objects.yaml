@@ -47,7 +47,7 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: vllm-agg
     nvidia.com/dynamo-namespace: demo-vllm-agg
-  annotations: {dynamod.dev/source: 1083b77372e6cb44}
+  annotations: {dynamod.dev/source: 1083b77372e6cb44, dynamod.dev/worker-suffix: d0d0971e}
 spec:
   backendFramework: vllm
   name: Frontend
@@ -58,6 +58,7 @@ spec:
       - name: main
         image: "nvcr.io/nvidia/ai-dynamo/vllm-runtime:1.3.1"
         envFrom: [{secretRef: {name: hf-token-secret}}]
+    metadata: {annotations: {dynamod.dev/namespace-scope: minted}}
   replicas: 1
 ---
 apiVersion: apps/v1
@@ -69,6 +70,7 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: vllm-agg
     nvidia.com/dynamo-namespace: demo-vllm-agg
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector: {matchLabels: {nvidia.com/selector: vllm-agg-frontend}}
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 25%, maxUnavailable: 25%}}
@@ -83,6 +85,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-vllm-agg
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-agg-frontend
+      annotations: {dynamod.dev/namespace-scope: minted}
     spec:
       containers:
       - name: main
@@ -114,6 +117,7 @@ spec:
         - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
         - {name: DYNAMO_PORT, value: "8000"}
         - {name: DYN_HTTP_PORT, value: "8000"}
+        - {name: DYN_NAMESPACE_PREFIX, value: demo-vllm-agg-d0d0}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
@@ -134,6 +138,7 @@ metadata:
     nvidia.com/dynamo-discovery-enabled: "true"
     nvidia.com/dynamo-graph-deployment-name: vllm-agg
     nvidia.com/dynamo-namespace: demo-vllm-agg
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector:
     nvidia.com/dynamo-component: Frontend
@@ -150,7 +155,7 @@ metadata:
     nvidia.com/dynamo-component: worker
     nvidia.com/dynamo-graph-deployment-name: vllm-agg
     nvidia.com/dynamo-namespace: demo-vllm-agg
-  annotations: {dynamod.dev/source: a258cfb1c1426286}
+  annotations: {dynamod.dev/source: a3d4e0051f295560, dynamod.dev/worker-suffix: d0d0971e}
 spec:
   backendFramework: vllm
   name: worker
@@ -188,8 +193,10 @@ spec:
         nvidia.com/dynamo-discovery-enabled: "true"
         nvidia.com/dynamo-graph-deployment-name: vllm-agg
         nvidia.com/dynamo-namespace: demo-vllm-agg
+        nvidia.com/dynamo-worker-hash: d0d0971e
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-agg-worker
+      annotations: {dynamod.dev/source: a3d4e0051f295560}
     spec:
       containers:
       - name: main
@@ -234,6 +241,7 @@ spec:
         - {name: NIXL_TELEMETRY_ENABLE, value: "n"}
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
+        - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d0971e}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]

@@ -47,12 +47,14 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: vllm-disagg-kvbm
     nvidia.com/dynamo-namespace: demo-vllm-disagg-kvbm
-  annotations: {dynamod.dev/source: e4332431e58e1aa5}
+  annotations: {dynamod.dev/source: e4332431e58e1aa5, dynamod.dev/worker-suffix: d0d010ab}
 spec:
   backendFramework: vllm
   name: Frontend
   type: frontend
-  podTemplate: {spec: {containers: [{name: main, image: "nvcr.io/nvidia/ai-dynamo/vllm-runtime:1.3.1"}]}}
+  podTemplate:
+    spec: {containers: [{name: main, image: "nvcr.io/nvidia/ai-dynamo/vllm-runtime:1.3.1"}]}
+    metadata: {annotations: {dynamod.dev/namespace-scope: minted}}
   replicas: 1
 ---
 apiVersion: apps/v1
@@ -64,6 +66,7 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: vllm-disagg-kvbm
     nvidia.com/dynamo-namespace: demo-vllm-disagg-kvbm
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector: {matchLabels: {nvidia.com/selector: vllm-disagg-kvbm-frontend}}
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 25%, maxUnavailable: 25%}}
@@ -78,6 +81,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-vllm-disagg-kvbm
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-disagg-kvbm-frontend
+      annotations: {dynamod.dev/namespace-scope: minted}
     spec:
       containers:
       - name: main
@@ -108,6 +112,7 @@ spec:
         - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
         - {name: DYNAMO_PORT, value: "8000"}
         - {name: DYN_HTTP_PORT, value: "8000"}
+        - {name: DYN_NAMESPACE_PREFIX, value: demo-vllm-disagg-kvbm-d0d0}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
@@ -128,6 +133,7 @@ metadata:
     nvidia.com/dynamo-discovery-enabled: "true"
     nvidia.com/dynamo-graph-deployment-name: vllm-disagg-kvbm
     nvidia.com/dynamo-namespace: demo-vllm-disagg-kvbm
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector:
     nvidia.com/dynamo-component: Frontend
@@ -144,7 +150,7 @@ metadata:
     nvidia.com/dynamo-component: decode
     nvidia.com/dynamo-graph-deployment-name: vllm-disagg-kvbm
     nvidia.com/dynamo-namespace: demo-vllm-disagg-kvbm
-  annotations: {dynamod.dev/source: d147737f92ae0dea}
+  annotations: {dynamod.dev/source: 93c5beb75c98debf, dynamod.dev/worker-suffix: d0d010ab}
 spec:
   backendFramework: vllm
   name: decode
@@ -181,8 +187,10 @@ spec:
         nvidia.com/dynamo-discovery-enabled: "true"
         nvidia.com/dynamo-graph-deployment-name: vllm-disagg-kvbm
         nvidia.com/dynamo-namespace: demo-vllm-disagg-kvbm
+        nvidia.com/dynamo-worker-hash: d0d010ab
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-disagg-kvbm-decode
+      annotations: {dynamod.dev/source: 93c5beb75c98debf}
     spec:
       containers:
       - name: main
@@ -226,6 +234,7 @@ spec:
         - {name: NIXL_TELEMETRY_ENABLE, value: "n"}
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
+        - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d010ab}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
@@ -262,7 +271,7 @@ metadata:
     nvidia.com/dynamo-component: prefill
     nvidia.com/dynamo-graph-deployment-name: vllm-disagg-kvbm
     nvidia.com/dynamo-namespace: demo-vllm-disagg-kvbm
-  annotations: {dynamod.dev/source: 1e53f6b10bdb7310}
+  annotations: {dynamod.dev/source: 1e89043f1e2f4310, dynamod.dev/worker-suffix: d0d010ab}
 spec:
   backendFramework: vllm
   name: prefill
@@ -300,8 +309,10 @@ spec:
         nvidia.com/dynamo-discovery-enabled: "true"
         nvidia.com/dynamo-graph-deployment-name: vllm-disagg-kvbm
         nvidia.com/dynamo-namespace: demo-vllm-disagg-kvbm
+        nvidia.com/dynamo-worker-hash: d0d010ab
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-disagg-kvbm-prefill
+      annotations: {dynamod.dev/source: 1e89043f1e2f4310}
     spec:
       containers:
       - name: main
@@ -326,6 +337,7 @@ spec:
         - {name: NIXL_TELEMETRY_ENABLE, value: "n"}
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
+        - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d010ab}
         - {name: DYN_KVBM_CPU_CACHE_GB, value: "100"}
         resources: {limits: {memory: 250Gi, nvidia.com/gpu: "2"}, requests: {memory: 200Gi, nvidia.com/gpu: "2"}}
         livenessProbe:

@@ -94,12 +94,14 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: vllm-disagg-planner
     nvidia.com/dynamo-namespace: demo-vllm-disagg-planner
-  annotations: {dynamod.dev/source: e4332431e58e1aa5}
+  annotations: {dynamod.dev/source: e4332431e58e1aa5, dynamod.dev/worker-suffix: d0d06a6e}
 spec:
   backendFramework: vllm
   name: Frontend
   type: frontend
-  podTemplate: {spec: {containers: [{name: main, image: "nvcr.io/nvidia/ai-dynamo/vllm-runtime:1.3.1"}]}}
+  podTemplate:
+    spec: {containers: [{name: main, image: "nvcr.io/nvidia/ai-dynamo/vllm-runtime:1.3.1"}]}
+    metadata: {annotations: {dynamod.dev/namespace-scope: minted}}
   replicas: 1
 ---
 apiVersion: apps/v1
@@ -111,6 +113,7 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: vllm-disagg-planner
     nvidia.com/dynamo-namespace: demo-vllm-disagg-planner
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector: {matchLabels: {nvidia.com/selector: vllm-disagg-planner-frontend}}
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 25%, maxUnavailable: 25%}}
@@ -125,6 +128,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-vllm-disagg-planner
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-disagg-planner-frontend
+      annotations: {dynamod.dev/namespace-scope: minted}
     spec:
       containers:
       - name: main
@@ -155,6 +159,7 @@ spec:
         - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
         - {name: DYNAMO_PORT, value: "8000"}
         - {name: DYN_HTTP_PORT, value: "8000"}
+        - {name: DYN_NAMESPACE_PREFIX, value: demo-vllm-disagg-planner-d0d0}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
@@ -175,6 +180,7 @@ metadata:
     nvidia.com/dynamo-discovery-enabled: "true"
     nvidia.com/dynamo-graph-deployment-name: vllm-disagg-planner
     nvidia.com/dynamo-namespace: demo-vllm-disagg-planner
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector:
     nvidia.com/dynamo-component: Frontend
@@ -305,7 +311,7 @@ metadata:
     nvidia.com/dynamo-component: VllmDecodeWorker
     nvidia.com/dynamo-graph-deployment-name: vllm-disagg-planner
     nvidia.com/dynamo-namespace: demo-vllm-disagg-planner
-  annotations: {dynamod.dev/source: 42dfe3973fd1504b}
+  annotations: {dynamod.dev/source: ad2d50423dc9dad7, dynamod.dev/worker-suffix: d0d06a6e}
 spec:
   backendFramework: vllm
   name: VllmDecodeWorker
@@ -344,8 +350,10 @@ spec:
         nvidia.com/dynamo-graph-deployment-name: vllm-disagg-planner
         nvidia.com/dynamo-namespace: demo-vllm-disagg-planner
         nvidia.com/dynamo-sub-component-type: decode
+        nvidia.com/dynamo-worker-hash: d0d06a6e
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-disagg-planner-vllmdecodeworker
+      annotations: {dynamod.dev/source: ad2d50423dc9dad7}
     spec:
       containers:
       - name: main
@@ -389,6 +397,7 @@ spec:
         - {name: NIXL_TELEMETRY_ENABLE, value: "n"}
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
+        - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d06a6e}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
@@ -426,7 +435,7 @@ metadata:
     nvidia.com/dynamo-component: VllmPrefillWorker
     nvidia.com/dynamo-graph-deployment-name: vllm-disagg-planner
     nvidia.com/dynamo-namespace: demo-vllm-disagg-planner
-  annotations: {dynamod.dev/source: 25bf75c63683e3a9}
+  annotations: {dynamod.dev/source: fbcdc98fcec192c2, dynamod.dev/worker-suffix: d0d06a6e}
 spec:
   backendFramework: vllm
   name: VllmPrefillWorker
@@ -465,8 +474,10 @@ spec:
         nvidia.com/dynamo-graph-deployment-name: vllm-disagg-planner
         nvidia.com/dynamo-namespace: demo-vllm-disagg-planner
         nvidia.com/dynamo-sub-component-type: prefill
+        nvidia.com/dynamo-worker-hash: d0d06a6e
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-disagg-planner-vllmprefillworker
+      annotations: {dynamod.dev/source: fbcdc98fcec192c2}
     spec:
       containers:
       - name: main
@@ -510,6 +521,7 @@ spec:
         - {name: NIXL_TELEMETRY_ENABLE, value: "n"}
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
+        - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d06a6e}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]

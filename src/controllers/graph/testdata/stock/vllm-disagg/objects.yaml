@@ -47,12 +47,14 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: vllm-disagg
     nvidia.com/dynamo-namespace: demo-vllm-disagg
-  annotations: {dynamod.dev/source: e4332431e58e1aa5}
+  annotations: {dynamod.dev/source: e4332431e58e1aa5, dynamod.dev/worker-suffix: d0d0874b}
 spec:
   backendFramework: vllm
   name: Frontend
   type: frontend
-  podTemplate: {spec: {containers: [{name: main, image: "nvcr.io/nvidia/ai-dynamo/vllm-runtime:1.3.1"}]}}
+  podTemplate:
+    spec: {containers: [{name: main, image: "nvcr.io/nvidia/ai-dynamo/vllm-runtime:1.3.1"}]}
+    metadata: {annotations: {dynamod.dev/namespace-scope: minted}}
   replicas: 1
 ---
 apiVersion: apps/v1
@@ -64,6 +66,7 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: vllm-disagg
     nvidia.com/dynamo-namespace: demo-vllm-disagg
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector: {matchLabels: {nvidia.com/selector: vllm-disagg-frontend}}
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 25%, maxUnavailable: 25%}}
@@ -78,6 +81,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-vllm-disagg
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-disagg-frontend
+      annotations: {dynamod.dev/namespace-scope: minted}
     spec:
       containers:
       - name: main
@@ -108,6 +112,7 @@ spec:
         - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
         - {name: DYNAMO_PORT, value: "8000"}
         - {name: DYN_HTTP_PORT, value: "8000"}
+        - {name: DYN_NAMESPACE_PREFIX, value: demo-vllm-disagg-d0d0}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
@@ -128,6 +133,7 @@ metadata:
     nvidia.com/dynamo-discovery-enabled: "true"
     nvidia.com/dynamo-graph-deployment-name: vllm-disagg
     nvidia.com/dynamo-namespace: demo-vllm-disagg
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector:
     nvidia.com/dynamo-component: Frontend
@@ -144,7 +150,7 @@ metadata:
     nvidia.com/dynamo-component: VllmDecodeWorker
     nvidia.com/dynamo-graph-deployment-name: vllm-disagg
     nvidia.com/dynamo-namespace: demo-vllm-disagg
-  annotations: {dynamod.dev/source: c5d69cf322e38285}
+  annotations: {dynamod.dev/source: fc1624e634dd8561, dynamod.dev/worker-suffix: d0d0874b}
 spec:
   backendFramework: vllm
   name: VllmDecodeWorker
@@ -183,8 +189,10 @@ spec:
         nvidia.com/dynamo-graph-deployment-name: vllm-disagg
         nvidia.com/dynamo-namespace: demo-vllm-disagg
         nvidia.com/dynamo-sub-component-type: decode
+        nvidia.com/dynamo-worker-hash: d0d0874b
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-disagg-vllmdecodeworker
+      annotations: {dynamod.dev/source: fc1624e634dd8561}
     spec:
       containers:
       - name: main
@@ -228,6 +236,7 @@ spec:
         - {name: NIXL_TELEMETRY_ENABLE, value: "n"}
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
+        - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d0874b}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
@@ -265,7 +274,7 @@ metadata:
     nvidia.com/dynamo-component: VllmPrefillWorker
     nvidia.com/dynamo-graph-deployment-name: vllm-disagg
     nvidia.com/dynamo-namespace: demo-vllm-disagg
-  annotations: {dynamod.dev/source: 4f26ec05540af805}
+  annotations: {dynamod.dev/source: 9e7701b90413bfbc, dynamod.dev/worker-suffix: d0d0874b}
 spec:
   backendFramework: vllm
   name: VllmPrefillWorker
@@ -310,8 +319,10 @@ spec:
         nvidia.com/dynamo-graph-deployment-name: vllm-disagg
         nvidia.com/dynamo-namespace: demo-vllm-disagg
         nvidia.com/dynamo-sub-component-type: prefill
+        nvidia.com/dynamo-worker-hash: d0d0874b
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-disagg-vllmprefillworker
+      annotations: {dynamod.dev/source: 9e7701b90413bfbc}
     spec:
       containers:
       - name: main
@@ -361,6 +372,7 @@ spec:
         - {name: NIXL_TELEMETRY_ENABLE, value: "n"}
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
+        - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d0874b}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]

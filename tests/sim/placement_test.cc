@@ -249,9 +249,10 @@ TEST_P(PlacementSim, KeepsCopiesOnEachRoleAndChecksTheFrontend) {
   const std::string type(kinds::kComponentTypeLabel);
   cluster.add_pods(3, {.labels = {{graph, "g"}, {type, "prefill"}}});
   cluster.add_pods(3, {.labels = {{graph, "g"}, {type, "decode"}}});
-  const auto put_frontend = [&](const char* allocation) {
+  const auto put_frontend = [&](const char* allocation, const char* mode = "round-robin") {
     const json::array env{
         json::object{{"name", "DYN_LORA_ENABLED"}, {"value", "true"}},
+        json::object{{"name", "DYN_ROUTER_MODE"}, {"value", mode}},
         json::object{{"name", "DYN_LORA_ALLOCATION_ENABLED"}, {"value", allocation}}};
     const json::value container = json::object{{"name", "main"}, {"env", env}};
     cluster.api.put(json::object{
@@ -271,6 +272,10 @@ TEST_P(PlacementSim, KeepsCopiesOnEachRoleAndChecksTheFrontend) {
   put_frontend("false");
   cluster.run_for(2s);
   EXPECT_EQ(ready("m-0"), "True EndpointsDiscovered");
+  EXPECT_THAT(holders("m-0"), ::testing::ElementsAre("w-0", "w-1", "w-2", ::testing::Ge("w-3")));
+  EXPECT_EQ(cluster.model("m-0")->status.replicas, 1);
+  put_frontend("false", "kv");
+  cluster.run_for(10s);
   EXPECT_THAT(holders("m-0"), ::testing::ElementsAre(::testing::Lt("w-3"), ::testing::Ge("w-3")));
   EXPECT_EQ(cluster.model("m-0")->status.replicas, 1);
 }

@@ -33,6 +33,17 @@ std::int32_t copies_in_largest_group(const ModelWorld& world) {
   return most;
 }
 
+// An autoscaler multiplies this number, so it leaves out the copies that only a frontend needs.
+std::int32_t scale_replicas(const ModelWorld& world) {
+  const bool has_extra_copies = std::ranges::any_of(world.endpoints, [&](const EndpointView& one) {
+    return one.worker->needs_every_copy ||
+           one.worker->generation != world.endpoints.front().worker->generation;
+  });
+  const std::int32_t copies = copies_in_largest_group(world);
+  if (!has_extra_copies) return copies;
+  return std::min(copies, static_cast<std::int32_t>(world.placement->copies));
+}
+
 // Everything but the conditions.
 kinds::DynamoModelStatus status_fields(const ModelWorld& world, const ModelPlan& plan,
                                        WallTime now) {
@@ -57,8 +68,7 @@ kinds::DynamoModelStatus status_fields(const ModelWorld& world, const ModelPlan&
   if (plan.canary.state != CanaryState::kNone) status.canary = plan.canary.status;
   if (world.placement) {
     status.selector = fmt::format("{}={}", kScaleSelectorLabel, model.metadata.uid);
-    status.replicas =
-        world.discovery_failure ? model.status.replicas : copies_in_largest_group(world);
+    status.replicas = world.discovery_failure ? model.status.replicas : scale_replicas(world);
   }
   const std::string_view request = model.metadata.annotation(kinds::kReconcileAnnotation);
   const bool is_pending = !world.source.request.empty() && !plan.handles_request && !stall(world);

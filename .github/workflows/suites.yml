@@ -27,6 +27,8 @@ jobs:
           - test-sources
           - test-gateway
           - test-dynamo
+          - test-dynamo-vllm
+          - test-generations
           - test-monitoring-go
           - test-traces
           - test-trainers

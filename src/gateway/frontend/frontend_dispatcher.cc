@@ -31,7 +31,10 @@ constexpr std::size_t kRedrawsMax = 20;
 // A frontend that is busy with a new generation refuses every pin, and must get time to catch up.
 constexpr std::size_t kRedrawsPerPause = 4;
 // A pin is refused before any worker has the request, so a later 500 is a worker's failure.
-constexpr Duration kPinRefusalLimit = std::chrono::seconds(1);
+constexpr Duration kPinRefusalLimit = std::chrono::seconds(5);
+// The frontends that refuse with 500 build a route for each adapter of a new generation, which can
+// take many seconds. With their pauses, this many redraws last about 15 s.
+constexpr std::size_t kSlowRedrawsMax = 256;
 
 bool is_served_for_every_adapter(inference::Operation operation) {
   return operation == inference::Operation::kChat ||
@@ -310,7 +313,9 @@ FrontendAnswer FrontendDispatcher::describe(const Answer& answer, const Frontend
           .lacks_workers = plan.fleet.generations == 0,
           .may_refuse_pin =
               status == 400 || (status == 500 && refuses_with_500 && took < kPinRefusalLimit),
-          .may_redraw = plan.has_generations && redraws_ < kRedrawsMax * plan.fleet.generations};
+          .may_redraw =
+              plan.has_generations &&
+              redraws_ < (status == 500 ? kSlowRedrawsMax : kRedrawsMax * plan.fleet.generations)};
 }
 
 // When an adapter's last holder in a generation leaves, the frontend uses any worker for a moment.

@@ -55,8 +55,7 @@ Async<> run_doctor(Session& session, Arguments arguments) {
   diagnosis::ClusterReader& reader = make_reader(session);
   diagnosis::InstallationFacts facts =
       co_await diagnosis::gather_installation_facts(reader, session.ns(), session.scope());
-  // No model is needed, and any name keeps the observer from listing them all.
-  const view::ObserverOptions options{.ns = session.scope(), .only_model = "none"};
+  const view::ObserverOptions options{.ns = session.scope()};
   if (facts.version) co_await ask_pods(session, options, &facts);
   const diagnosis::Report report = diagnosis::diagnose_installation(facts, session.commands());
   CO_CHECK(print_report(session, report));

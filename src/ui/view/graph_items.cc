@@ -112,6 +112,17 @@ std::string error_of_pod(const kube::Pod& pod) {
   return kube::unready_text(pod);
 }
 
+// The pod's own item has the cause.
+std::string update_obstacle(const GraphParts& parts, WallTime now) {
+  const WallTime began = parts.object->status.rolling_update->start_time.value_or(WallTime());
+  for (const kube::Pod* pod : parts.engines) {
+    const bool is_new = pod->metadata.creation_timestamp >= began - kSettlingTime;
+    if (is_new && !kube::is_ready(*pod) && !is_starting_normally(*pod, now))
+      return fmt::format(" It is held up by {}, which is not ready.", pod->metadata.name);
+  }
+  return "";
+}
+
 class GraphCheck {
  public:
   GraphCheck(const kube::ObjectKey& key, const GraphParts& parts, const Observation& observation)
@@ -283,8 +294,8 @@ void add_graph_notes(const Observation& observation, const Readings& readings, V
         parts.object == nullptr ? std::nullopt : parts.object->status.rolling_update;
     if (update && !update->progress.empty()) {
       view.graph_notes.push_back(
-          fmt::format("Graph {} is being updated: {} workers are new and ready.", key.name,
-                      message_text(update->progress)));
+          fmt::format("Graph {} is being updated: {} workers are new and ready.{}", key.name,
+                      message_text(update->progress), update_obstacle(parts, observation.time)));
     }
     for (const kube::Pod* pod : parts.frontends) {
       const Reading& reading = reading_of(readings, pod->metadata.key());

@@ -89,5 +89,17 @@ TEST_F(GraphItemsTest, SaysWhatItMayNotAsk) {
   EXPECT_EQ(view_.graph_notes.size(), 2);
 }
 
+TEST_F(GraphItemsTest, NamesThePodThatHoldsUpAnUpdate) {
+  graph_->status.rolling_update = {.start_time = observation_.time};
+  graph_->status.rolling_update->progress = "0/1";
+  worker_->metadata.creation_timestamp = observation_.time;
+  worker_->status.conditions.clear();
+  add_graph_notes(observation_, {}, view_);
+  EXPECT_FALSE(view_.graph_notes.back().contains("held up"));
+  observation_.time += std::chrono::minutes(6);
+  add_graph_notes(observation_, {}, view_);
+  EXPECT_TRUE(view_.graph_notes.back().contains("held up by w"));
+}
+
 }  // namespace
 }  // namespace dynamod::view

@@ -107,7 +107,9 @@ ModelPlan plan_model(const ModelWorld& world, PlanTime now, const PlanOptions& o
   if (plan.mode == Mode::kActive) {
     plan_resolve(world, plan, now.steady, plan);
     plan.update = plan_update_trial(world, plan.versions, now.steady, plan);
-    plan.listing = check_listing(world, plan, plan.endpoints, now.wall);
+    plan.listing = plan.update.listing.holds_back()
+                       ? plan.update.listing
+                       : check_listing(world, plan, plan.endpoints, now.wall);
     if (plan.listing.holds_back()) wake_at(plan.recheck_at, now.steady + kListingRecheck);
     plan.is_rolled_out = is_rolled_out(world, plan);
     if (!has_finalizer) plan.finalizer = FinalizerChange::kAdd;

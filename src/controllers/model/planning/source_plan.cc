@@ -48,6 +48,8 @@ bool needs_trial(const ModelWorld& world, const Versions& versions) {
 }
 
 std::optional<Duration> retry_period(const WorkerView& /*worker*/, const TrialCopy& copy) {
+  // The copy must stay loaded until the frontends list it.
+  if (copy.state == TrialCopy::State::kLoaded) return kRefusedRetryFirst;
   if (copy.failures == 0) return std::nullopt;
   return copy.has_failed() ? backoff(kFailedRetryFirst, copy.failures - 1, kFailedRetryMax)
                            : backoff(kRefusedRetryFirst, copy.failures - 1, kRefusedRetryMax);
@@ -107,7 +109,10 @@ UpdateTrial plan_update_trial(const ModelWorld& world, const Versions& versions,
   round.ask_spares(true);  // one of them may have the files when the source has not
   const TrialTally& tally = round.tally();
   UpdateTrial update{.state = State::kPending, .since = round.progress().since.value_or(now)};
-  if (tally.loaded > 0 || (tally.asked > 0 && tally.without_room == tally.asked)) {
+  if (tally.loaded > 0) {
+    update.listing = check_listing(world, round, now);
+    if (!update.listing.holds_back()) update.state = State::kNone;
+  } else if (tally.asked > 0 && tally.without_room == tally.asked) {
     update.state = State::kNone;
   } else if (tally.none_can_load() && tally.failed > 0) {
     update = {State::kFailed, tally.failure};

@@ -56,6 +56,7 @@ struct Scene {
     seen.workers = std::make_shared<const std::vector<WorkerView>>(workers);
     seen.demand = demand;
     seen.trials = trials;
+    seen.frontends = frontends;
     if (is_placed(model))
       seen.placement = PlacementView{.groups = {0}, .routing = Routing::kPresent};
     return seen;
@@ -113,6 +114,7 @@ struct Scene {
   Resolution canary_resolution;
   std::vector<DemandReport> demand;
   std::map<Track, TrialProgress> trials;
+  std::vector<FrontendList> frontends;
   Announced announced;
   PlanTime now = kPlanTime;
 };

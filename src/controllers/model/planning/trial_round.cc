@@ -87,6 +87,8 @@ void TrialRound::ask(const WorkerView& worker) {
     tally_.inherited += worker.predates_process ? 1 : 0;
   } else if (copy.state == State::kLoaded) {
     ++tally_.loaded;
+    if (tally_.holder == nullptr) tally_.holder = &worker;
+    tally_.loaded_at = std::max(tally_.loaded_at, copy.loaded_at);
     if (tally_.digest.empty()) tally_.digest = copy.digest;
   } else if (copy.state != State::kLoading) {
     if (!tally_.failure || (copy.has_failed() && tally_.failed == 0))
@@ -117,6 +119,21 @@ void TrialRound::ask_spares(bool after_failures) {
     ++tally_.spares;
     ask(*worker);
   }
+}
+
+TrialCopy::State TrialRound::ask_partner() {
+  const WorkerView& holder = *tally_.holder;
+  const auto has_other_role = [&](const WorkerView& other) {
+    return other.graph == holder.graph && other.is_prefill != holder.is_prefill;
+  };
+  if (std::ranges::none_of(*world_.workers, has_other_role)) return TrialCopy::State::kLoaded;
+  for (const WorkerView* worker :
+       rank_workers(world_, progress_, trial_.version.needs, world_.workers->size())) {
+    if (!has_other_role(*worker) || worker->generation != holder.generation) continue;
+    ask(*worker);
+    return copy_on(*worker).state;
+  }
+  return TrialCopy::State::kRefused;
 }
 
 TrialPlan& TrialRound::finish(Agenda& agenda, const Period& period) {

@@ -36,7 +36,9 @@ struct TrialTally {
   bool has_no_output = false;
   bool is_running = false;
   std::string digest = {};
-  std::optional<Failure> failure = {};  // the first, with its pod; a refusal comes last
+  const WorkerView* holder = nullptr;        // This is the first worker that has loaded it.
+  SteadyTime loaded_at = SteadyTime::min();  // The last one has loaded it at this time.
+  std::optional<Failure> failure = {};       // the first, with its pod; a refusal comes last
 
   [[nodiscard]] bool none_can_load() const { return asked > 0 && asked == failed + refused; }
 };
@@ -55,6 +57,9 @@ class TrialRound {
   // Asks further workers while all have refused, or also while all have failed. They have the role
   // of the first, because a worker of the other role cannot take its place.
   void ask_spares(bool after_failures);
+  // Asks a worker that a frontend would pair with the holder. Returns the state of its copy, which
+  // is kLoaded if the holder needs no partner.
+  TrialCopy::State ask_partner();
 
   [[nodiscard]] const TrialTally& tally() const { return tally_; }
 

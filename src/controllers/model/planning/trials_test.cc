@@ -264,6 +264,26 @@ TEST(NewPlacement, KeepsTheRevisionThatServesAndWaitsForACopy) {
   EXPECT_EQ(to_all.plan().accepted->policy, kinds::PlacementPolicy::kOnDemand);
 }
 
+TEST(UpdateTrial, WaitsUntilTheFrontendListsTheVersionOfAPair) {
+  Scene scene = updated_on_demand();
+  scene.workers[1].is_prefill = true;
+  const auto list = [&](worker::ServedNames names) {
+    scene.frontends = {{"f", "", true, std::make_shared<worker::ServedNames>(std::move(names))}};
+  };
+  list({"x@old"});
+  const worker::EnsureOutcome loaded{.kind = Ensured::kLoaded,
+                                     .digest = "sha256:" + std::string(64, 'a')};
+  for (int role = 0; role < 2; ++role)
+    scene.answer(Track::kWanted, scene.calls(Track::kWanted).at(0), loaded);
+  EXPECT_TRUE(scene.trials[Track::kWanted].copies.contains("w-1-uid"));
+  EXPECT_EQ(scene.plan().accepted->revision, "r0");
+  scene.wait(std::chrono::seconds(20));
+  scene.store();
+  EXPECT_TRUE(state_of(scene).ends_with("UpdateFailed serves"));
+  list({"x@old", "x@" + std::string(16, 'a')});
+  EXPECT_EQ(scene.plan().accepted->revision, "r2");
+}
+
 }  // namespace
 
 }  // namespace dynamod::controllers::model

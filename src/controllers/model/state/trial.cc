@@ -41,6 +41,7 @@ void record_answer(TrialCopy& copy, Track track, const worker::EnsureOutcome& ou
   copy.is_running = false;
   switch (outcome.kind) {
     case Answered::kLoaded:
+      if (copy.state != State::kLoaded) copy.loaded_at = now;
       copy.state = State::kLoaded;
       copy.digest = outcome.digest;
       copy.failures = 0;

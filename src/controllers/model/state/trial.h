@@ -47,6 +47,7 @@ struct TrialCopy {
   State state = State::kUnknown;
   Failure failure = {};     // of the last three states
   std::string digest = {};  // of kLoaded
+  SteadyTime loaded_at = {};
   Text incarnation = {};
   std::size_t attempt = 0;            // TrialPlan::attempt at the last call
   std::optional<SteadyTime> at = {};  // of the last call or failure; absent if a call is due

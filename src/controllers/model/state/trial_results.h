@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "controllers/model/state/frontend_list.h"
 #include "controllers/model/state/operation.h"
 #include "kinds/model/canary.h"
 
@@ -20,6 +21,7 @@ struct UpdateTrial {
   State state = State::kNone;
   std::optional<Failure> failure = {};  // of kFailed; empty if its loads have ended engines
   SteadyTime since = {};
+  Listing listing = {};
 
   [[nodiscard]] bool holds_back() const {
     return state == State::kPending || state == State::kFailed;

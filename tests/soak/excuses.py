@@ -150,8 +150,12 @@ EXCUSES = [
     # These apply without a gateway.
     Excuse(
         "reference/dynamo-gateway.md",
-        "Without a gateway, the base model can then answer for an adapter while its copies move or reload.",
-        lambda it: it.has(Entry.NO_GATEWAY) and _is_base_for_adapter(it) and (it.has(NEW_WORKERS) or it.meets_command),
+        "Without a gateway, the base model can still answer in the moment in which you update or delete the adapter itself.",
+        lambda it: (
+            it.has(Entry.NO_GATEWAY, (Event.UPDATE, Event.UNDO, Event.UNLOAD))
+            and _is_base_for_adapter(it)
+            and it.meets_command
+        ),
     ),
     Excuse(
         "reference/failures.md",

@@ -10,6 +10,7 @@
 #include "base/text/ascii.h"
 #include "kinds/graph/graph_component.h"
 #include "kinds/names.h"
+#include "kinds/worker/worker_port.h"
 #include "protocol/engines/command_line.h"
 #include "protocol/engines/dynamo_namespace.h"
 #include "protocol/engines/dynamo_runtime.h"
@@ -113,6 +114,14 @@ bool predates_holder_routing(const kube::PodSpec& spec) {
         engines::read_command_line(fields, engines::EngineKind::kVllm).launcher;
     return launcher != engines::Launcher::kServe && launcher != engines::Launcher::kModule &&
            !engines::dynamo_has(fields, engines::Behavior::kRoutesToHolders);
+  });
+}
+
+bool falls_back_to_base(const kube::PodSpec& worker) {
+  return std::ranges::any_of(worker.containers, [](const kube::Container& container) {
+    return mentions(container, "dynamo.vllm") &&
+           engines::dynamo_lacks(engines::dynamo_version(container_fields(container)),
+                                 engines::Behavior::kRefusesUnknownNames);
   });
 }
 

@@ -31,6 +31,10 @@ namespace dynamod::kinds {
 // whose workers answer for a missing adapter with the base model.
 [[nodiscard]] bool predates_holder_routing(const kube::PodSpec& spec);
 
+// Returns whether the pod states a version of dynamo.vllm that answers for a missing adapter with
+// the base model. A frontend learns of each unload late, so a copy cannot leave such a pod safely.
+[[nodiscard]] bool falls_back_to_base(const kube::PodSpec& worker);
+
 // Why a frontend sends requests to workers that lack the adapter.
 enum class FrontendFault : std::uint8_t {
   kNone,

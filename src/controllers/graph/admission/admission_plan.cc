@@ -177,8 +177,9 @@ void review_workers(const kube::AdmissionRequest& request, const std::vector<Par
         kinds::forbidden(fmt::format("metadata.annotations[{}]", kWorkerGenerations),
                          R"(it must be "true" or "false")"));
   }
-  std::vector<EditFinding> findings;
-  if (request.old_object.is_object()) findings = review_edit(read_graph(request.old_object), graph);
+  std::vector<EditFinding> findings = request.old_object.is_object()
+                                          ? review_edit(read_graph(request.old_object), graph)
+                                          : review_new_graph(graph);
   const std::vector<kinds::Component> components = inherited_components(graph);
   for (std::size_t i = 0; i < components.size(); ++i) {
     if (auto gap = adapter_gap(graph, components[i])) findings.push_back({i, *std::move(gap)});

@@ -180,4 +180,9 @@ std::optional<Addition> review_dynamo_worker(const kinds::DynamoGraphDeployment&
   return warning(fmt::format("{}", fmt::join(warnings, "; ")));
 }
 
+bool needs_adapter_gate(const kinds::DynamoGraphDeployment& graph, const kinds::Component& worker) {
+  return has_prefill_role(worker) && takes_adapters(worker) && !wants_gateway(graph) &&
+         engines::dynamo_lacks(runtime_version(worker), engines::Behavior::kRefusesUnknownNames);
+}
+
 }  // namespace dynamod::controllers::graph

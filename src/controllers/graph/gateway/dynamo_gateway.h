@@ -29,4 +29,9 @@ namespace dynamod::controllers::graph {
 [[nodiscard]] std::optional<Addition> review_dynamo_worker(
     const kinds::DynamoGraphDeployment& graph, kinds::Component worker);
 
+// Returns whether a new pod of this worker could prefill with the base model while it still loads
+// its adapters.
+[[nodiscard]] bool needs_adapter_gate(const kinds::DynamoGraphDeployment& graph,
+                                      const kinds::Component& worker);
+
 }  // namespace dynamod::controllers::graph

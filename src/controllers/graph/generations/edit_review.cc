@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "controllers/graph/gateway/dynamo_gateway.h"
 #include "controllers/graph/generations/compatibility.h"
 #include "controllers/graph/generations/pacing.h"
 #include "controllers/graph/generations/suffix.h"
@@ -43,6 +44,20 @@ bool has_partner(const kinds::Component& worker, std::span<const kinds::Componen
                   has_prefill_role(other) != has_prefill_role(worker) &&
                   address_of(other) == address_of(worker);
          });
+}
+
+// Returns nothing unless the worker differs from every worker of the other role.
+std::optional<Incompatibility> difference_to_partners(
+    const kinds::Component& worker, std::span<const kinds::Component> components) {
+  std::optional<Incompatibility> difference;
+  for (const kinds::Component& other : components) {
+    if (!kinds::is_worker_type(other.type) || has_prefill_role(other) == has_prefill_role(worker))
+      continue;
+    difference = find_incompatibility(other, worker, true);
+    if (!difference || difference->effect == Incompatibility::Effect::kIgnoresNewWorkers)
+      return std::nullopt;
+  }
+  return difference;
 }
 
 class EditReview {
@@ -86,7 +101,8 @@ class EditReview {
       if (!is_replaced || !kinds::is_worker_type(after_[i].type) || after_[i].replicas == 0)
         continue;
       warn_of_outage(i);
-      warn_of_early_requests(i);
+      const bool gets_suffix = must_part || rule.kind == kEveryEdit;
+      if (!gets_suffix || !needs_adapter_gate(graph_, after_[i])) warn_of_early_requests(i);
       if (is_parted) warn_of_missing_room(i);
     }
     return std::move(findings_);
@@ -137,13 +153,7 @@ class EditReview {
   // Generations do not help if the roles of one generation differ.
   void review_partners(const Edit& edit) {
     const kinds::Component& worker = after_[edit.component];
-    std::optional<Incompatibility> difference;
-    for (const kinds::Component& other : after_) {
-      if (!kinds::is_worker_type(other.type) || has_prefill_role(other) == has_prefill_role(worker))
-        continue;
-      difference = find_incompatibility(other, worker, true);
-      if (!difference || difference->effect == Incompatibility::Effect::kIgnoresNewWorkers) return;
-    }
+    const std::optional<Incompatibility> difference = difference_to_partners(worker, after_);
     if (!difference || !edit.conflict || difference->setting != edit.conflict->setting) return;
     findings_.push_back(
         {edit.component,
@@ -220,6 +230,21 @@ class EditReview {
 std::vector<EditFinding> review_edit(const kinds::DynamoGraphDeployment& stored,
                                      const kinds::DynamoGraphDeployment& graph) {
   return EditReview(stored, graph).findings();
+}
+
+std::vector<EditFinding> review_new_graph(const kinds::DynamoGraphDeployment& graph) {
+  const std::vector<kinds::Component> components = inherited_components(graph);
+  std::vector<EditFinding> findings;
+  for (std::size_t i = 0; i < components.size(); ++i) {
+    if (!has_prefill_role(components[i])) continue;
+    if (const auto difference = difference_to_partners(components[i], components)) {
+      findings.push_back(
+          {i, fmt::format("its {} differs from that of the workers that it is paired "
+                          "with: give both roles the same",
+                          difference->setting)});
+    }
+  }
+  return findings;
 }
 
 }  // namespace dynamod::controllers::graph

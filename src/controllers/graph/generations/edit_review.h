@@ -19,4 +19,7 @@ struct EditFinding {
 [[nodiscard]] std::vector<EditFinding> review_edit(const kinds::DynamoGraphDeployment& stored,
                                                    const kinds::DynamoGraphDeployment& graph);
 
+// Warns of roles that do not fit each other from the start.
+[[nodiscard]] std::vector<EditFinding> review_new_graph(const kinds::DynamoGraphDeployment& graph);
+
 }  // namespace dynamod::controllers::graph

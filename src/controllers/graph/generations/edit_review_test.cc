@@ -8,16 +8,17 @@
 namespace dynamod::controllers::graph {
 namespace {
 
+kinds::DynamoGraphDeployment graph_from(const TwoRoles& manifest) {
+  std::vector<kube::Problem> problems;
+  return kube::from_json<kinds::DynamoGraphDeployment>(decode_yaml(manifest.yaml()).value(),
+                                                       problems);
+}
+
 std::string review_text(const TwoRoles& edited, const std::string& suffix) {
-  const auto read = [](const TwoRoles& manifest) {
-    std::vector<kube::Problem> problems;
-    return kube::from_json<kinds::DynamoGraphDeployment>(decode_yaml(manifest.yaml()).value(),
-                                                         problems);
-  };
-  auto stored = read({.version = edited.version});
+  auto stored = graph_from({.version = edited.version});
   stored.status.components["decode"].runtime_namespace = "default-g" + suffix;
   std::string text;
-  for (const EditFinding& finding : review_edit(stored, read(edited)))
+  for (const EditFinding& finding : review_edit(stored, graph_from(edited)))
     text += (finding.is_refusal ? "refused: " : "warned: ") + finding.message;
   return text;
 }
@@ -72,6 +73,14 @@ TEST(ReviewEdit, SpeaksOnlyWhereRequestsCanSuffer) {
   for (const auto& one : cases)
     EXPECT_THAT(review_text(one.edited, one.suffix), ::testing::MatchesRegex(one.pattern))
         << one.edited.yaml();
+}
+
+TEST(ReviewNewGraph, WarnsOfRolesThatCannotBePaired) {
+  EXPECT_TRUE(review_new_graph(graph_from({.decode_flags = "--max-model-len 9"})).empty());
+  const auto findings = review_new_graph(graph_from({.decode_flags = "--kv-cache-dtype fp8"}));
+  ASSERT_EQ(findings.size(), 1);
+  EXPECT_THAT(findings[0].message, ::testing::StartsWith("its KV cache's type differs"));
+  EXPECT_FALSE(findings[0].is_refusal);
 }
 
 }  // namespace

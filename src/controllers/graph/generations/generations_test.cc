@@ -179,5 +179,17 @@ TEST_F(GenerationsTest, TheRolesAgreeAfterADeathAtAnyWrite) {
   }
 }
 
+TEST_F(GenerationsTest, GatesOnlyThePrefillWorkersThatWouldUseTheBaseModel) {
+  for (const std::string version : {"1.4.2", "1.5.1"}) {
+    std::string yaml = TwoRoles{.version = version}.yaml();
+    for (const char* role : {"    type: prefill", "    type: decode"})
+      yaml.insert(yaml.find(role), "    modelRef: {name: a/b}\n");
+    apply(yaml);
+    run();
+    EXPECT_EQ(encode_json(spec("prefill")).contains("readinessGates"), version == "1.4.2");
+    EXPECT_FALSE(encode_json(spec("decode")).contains("readinessGates"));
+  }
+}
+
 }  // namespace
 }  // namespace dynamod::controllers::graph

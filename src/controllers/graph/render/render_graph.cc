@@ -175,6 +175,9 @@ RenderedComponent render_one(const Component& written, const Shared& shared,
   if (wants_gateway(graph) && takes_adapters(spec))
     add_below(spec.pod_template, "annotations",
               {{std::string(kGatewayAccounts), gateway_key(graph.metadata.key()).name}});
+  if (engines::is_minted_suffix(shared.generation.suffix) && needs_adapter_gate(graph, spec))
+    add_below(spec.pod_template, "annotations",
+              {{std::string(kinds::kAdapterGateAnnotation), "true"}});
   if (!past.restarted_by.empty()) set_annotation(spec.pod_template, kRestartAt, past.restarted_by);
 
   kube::Labels annotations = generation_annotations(spec, shared.generation);

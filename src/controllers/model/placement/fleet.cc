@@ -40,7 +40,7 @@ std::optional<Obstacle> find_shortage(const Occupancy& occupancy, const Assignme
                                       std::size_t wanted, bool accepts_fewer) {
   const std::vector<WorkerView>& workers = occupancy.fleet.workers();
   for (const std::size_t index : assignment.full) {
-    if (!workers[index].needs_every_copy) continue;
+    if (!workers[index].needs_every_copy || !workers[index].is_prefill) continue;
     return Obstacle{"CapacityExceeded",
                     fmt::format("Every prefill worker needs a copy, and {} is full: raise its host "
                                 "slots, use the router mode kv, or add a gateway",
@@ -65,14 +65,8 @@ std::optional<Obstacle> find_shortage(const Occupancy& occupancy, const Assignme
   return std::nullopt;
 }
 
-// The first worker of a generation gets a copy of every model, so that must be few enough.
 Coverage coverage_for(const Occupancy& occupancy) {
-  constexpr std::size_t kModelsMax = 64;
-  const std::size_t models = occupancy.ledger.entries().size();
-  const auto has_room_for_all = [&](const WorkerView& one) {
-    return occupancy.shares(one).kept >= models;
-  };
-  return models <= kModelsMax && std::ranges::all_of(occupancy.fleet.workers(), has_room_for_all)
+  return occupancy.fits_everywhere(occupancy.ledger.entries().size(), occupancy.fleet.workers())
              ? Coverage::kEveryGeneration
              : Coverage::kSomeGeneration;
 }
@@ -104,6 +98,12 @@ SlotShares Occupancy::shares(const WorkerView& worker) const {
 
 bool Occupancy::has_room(const WorkerView& worker) const {
   return worker.host_slots == 0 || ledger.slots_taken(worker.pod_uid) < shares(worker).kept;
+}
+
+bool Occupancy::fits_everywhere(std::size_t models, std::span<const WorkerView> workers) const {
+  constexpr std::size_t kModelsMax = 64;
+  const auto fits = [&](const WorkerView& worker) { return shares(worker).kept >= models; };
+  return models <= kModelsMax && std::ranges::all_of(workers, fits);
 }
 
 Assignment assign_copies(const Occupancy& occupancy, const CopiesWanted& wanted) {

@@ -50,6 +50,9 @@ struct Occupancy {
   [[nodiscard]] SlotShares shares(const WorkerView& worker) const;
   // For one more kept copy.
   [[nodiscard]] bool has_room(const WorkerView& worker) const;
+  // Returns whether each of the workers can keep this many models. Every new worker then loads
+  // them all, so they must also be few.
+  [[nodiscard]] bool fits_everywhere(std::size_t models, std::span<const WorkerView> workers) const;
 };
 
 struct CopiesWanted {

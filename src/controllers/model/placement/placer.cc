@@ -72,8 +72,10 @@ void Placer::model_changed(const ModelPtr& before, const ModelPtr& now) {
   if (now && now->metadata.deleting()) revoke(*now);
   if (is_same && before->spec.policy() == now->spec.policy()) return;
   // The number of models of each policy decides how many slots are left for kept copies.
-  for (PlacedBase* base : bases_with_prefix(base_key(now ? *now : *before) + "/"))
+  for (PlacedBase* base : bases_with_prefix(base_key(now ? *now : *before) + "/")) {
+    base->is_stale |= std::ranges::any_of(base->fleet.workers(), &WorkerView::falls_back_to_base);
     schedule(*base, kSlotOfferPause);
+  }
 }
 
 PlacementView Placer::view_of(const PlacedBase& base, const ModelWorld& world) {

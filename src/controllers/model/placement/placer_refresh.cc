@@ -157,6 +157,12 @@ std::vector<std::size_t> Placer::rebuild(PlacedBase& base) {
     static_cast<WorkerContact&>(worker) = services_.pool.contact_of(worker.pod_uid);
     if (worker.traits.host_slots != 0) worker.host_slots = worker.traits.host_slots;
   }
+  const std::size_t models =
+      caches.models.count(kByPolicy, policy_key(base.key, PlacementPolicy::kReplicas));
+  if (occupancy_of(base).fits_everywhere(models, members.all)) {
+    for (WorkerView& worker : members.all)
+      worker.needs_every_copy |= worker.falls_back_to_base && !worker.traits.has_gateway;
+  }
   const Fleet before = std::exchange(base.fleet, Fleet(std::move(members.all)));
   if (before.workers() != base.fleet.workers() || base.services != members.services) {
     // All models, and models that are no lora, list every worker.

@@ -72,7 +72,9 @@ struct WorkerView : WorkerIdentity, WorkerContact {
   // A frontend pairs only workers with equal values. They share a Dynamo namespace, and agree on
   // versioned names.
   std::uint64_t generation = 0;
-  bool needs_every_copy = false;  // Its frontend sends it the requests of every adapter.
+  // It would answer for a missing adapter with the base model, and no gateway checks its answers.
+  bool falls_back_to_base = false;
+  bool needs_every_copy = false;  // Its frontend may send it the requests of any adapter.
   std::uint32_t host_slots = 0;   // 0 means no limit
 
   [[nodiscard]] bool is_reachable() const { return callable && !contact; }

@@ -88,6 +88,11 @@ Readiness placed_and_ready(const ModelWorld& world) {
     }
   }
   if (view.copies > 0 && view.groups.size() > 1) cause.message += ", in each role and graph";
+  const auto keeps_all = [](const EndpointView& one) {
+    return one.worker->needs_every_copy && !one.worker->is_prefill;
+  };
+  if (std::ranges::any_of(world.endpoints, keeps_all))
+    cause.message += ", and on every worker that runs Dynamo before 1.5 without a gateway";
   if (view.is_everywhere) cause.message = "Loaded on every worker, as Dynamo before 1.3 requires";
   if (view.routing == Routing::kAssumed) {
     cause.message +=

@@ -6,63 +6,30 @@
 
 #include <fmt/format.h>
 
+#include "adapter/sources/hub_config.h"
 #include "base/document/json_fields.h"
-#include "base/text/ascii.h"
 #include "base/with_timeout.h"
 #include "protocol/lora/worker_text.h"
+#include "protocol/weights/pod_contract.h"
 
 namespace dynamod::agent {
 
 namespace {
 
 constexpr Duration kEngineQuestionLimit = std::chrono::seconds(5);
-constexpr Duration kConfigDownloadLimit = std::chrono::seconds(30);
 constexpr Duration kBaseSearchPauseMax = std::chrono::hours(1);
-constexpr std::size_t kHubNameMax = 96;  // the hub's own limit
 
-bool is_hub_name(std::string_view name) {
-  const auto is_allowed = [](char c) {
-    return is_alphanumeric(c) || std::string_view("-_.").contains(c);
-  };
-  return !name.empty() && name.size() <= kHubNameMax && !name.starts_with('.') &&
-         std::ranges::all_of(name, is_allowed);
-}
-
-std::optional<BasePlace> repository_place(std::string_view name, std::string_view separator) {
-  const auto at = name.find(separator);
-  if (at == std::string_view::npos) return std::nullopt;
-  const std::string_view owner = name.substr(0, at);
-  const std::string_view model = name.substr(at + separator.size());
-  if (!is_hub_name(owner) || !is_hub_name(model)) return std::nullopt;
-  return BasePlace{BasePlace::Kind::kRepository, fmt::format("{}/{}", owner, model)};
-}
-
-// ".../models--org--name/snapshots/COMMIT" may be in the engine's container only.
-std::optional<BasePlace> snapshot_place(std::string_view path) {
-  constexpr std::string_view kModels = "/models--";
-  constexpr std::string_view kSnapshots = "/snapshots/";
-  const auto start = path.rfind(kModels);
-  if (start == std::string_view::npos) return std::nullopt;
-  path.remove_prefix(start + kModels.size());
-  if (path.ends_with('/')) path.remove_suffix(1);
-  const auto end = path.find(kSnapshots);
-  if (end == std::string_view::npos) return std::nullopt;
-  const std::string_view commit = path.substr(end + kSnapshots.size());
-  auto place = repository_place(path.substr(0, end), "--");
-  if (!place || !is_hub_name(commit)) return std::nullopt;
-  place->revision = commit;
-  return place;
-}
-
-Result<std::string> read_cached_config(const Files& files, const std::string& cache,
-                                       const BasePlace& place) {
-  std::string name = place.name;
-  name.replace(name.find('/'), 1, "--");
-  const std::string directory = fmt::format("{}/models--{}", cache, name);
-  const std::string commit =
-      files.read(fmt::format("{}/refs/{}", directory, place.revision)).value_or(place.revision);
-  return files.read(fmt::format("{}/snapshots/{}/config.json", directory, trimmed(commit)),
-                    adapter::kBaseConfigSizeMax);
+// A snapshot's path may exist only in the engine's container. A name without an owner is more
+// likely the user's own than one on the hub.
+std::optional<BasePlace> repository_place(std::string_view name) {
+  const std::optional<adapter::HubRevision> model = name.starts_with('/')
+                                                        ? adapter::parse_hub_path(name)
+                                                        : adapter::HubRevision{std::string(name)};
+  if (!model || !model->repository.contains('/') ||
+      !weights::is_repository_name(model->repository) ||
+      !weights::is_repository_name(model->revision))
+    return std::nullopt;
+  return BasePlace{BasePlace::Kind::kRepository, model->repository, model->revision};
 }
 
 // vLLM lists the base model without a parent; SGLang answers with one object.
@@ -84,7 +51,7 @@ std::vector<BasePlace> base_places(std::string_view served, std::string_view bas
   for (const std::string_view name : {served, base_model}) {
     const bool is_path = name.starts_with('/');
     if (is_path) places.push_back({BasePlace::Kind::kDirectory, std::string(name)});
-    if (auto repository = is_path ? snapshot_place(name) : repository_place(name, "/")) {
+    if (auto repository = repository_place(name)) {
       places.push_back(*std::move(repository));
       break;
     }
@@ -201,33 +168,13 @@ Async<std::string> BaseConfigFinder::read_config(BasePlace place) {
   if (options_.api == EngineApi::kMock) {
     co_return fail(Error::Kind::kNotFound, "the mock engine serves no real model");
   }
-  adapter::HubAccess access = options_.hub_access();
-  auto job = [&files, cache = access.cache, place] {
-    return read_cached_config(files, cache, place);
-  };
+  const adapter::HubAccess access = options_.hub_access();
+  const adapter::HubRevision model{place.name, place.revision};
+  auto job = [&files, access, model] { return adapter::read_cached_config(files, access, model); };
   Result<std::string> cached = co_await offload(services_.offload, std::move(job));
   if (cached || access.reach == adapter::HubAccess::Reach::kOffline) co_return cached;
-  auto download = download_config(std::move(place), std::move(access));
-  co_return co_await with_timeout(services_.clock, kConfigDownloadLimit, "the hub",
-                                  std::move(download));
-}
-
-Async<std::string> BaseConfigFinder::download_config(BasePlace place, adapter::HubAccess access) {
   if (!access.unsupported.empty()) co_return fail(Error::Kind::kUnauthorized, access.unsupported);
-  CO_TRY(Url url, parse_url(fmt::format("{}/{}/resolve/{}/config.json", access.endpoint, place.name,
-                                        place.revision)));
-  adapter::WebRequest request{.url = std::move(url)};
-  if (!access.token.empty()) request.secret.set("Authorization", "Bearer " + access.token);
-  adapter::Web::ErrorOf error_of = [](int status, const http::Headers& headers,
-                                      const std::string&) {
-    const bool is_denied = status == 401 || status == 403;
-    return adapter::status_error(
-        status, headers,
-        fmt::format("the hub answers {}{}", status,
-                    is_denied ? ": a private or gated model needs HF_TOKEN in the agent" : ""));
-  };
-  adapter::Web web(services_.hub);
-  co_return co_await web.text(std::move(request), std::move(error_of));
+  co_return co_await adapter::download_config(&services_.hub, &services_.clock, access, model);
 }
 
 }  // namespace dynamod::agent

@@ -84,7 +84,6 @@ class BaseConfigFinder {
   Async<> wait_for_search();
   Async<std::string> served_model();
   Async<std::string> read_config(BasePlace place);
-  Async<std::string> download_config(BasePlace place, adapter::HubAccess access);
 
   Services services_;
   Options options_;

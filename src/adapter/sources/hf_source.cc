@@ -6,17 +6,16 @@
 
 #include <fmt/format.h>
 
+#include "adapter/sources/hub_layout.h"
 #include "adapter/verify/inspect.h"
 #include "base/document/json.h"
 #include "base/document/json_fields.h"
-#include "base/text/ascii.h"
 #include "base/text/hash.h"
 
 namespace dynamod::adapter {
 
 namespace {
 
-constexpr std::size_t kRefBytesMax = 4096;
 constexpr int kTreePagesMax = 200;  // of 1,000 files
 // The names are kept for messages. A model's Secret may name the hub, so its lists are not trusted.
 constexpr std::size_t kHubNamesMax = 10'000;
@@ -342,16 +341,13 @@ Async<OpenRange> HfSource::open(lora::SourceUri uri, SourceFile file, ByteRange 
   co_return opened;
 }
 
-// <cache>/models--org--name/refs/<revision> names the commit, snapshots/<commit>/ has the files.
 Async<Snapshot> HfSource::look_in_cache(lora::SourceUri uri, HubScope scope) {
-  const std::string folder = fmt::format("{}/models--{}--{}", access_.cache, uri.authority,
-                                         uri.path.substr(0, uri.path.find('/')));
-  const auto commit = make_real_files()->read(folder + "/refs/" + revision(uri), kRefBytesMax);
-  const std::string name = commit ? std::string(base::trimmed(*commit)) : revision(uri);
+  const HubLayout layout(access_.cache, lora::hub_repository(uri));
+  const std::string name = layout.find_commit(*make_real_files(), revision(uri));
   const std::string directory = lora::hub_directory(uri);
   lora::SourceUri local;
   local.scheme = lora::SourceScheme::kFile;
-  local.path = folder + "/snapshots/" + name + (directory.empty() ? "" : "/" + directory);
+  local.path = layout.snapshot(name) + (directory.empty() ? "" : "/" + directory);
   auto looking = scope == HubScope::kTree ? files_->list_tree(local, {}) : files_->look(local);
   CO_TRY(Snapshot found, co_await std::move(looking));
   for (SourceFile& file : found.files) file.locator.insert(0, kCachedMark);

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "adapter/sources/hub_layout.h"
 #include "base/text/ascii.h"
 
 namespace dynamod::adapter {
@@ -38,7 +39,7 @@ constexpr auto kTuningWords =
     std::to_array<std::string_view>({"base", "chat", "instruct", "it", "pt", "thinking"});
 
 struct ModelName {
-  std::string_view text;  // without the owner or the parent directories
+  std::string text;  // without the owner or the parent directories
   bool is_repository = false;
   std::string family;  // its words in lower case, joined
   std::string tuning;  // those of kTuningWords
@@ -68,14 +69,10 @@ void split_into_words(ModelName& name) {
 }
 
 ModelName model_name_in(std::string_view text) {
-  constexpr std::string_view kCached = "models--";
   while (text.ends_with('/')) text.remove_suffix(1);
   ModelName name;
-  if (const std::size_t cached = text.rfind(kCached); cached != std::string_view::npos) {
-    text.remove_prefix(cached + kCached.size());
-    text = text.substr(0, text.find('/'));
-    const std::size_t owner_end = text.find("--");
-    name.text = owner_end == std::string_view::npos ? text : text.substr(owner_end + 2);
+  if (const std::optional<HubRevision> cached = parse_hub_path(text)) {
+    name.text = cached->repository.substr(cached->repository.find('/') + 1);
     name.is_repository = true;
   } else {
     const std::size_t slash = text.rfind('/');

@@ -5,11 +5,11 @@
 #include <cerrno>
 #include <utility>
 
-#include <boost/algorithm/string/replace.hpp>
 #include <fmt/format.h>
 #include <unistd.h>
 
 #include "adapter/revision.h"
+#include "adapter/sources/hub_layout.h"
 #include "adapter/weights/file_choice.h"
 #include "base/document/json_fields.h"
 #include "base/text/hash.h"
@@ -55,10 +55,6 @@ HubCache::HubCache(std::string root, const std::string& object)
     : root_(std::move(root)),
       entry_path_(fmt::format("{}/.dynamod-1/{}", root_, sha256_hex(object))) {}
 
-std::string HubCache::model_directory(const HubEntry& entry) const {
-  return fmt::format("{}/models--{}", root_, boost::replace_all_copy(entry.model_name, "/", "--"));
-}
-
 std::optional<HubEntry> HubCache::read_entry() const {
   const auto value = decode_json(adapter::read_small(entry_path_, kHubEntryBytesMax).value_or(""));
   if (!value || !value->is_object()) return std::nullopt;
@@ -76,10 +72,10 @@ std::optional<HubEntry> HubCache::read_entry() const {
 }
 
 Result<> HubCache::expose(const HubEntry& entry, const adapter::CachedAdapter& content) const {
-  const std::string directory = model_directory(entry);
+  const adapter::HubLayout layout(root_, entry.model_name);
   const std::string commit = commit_of(entry);
   for (const adapter::FileDigest& file : content.files) {
-    const std::string link = fmt::format("{}/snapshots/{}/{}", directory, commit, file.name);
+    const std::string link = layout.snapshot(commit) + "/" + file.name;
     if (adapter::is_code_file(file.name) && !entry.allows_code) {
       CHECK_OK(adapter::remove_tree(link));
       continue;
@@ -89,10 +85,10 @@ Result<> HubCache::expose(const HubEntry& entry, const adapter::CachedAdapter& c
     if (::symlink(target.c_str(), link.c_str()) != 0 && errno != EEXIST)
       return adapter::disk_error("link", link, errno);
   }
-  CHECK_OK(write_with_parents(directory + "/refs/main", commit));
+  CHECK_OK(write_with_parents(layout.ref("main"), commit));
   // A branch may have slashes. The check of a file's name keeps it inside the directory too.
   if (adapter::is_model_file_name(entry.branch) && !entry.branch.starts_with("main/"))
-    CHECK_OK(write_with_parents(directory + "/refs/" + entry.branch, commit));
+    CHECK_OK(write_with_parents(layout.ref(entry.branch), commit));
   const json::object object{{"modelName", entry.model_name},   {"digest", entry.digest},
                             {"revision", entry.revision},      {"source", entry.source},
                             {"branch", entry.branch},          {"isServed", entry.is_served},
@@ -101,7 +97,7 @@ Result<> HubCache::expose(const HubEntry& entry, const adapter::CachedAdapter& c
 }
 
 Result<> HubCache::hide(const HubEntry& entry) const {
-  return adapter::remove_tree(model_directory(entry));
+  return adapter::remove_tree(adapter::HubLayout(root_, entry.model_name).directory());
 }
 
 }  // namespace dynamod::agent

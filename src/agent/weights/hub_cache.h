@@ -45,8 +45,6 @@ class HubCache {
   [[nodiscard]] Result<> hide(const HubEntry& entry) const;
 
  private:
-  [[nodiscard]] std::string model_directory(const HubEntry& entry) const;
-
   std::string root_;
   std::string entry_path_;
 };

@@ -7,9 +7,9 @@
 
 #include <fmt/format.h>
 
-#include "adapter/sources/web.h"
+#include "adapter/sources/hf_source.h"
+#include "adapter/sources/hub_config.h"
 #include "agent/base_config.h"
-#include "base/document/json_fields.h"
 #include "base/system/folders.h"
 #include "base/text/ascii.h"
 #include "base/with_timeout.h"
@@ -25,11 +25,6 @@ namespace {
 constexpr Duration kModelHubLimit = std::chrono::seconds(30);
 // A network that drops packets must not hold up a model that needs none.
 constexpr Duration kCachedModelHubLimit = std::chrono::seconds(5);
-
-bool is_hub_refusal(Error::Kind kind) {
-  using enum Error::Kind;
-  return kind == kUnauthorized || kind == kForbidden || kind == kNotFound;
-}
 
 bool is_weights_file(const std::string& name) {
   return name.ends_with(".safetensors") || name.ends_with(".bin") || name.ends_with(".pt");
@@ -77,38 +72,46 @@ ModelHub::ModelHub(ProcessDoors& doors, const Env& env)
       transport_(make_store_transport(doors.executor, *doors.clock, env, web_options(env))) {}
 
 Result<adapter::BaseModel> ModelHub::cached_config(const std::string& model) const {
-  TRY(const std::string text,
-      doors_.files->read(cached_snapshot(model) + "/config.json", adapter::kBaseConfigSizeMax));
+  TRY(const std::string text, adapter::read_cached_config(*doors_.files, access_, {model}));
   return adapter::parse_base_config(text, model);
 }
 
 Async<adapter::BaseModel> ModelHub::read_config(std::string model) {
   if (auto cached = cached_config(model)) co_return cached;
-  const Result<std::string> text = co_await get(model + "/resolve/main/config.json");
+  const Result<std::string> text = co_await download_config(model);
   auto base = text ? adapter::parse_base_config(*text, model) : std::unexpected(text.error());
   if (!base) co_return std::unexpected(std::move(base).error().within("the base model " + model));
   co_return base;
 }
 
+Async<std::vector<adapter::SourceFile>> ModelHub::list_engine_files(std::string model) {
+  std::vector<adapter::SourceFile> files;
+  if (access_.reach == adapter::HubAccess::Reach::kOffline) co_return files;
+  CO_TRY(const lora::SourceUri uri, lora::parse_source_uri("hf://" + model));
+  adapter::HfSource hub(*transport_, [this] { return access_; }, nullptr);
+  CO_TRY(adapter::Snapshot listed, co_await hub.list_tree(uri, std::vector<std::string>()));
+  const bool has_consolidated =
+      std::ranges::any_of(listed.files, is_consolidated, &adapter::SourceFile::name);
+  for (adapter::SourceFile& file : listed.files) {
+    if (file.name.contains('/') || !is_engine_file(file.name, has_consolidated)) continue;
+    CO_TRY(files.emplace_back(), co_await hub.detail(uri, std::move(file)));
+  }
+  co_return files;
+}
+
 Async<> ModelHub::download(RuntimeTools* tools, std::string model) {
-  const Result<std::string> listing = co_await get("api/models/" + model + "/tree/main");
-  const auto entries = decode_json(listing.value_or(""));
-  if (!entries || !entries->is_array()) co_return Result<>();
+  const auto listed =
+      co_await with_timeout(*doors_.clock, kModelHubLimit, "the hub", list_engine_files(model));
+  if (!listed) co_return Result<>();
   local::ModelFiles files{.model = model, .cache = access_.cache};
   const std::string snapshot = cached_snapshot(model);
   std::uint64_t missing_bytes = 0;
   bool has_weights = false;
-  const bool has_consolidated = std::ranges::any_of(
-      entries->get_array(),
-      [](const json::value& entry) { return is_consolidated(string_at(entry, "path")); });
-  for (const json::value& entry : entries->get_array()) {
-    const std::string name = string_at(entry, "path");
-    if (!is_engine_file(name, has_consolidated)) continue;
-    const auto size = static_cast<std::uint64_t>(integer_in(entry.get_object(), "size"));
-    has_weights = has_weights || name.ends_with(".safetensors");
-    files.names.push_back(name);
-    files.size_bytes += size;
-    if (!doors_.files->exists(snapshot + "/" + name)) missing_bytes += size;
+  for (const adapter::SourceFile& file : *listed) {
+    has_weights = has_weights || file.name.ends_with(".safetensors");
+    files.names.push_back(file.name);
+    files.size_bytes += file.size;
+    if (!doors_.files->exists(snapshot + "/" + file.name)) missing_bytes += file.size;
   }
   if (!has_weights || missing_bytes == 0) co_return Result<>();
   CO_CHECK(local::check_disk(disk_need(access_.cache, missing_bytes)));
@@ -121,41 +124,19 @@ Async<> ModelHub::download(RuntimeTools* tools, std::string model) {
 Task<bool> ModelHub::is_only_cached(std::string model) {
   const auto names = make_real_folders()->list(cached_snapshot(model));
   if (!names || std::ranges::none_of(*names, is_weights_file)) co_return false;
-  const Result<std::string> listing = co_await with_timeout(
-      *doors_.clock, kCachedModelHubLimit, "the hub", get("api/models/" + model + "/tree/main"));
+  const Result<std::string> config =
+      co_await with_timeout(*doors_.clock, kCachedModelHubLimit, "the hub", download_config(model));
   // A network's login page answers every request.
-  co_return listing ? !decode_json(*listing) : !is_hub_refusal(listing.error().kind);
+  co_return config ? !trimmed(*config).starts_with('{') : !adapter::is_hub_refusal(config.error());
 }
 
-Async<std::string> ModelHub::get(std::string path) {
-  if (access_.reach == adapter::HubAccess::Reach::kOffline) {
-    co_return fail(Error::Kind::kUnavailable, "it is not cached, and " + access_.offline_variable +
-                                                  " is set: unset it for one run");
-  }
-  CO_TRY(Url url, parse_url(access_.endpoint + "/" + path));
-  const std::string origin = url.origin();
-  adapter::WebRequest request{.url = std::move(url)};
-  if (!access_.token.empty()) request.secret.set("Authorization", "Bearer " + access_.token);
-  adapter::Web::ErrorOf error_of = [](int status, const http::Headers& headers,
-                                      const std::string&) {
-    return adapter::status_error(status, headers, fmt::format("HTTP {}", status));
-  };
-  adapter::Web web(*transport_);
-  Result<std::string> text = co_await with_timeout(
-      *doors_.clock, kModelHubLimit, origin, web.text(std::move(request), std::move(error_of)));
-  if (text) co_return text;
-  const Error::Kind kind = text.error().kind;
-  co_return fail(
-      kind,
-      fmt::format("the hub {} does not serve it: {}. {}", origin, text.error().message,
-                  is_hub_refusal(kind) ? "Check its name; a private or gated model needs HF_TOKEN"
-                                       : "Check the network, or name a mirror in HF_ENDPOINT"));
+Async<std::string> ModelHub::download_config(std::string model) {
+  return adapter::download_config(transport_.get(), doors_.clock.get(), access_,
+                                  {std::move(model)});
 }
 
 std::string ModelHub::cached_snapshot(const std::string& model) const {
-  const std::string repository = local::model_repository(access_.cache, model);
-  const std::string commit = doors_.files->read(repository + "/refs/main").value_or("main");
-  return fmt::format("{}/snapshots/{}", repository, trimmed(commit));
+  return adapter::HubLayout(access_.cache, model).find_snapshot(*doors_.files);
 }
 
 }  // namespace dynamod::cli

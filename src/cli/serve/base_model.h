@@ -4,8 +4,10 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "adapter/sources/hub_access.h"
+#include "adapter/sources/source.h"
 #include "adapter/verify/adapter_config.h"
 #include "http/transport.h"
 #include "local/serve/serve_manifests.h"
@@ -34,7 +36,8 @@ class ModelHub {
   [[nodiscard]] Task<bool> is_only_cached(std::string model);
 
  private:
-  Async<std::string> get(std::string path);
+  Async<std::string> download_config(std::string model);
+  Async<std::vector<adapter::SourceFile>> list_engine_files(std::string model);
   [[nodiscard]] std::string cached_snapshot(const std::string& model) const;
 
   ProcessDoors& doors_;

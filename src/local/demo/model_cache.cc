@@ -1,11 +1,10 @@
-// The layout of huggingface_hub's cache.
 #include "local/demo/model_cache.h"
 
 #include <algorithm>
 #include <array>
 #include <utility>
 
-#include <fmt/format.h>
+#include "adapter/sources/hub_layout.h"
 
 namespace dynamod::local {
 
@@ -23,8 +22,6 @@ constexpr const char* kDownloadScript =
     "huggingface_hub.snapshot_download(sys.argv[1], cache_dir=sys.argv[2], "
     "allow_patterns=sys.argv[3:])\n";
 
-constexpr Duration kHubLimit = std::chrono::seconds(30);
-
 }  // namespace
 
 adapter::HubAccess demo_hub(const Env& env, const Files& files) {
@@ -33,37 +30,10 @@ adapter::HubAccess demo_hub(const Env& env, const Files& files) {
   return adapter::hub_access(Env(std::move(variables)), files);
 }
 
-std::string model_repository(const std::string& cache, std::string_view model) {
-  const std::size_t slash = model.find('/');
-  return fmt::format("{}/models--{}--{}", cache, model.substr(0, slash), model.substr(slash + 1));
-}
-
 bool is_model_cached(const Files& files, const std::string& cache, std::string_view model) {
-  const std::string repository = model_repository(cache, model);
-  const auto revision = files.read(repository + "/refs/main");
-  return revision && std::ranges::all_of(kModelFiles, [&](const char* file) {
-           return files.exists(fmt::format("{}/snapshots/{}/{}", repository, *revision, file));
-         });
-}
-
-Async<> check_hub(http::Transport& transport, adapter::HubAccess hub, std::string model) {
-  if (hub.reach == adapter::HubAccess::Reach::kOffline)
-    co_return fail(Error::Kind::kUnavailable,
-                   fmt::format("{} is set and {} is not cached: unset it for one run",
-                               hub.offline_variable, model));
-  auto url = parse_url(fmt::format("{}/{}/resolve/main/config.json", hub.endpoint, model));
-  if (!url) co_return std::unexpected(std::move(url).error().within("HF_ENDPOINT"));
-  http::Request request{.method = "HEAD", .target = url->target};
-  const http::SendOptions options{.deadline = kHubLimit};
-  const auto response = co_await transport.send(*url, std::move(request), options);
-  // A private mirror may want a token, which huggingface_hub knows how to find.
-  if (response && (response->status < 400 || response->status == 401)) co_return Result<>();
-  co_return fail(
-      Error::Kind::kUnavailable,
-      fmt::format(
-          "the hub {} does not serve {}: {}; check the network, or name a mirror in HF_ENDPOINT",
-          url->origin(), model,
-          response ? fmt::format("HTTP {}", response->status) : response.error().message));
+  const std::string snapshot = adapter::HubLayout(cache, model).find_snapshot(files);
+  return std::ranges::all_of(kModelFiles,
+                             [&](const char* file) { return files.exists(snapshot + "/" + file); });
 }
 
 ModelFiles demo_model_files(std::string model, std::string cache) {
@@ -79,7 +49,8 @@ Async<> download_model(ToolRunner& tools, std::string runtime, ModelFiles files)
   arguments.insert(arguments.end(), files.names.begin(), files.names.end());
   return tools.download(
       std::move(arguments),
-      {"model " + files.model, model_repository(files.cache, files.model), files.size_bytes});
+      {"model " + files.model, adapter::HubLayout(files.cache, files.model).directory(),
+       files.size_bytes});
 }
 
 }  // namespace dynamod::local

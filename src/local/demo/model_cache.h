@@ -8,7 +8,6 @@
 
 #include "adapter/sources/hub_access.h"
 #include "base/system/files.h"
-#include "http/transport.h"
 #include "local/runtimes/tool_runner.h"
 
 namespace dynamod::local {
@@ -17,15 +16,10 @@ inline constexpr std::uint64_t kDemoModelBytes = 272'000'000;
 
 // The hub's settings. Without HOME, the home directory is root's.
 [[nodiscard]] adapter::HubAccess demo_hub(const Env& env, const Files& files);
-[[nodiscard]] std::string model_repository(const std::string& cache, std::string_view model);
 
 // Whether the cache holds every file that an engine needs of the model's main branch.
 [[nodiscard]] bool is_model_cached(const Files& files, const std::string& cache,
                                    std::string_view model);
-
-// One small request, so that no packages are downloaded for a model that cannot be had.
-[[nodiscard]] Async<> check_hub(http::Transport& transport, adapter::HubAccess hub,
-                                std::string model);
 
 struct ModelFiles {
   std::string model = {};

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 
+#include "adapter/sources/hub_layout.h"
 #include "base/document/json_fields.h"
 #include "base/document/yaml.h"
 #include "local/bundle/bundle.h"
@@ -163,7 +164,7 @@ std::vector<node::ImageMapping> demo_images(const DemoSetup& setup,
 }
 
 std::string tiny_model_directory(const DemoSetup& setup) {
-  return model_repository(setup.hub_cache, setup.scenario->base_model) + "/snapshots/tiny";
+  return adapter::HubLayout(setup.hub_cache, setup.scenario->base_model).snapshot("tiny");
 }
 
 std::vector<std::string> demo_models(const Scenario& scenario) {

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "adapter/sources/hub_config.h"
 #include "local/bundle/bundle.h"
 #include "local/demo/model_cache.h"
 #include "local/up/apiserver_folder.h"
@@ -122,7 +123,12 @@ Async<> DemoPreparation::download(const local::Scenario& scenario) {
     CO_CHECK(local::check_disk(disk_need(cache, local::kDemoModelBytes)));
     const auto hub = http::make_curl_transport(doors_.executor, *doors_.clock, {});
     const adapter::HubAccess access = local::demo_hub(env_, *doors_.files);
-    CO_CHECK(co_await local::check_hub(*hub, access, model));
+    // No packages are downloaded for a model that cannot be had. A private mirror may want a token
+    // that only huggingface_hub finds.
+    const adapter::HubRevision wanted{model};
+    auto config = co_await adapter::download_config(hub.get(), doors_.clock.get(), access, wanted);
+    if (!config && config.error().kind != Error::Kind::kUnauthorized)
+      co_return std::unexpected(std::move(config).error().within("the model " + model));
     plan += fmt::format("\n  model {}: {} from {}, into {}", model,
                         size_text(local::kDemoModelBytes), access.endpoint, cache);
   }
@@ -148,7 +154,8 @@ Async<> DemoPreparation::write_files(local::DemoSetup setup) {
   if (scenario.weights == local::Weights::kReal) co_return Result<>();
 
   const std::string engine = setup.directory + "/engine";
-  const std::string repository = local::model_repository(setup.hub_cache, scenario.base_model);
+  const std::string repository =
+      adapter::HubLayout(setup.hub_cache, scenario.base_model).directory();
   CO_CHECK(local::extract_bundled(folders, "examples/dynamo/engine", engine));
   CO_CHECK(folders.remove(repository));
   CO_CHECK(folders.make(repository + "/refs"));

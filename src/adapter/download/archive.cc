@@ -219,7 +219,14 @@ Result<std::vector<FileDigest>> extract(const Archive& archive,
 }  // namespace
 
 bool is_archive_name(std::string_view path) {
-  return std::ranges::any_of(kEndings, [path](auto ending) { return path.ends_with(ending); });
+  return without_archive_ending(path) != path;
+}
+
+std::string_view without_archive_ending(std::string_view path) {
+  for (const std::string_view ending : kEndings) {
+    if (path.ends_with(ending)) return path.substr(0, path.size() - ending.size());
+  }
+  return path;
 }
 
 Result<std::vector<FileDigest>> unpack_archives(const std::vector<Archive>& archives,

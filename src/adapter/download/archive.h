@@ -12,6 +12,7 @@
 namespace dynamod::adapter {
 
 [[nodiscard]] bool is_archive_name(std::string_view path);
+[[nodiscard]] std::string_view without_archive_ending(std::string_view path);
 
 struct Archive {
   std::string path;

@@ -32,6 +32,10 @@ bool is_adapter_file(std::string_view name) {
   return std::ranges::find(kFiles, name) != kFiles.end();
 }
 
+std::span<const std::string_view> adapter_files() {
+  return kFiles;
+}
+
 bool is_pickle_file(std::string_view name) {
   return std::ranges::find(kPickles, name) != kPickles.end();
 }

@@ -2,6 +2,7 @@
 // adapter's folder.
 #pragma once
 
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -17,6 +18,7 @@ inline constexpr std::string_view kAddedTokensFile = "added_tokens.json";
 // Whether an engine reads it. Everything else of a repository or prefix (checkpoints, optimizers,
 // pictures) is left where it is.
 [[nodiscard]] bool is_adapter_file(std::string_view name);
+[[nodiscard]] std::span<const std::string_view> adapter_files();
 // Weights as pickle: code that runs when it is read.
 [[nodiscard]] bool is_pickle_file(std::string_view name);
 

@@ -9,6 +9,7 @@
 
 #include "adapter/verify/module_match.h"
 #include "adapter/verify/module_support.h"
+#include "protocol/engines/lora_ranks.h"
 
 namespace dynamod::adapter {
 
@@ -19,8 +20,6 @@ using engines::Behavior;
 constexpr std::uint64_t kSlotBytesPerWeight = 2;
 constexpr std::uint64_t kReportedRankMax = 65'536;
 constexpr std::size_t kModuleNamesMax = 256;  // a report stays small, whatever the file holds
-// What vLLM takes as --max-lora-rank.
-constexpr std::array kEngineRanks = {1U, 8U, 16U, 32U, 64U, 128U, 256U, 320U, 512U};
 constexpr std::string_view kOtherBase = "the adapter was trained for another base model";
 
 struct PairShape {
@@ -232,11 +231,10 @@ class ModuleRules {
     const unsigned rank =
         std::max({report_.rank, config_.rank, reads_pattern ? config_.pattern_rank_max : 0});
     if (limit == 0 || rank <= limit) return;
-    const auto* enough = std::ranges::lower_bound(kEngineRanks, rank);
     findings_.refuse(
         fmt::format("LoRA rank {} is greater than max_lora_rank {}. Start the engine with "
                     "--max-lora-rank {}, or train with a smaller r",
-                    rank, limit, enough == kEngineRanks.end() ? rank : *enough),
+                    rank, limit, engines::smallest_rank_limit(rank)),
         lora::EndpointReason::kRankTooHigh);
   }
 

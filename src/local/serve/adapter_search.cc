@@ -15,6 +15,7 @@
 #include <sys/stat.h>
 #include <sys/statfs.h>
 
+#include "adapter/download/archive.h"
 #include "adapter/verify/inspect.h"
 #include "base/system/unique_fd.h"
 #include "protocol/lora/source_uri.h"
@@ -37,8 +38,7 @@ std::vector<std::string> watched_files(const std::string& path) {
   std::error_code error;
   if (!fs::is_directory(path, error)) return {path};
   std::vector<std::string> files;
-  for (const std::string_view name : {adapter::kAdapterConfigFile, adapter::kWeightsFile,
-                                      adapter::kNewEmbeddingsFile, adapter::kAddedTokensFile})
+  for (const std::string_view name : adapter::adapter_files())
     files.push_back(fmt::format("{}/{}", path, name));
   return files;
 }
@@ -170,10 +170,7 @@ std::string default_adapter_name(const std::string& uri) {
   while (name.ends_with('/')) name.pop_back();
   name.erase(0, name.find_last_of(uri.starts_with(kFileScheme) ? "/" : "/@") + 1);
   if (uri.starts_with("oci://")) name.erase(std::min(name.size(), name.find(':')));
-  for (const std::string_view extension : {".tar.gz", ".tgz", ".tar", ".zip"}) {
-    if (name.ends_with(extension)) name.resize(name.size() - extension.size());
-  }
-  return name;
+  return std::string(adapter::without_archive_ending(name));
 }
 
 AdapterSearch find_adapters(const std::vector<AdapterArgument>& arguments, SearchMode mode) {
@@ -202,9 +199,8 @@ SaveState read_save_state(const std::string& path) {
   for (const std::string& file : watched_files(path)) {
     struct stat status{};
     if (::stat(file.c_str(), &status) != 0) {
-      const bool is_optional =
-          file.ends_with(adapter::kNewEmbeddingsFile) || file.ends_with(adapter::kAddedTokensFile);
-      state.is_open = state.is_open || !is_optional;
+      state.is_open |= file == path || file.ends_with(adapter::kAdapterConfigFile) ||
+                       file.ends_with(adapter::kWeightsFile);
       continue;
     }
     state.changed_at.push_back(std::chrono::seconds(status.st_ctim.tv_sec) +

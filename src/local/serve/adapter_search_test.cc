@@ -6,6 +6,9 @@
 
 #include <gmock/gmock.h>
 
+#include "adapter/adapter_fixture.h"
+#include "adapter/cache/disk.h"
+
 namespace dynamod::serve {
 namespace {
 
@@ -90,6 +93,14 @@ TEST_F(AdapterDirectories, AreBeingWrittenWhileAWriterHasAFileOpen) {
   weights.close();
   EXPECT_FALSE(is_being_written(root_ + "/a"));
   EXPECT_NE(adapter_stamp(root_ + "/a"), before);
+}
+
+TEST(AdapterFiles, AreThoseOfTheDigestAndOfEveryArchive) {
+  const adapter::TemporaryFolder folder;
+  const std::string before = adapter_stamp(folder.path());
+  ASSERT_TRUE(adapter::write_whole(folder.path() + "/tokenizer.json", "{}"));
+  EXPECT_NE(adapter_stamp(folder.path()), before);
+  EXPECT_EQ(default_adapter_name("file:///a/support.tar.xz"), "support");
 }
 
 }  // namespace

@@ -73,8 +73,8 @@ Result<EngineFlags> read_engine_flags(std::vector<std::string> words) {
 }
 
 unsigned rank_limit_for(unsigned rank) {
-  constexpr std::array kLimits{16U, 32U, 64U, 128U, 256U, 320U, kRankMax};
-  return *std::ranges::lower_bound(kLimits, std::min(rank, kRankMax));
+  constexpr unsigned kEngineDefault = 16;
+  return engines::smallest_rank_limit(std::clamp(rank, kEngineDefault, kRankMax));
 }
 
 std::string literal_argument(std::string word) {

@@ -6,11 +6,12 @@
 #include <vector>
 
 #include "base/result.h"
+#include "protocol/engines/lora_ranks.h"
 #include "protocol/engines/slot_settings.h"
 
 namespace dynamod::serve {
 
-inline constexpr unsigned kRankMax = 512;  // vLLM's largest
+inline constexpr unsigned kRankMax = engines::kRankLimits.back();
 
 struct EngineFlags {
   std::vector<std::string> words = {};

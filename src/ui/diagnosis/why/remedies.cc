@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <array>
-#include <bit>
 #include <optional>
 #include <utility>
 
@@ -13,6 +12,7 @@
 #include "kube/quantity.h"
 #include "protocol/engines/dynamo_runtime.h"
 #include "protocol/engines/engine_slots.h"
+#include "protocol/engines/lora_ranks.h"
 #include "ui/diagnosis/why/pods.h"
 #include "ui/diagnosis/why/source_remedies.h"
 #include "ui/diagnosis/why/status_message.h"
@@ -22,9 +22,7 @@ namespace dynamod::diagnosis {
 
 namespace {
 
-constexpr std::int64_t kThrottledMilliCpuMax = 1000;  // an engine needs at least one core
-constexpr unsigned kEngineRankMin = 8;                // vLLM takes powers of two from here on
-constexpr unsigned kEngineRankMax = 512;
+constexpr std::int64_t kThrottledMilliCpuMax = 1000;
 
 // `advice`, with the log of the problem's worker.
 Remedy read_log(const Scene& scene, const Problem& problem, std::string advice) {
@@ -263,9 +261,9 @@ Remedy rank_too_high(const Scene& scene, const Problem& problem) {
   const Workload* workload = scene.workload(scene.worker(problem.pod));
   if (!rank || workload == nullptr)
     return edit_workers(scene, problem, "Start the workers with a higher --max-lora-rank.");
-  if (*rank > kEngineRankMax)
+  if (*rank > engines::kRankLimits.back())
     return change_source(scene, problem, "No engine supports this rank. Train with a smaller r.");
-  const std::string limit = std::to_string(std::max(std::bit_ceil(*rank), kEngineRankMin));
+  const std::string limit = std::to_string(engines::smallest_rank_limit(*rank));
   Remedy remedy{.advice = fmt::format("Start the workers with --max-lora-rank {}. This replaces "
                                       "their pods, and takes more of the GPU's memory.",
                                       limit)};

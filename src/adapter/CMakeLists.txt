@@ -1,6 +1,6 @@
 dynamod_layer(adapter
   USES base http protocol/engines protocol/lora protocol/placement protocol/weights
-  LIBRARIES OpenSSL::Crypto LibArchive::LibArchive pugixml::pugixml ZLIB::ZLIB
+  LIBRARIES OpenSSL::Crypto LibArchive::LibArchive pugixml::pugixml ZLIB::ZLIB isal::isal
   SOURCES
     copies/copy_rules.cc copies/file_server.cc copies/model_record.cc copies/peer_api.cc copies/peer_source.cc
     copies/record_files.cc store_copies.cc
@@ -15,7 +15,7 @@ dynamod_layer(adapter
     sources/aws/credential_fetcher.cc sources/aws/credential_plan.cc sources/aws/s3_digest.cc
     sources/aws/s3_source.cc sources/aws/s3_xml.cc sources/aws/sigv4.cc sources/expand_path.cc
     sources/file_source.cc sources/hf_source.cc sources/http_source.cc sources/hub_access.cc
-    sources/hub_config.cc sources/hub_layout.cc sources/secrecy/quoted_secrets.cc
+    sources/crc.cc sources/hub_config.cc sources/hub_layout.cc sources/secrecy/quoted_secrets.cc
     sources/offered_digest.cc sources/rate_limit.cc sources/server_text.cc sources/source.cc sources/web.cc
     sources/address_range.cc sources/confined_tree.cc sources/source_guard.cc
     verify/adapter_config.cc verify/architectures.cc verify/engine_rules.cc verify/findings.cc verify/inspect.cc

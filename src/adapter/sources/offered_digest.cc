@@ -1,4 +1,4 @@
-// OpenSSL has the digests; CRCs are taken eight bytes a step, by tables.
+// OpenSSL has the digests, and crc.h the CRCs.
 #include "adapter/sources/offered_digest.h"
 
 #include <algorithm>
@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 #include <openssl/evp.h>
 
+#include "adapter/sources/crc.h"
 #include "base/text/hash.h"
 
 namespace dynamod::adapter {
@@ -59,74 +60,25 @@ class OpenSslDigest final : public DigestCheck::Algorithm {
   EVP_MD_CTX* context_;
 };
 
-constexpr std::size_t kStep = 8;
-
-template <class Word>
-using CrcTables = std::array<std::array<Word, 256>, kStep>;
-
-// Table n: what a byte does to the remainder when n more bytes follow it.
-template <class Word>
-constexpr CrcTables<Word> make_tables(Word polynomial) {
-  CrcTables<Word> tables{};
-  for (std::size_t byte = 0; byte < 256; ++byte) {
-    auto value = static_cast<Word>(byte);
-    for (int bit = 0; bit < 8; ++bit) {
-      value = static_cast<Word>((value >> 1U) ^ ((value & 1U) != 0 ? polynomial : 0));
-    }
-    tables[0][byte] = value;
-  }
-  for (std::size_t n = 1; n < kStep; ++n) {
-    for (std::size_t byte = 0; byte < 256; ++byte) {
-      const Word before = tables[n - 1][byte];
-      tables[n][byte] = static_cast<Word>((before >> 8U) ^ tables[0][before & 0xFFU]);
-    }
-  }
-  return tables;
-}
-
-// Polynomials as they stand with the lowest power first.
-constexpr CrcTables<std::uint32_t> kCrc32Tables = make_tables<std::uint32_t>(0xEDB88320U);
-constexpr CrcTables<std::uint32_t> kCrc32cTables = make_tables<std::uint32_t>(0x82F63B78U);
-constexpr CrcTables<std::uint64_t> kCrc64Tables = make_tables<std::uint64_t>(0x9A6C9329AC4BC9B5ULL);
-
-template <class Word>
 class Crc final : public DigestCheck::Algorithm {
  public:
-  explicit Crc(const CrcTables<Word>& tables) : tables_(tables) {}
+  Crc(CrcStep step, std::size_t size) : step_(step), size_(size) {}
 
-  void add(std::string_view data) override {
-    Word value = value_;
-    while (data.size() >= kStep) {
-      std::uint64_t bytes = 0;
-      std::memcpy(&bytes, data.data(), kStep);  // this program runs on little-endian machines alone
-      bytes ^= value;
-      value = 0;
-      for (std::size_t i = 0; i < kStep; ++i) {
-        value ^= tables_[kStep - 1 - i][bytes >> (8 * i) & 0xFFU];
-      }
-      data.remove_prefix(kStep);
-    }
-    for (const char c : data) {
-      const auto byte = static_cast<unsigned char>(c);
-      value = static_cast<Word>((value >> 8U) ^ tables_[0][(value ^ byte) & 0xFFU]);
-    }
-    value_ = value;
-  }
+  void add(std::string_view data) override { value_ = step_(value_, data); }
 
   std::string end() override {
-    const Word value = ~std::exchange(value_, kStart);
+    const std::uint64_t value = std::exchange(value_, 0);
     std::string bytes;
-    for (std::size_t i = sizeof(Word); i-- > 0;) {
+    for (std::size_t i = size_; i-- > 0;) {
       bytes += static_cast<char>(value >> (8 * i) & 0xFFU);
     }
     return bytes;
   }
 
  private:
-  static constexpr Word kStart = static_cast<Word>(~Word{0});
-
-  const CrcTables<Word>& tables_;
-  Word value_ = kStart;
+  CrcStep step_;
+  std::size_t size_;
+  std::uint64_t value_ = 0;
 };
 
 struct KindRow {
@@ -152,11 +104,11 @@ std::unique_ptr<DigestCheck::Algorithm> make_algorithm(Kind kind) {
     case Kind::kGitBlob:
       return std::make_unique<OpenSslDigest>(EVP_sha1());
     case Kind::kCrc64Nvme:
-      return std::make_unique<Crc<std::uint64_t>>(kCrc64Tables);
+      return std::make_unique<Crc>(extend_crc64_nvme, digest_bytes(kind));
     case Kind::kCrc32c:
-      return std::make_unique<Crc<std::uint32_t>>(kCrc32cTables);
+      return std::make_unique<Crc>(extend_crc32c, digest_bytes(kind));
     case Kind::kCrc32:
-      return std::make_unique<Crc<std::uint32_t>>(kCrc32Tables);
+      return std::make_unique<Crc>(extend_crc32, digest_bytes(kind));
     case Kind::kMd5:
       return std::make_unique<OpenSslDigest>(EVP_md5());
   }

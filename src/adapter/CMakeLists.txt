@@ -4,7 +4,8 @@ dynamod_layer(adapter
   SOURCES
     copies/copy_rules.cc copies/file_server.cc copies/model_record.cc copies/peer_api.cc copies/peer_source.cc
     copies/record_files.cc store_copies.cc
-    weights/file_choice.cc weights/model_listing.cc weights/model_transfer.cc weights/shard_index.cc weights/store_models.cc
+    weights/file_choice.cc weights/model_listing.cc weights/model_transfer.cc weights/shard_index.cc weights/model_store.cc
+    source_access.cc weights/model_failure.cc
     store_revisions.cc cache/private_content.cc cache/sharing.cc secrets/secret_cache.cc secrets/source_pool.cc
     secrets/source_secret.cc secrets/source_setup.cc
     revision.cc store.cc cache/cache.cc cache/cache_room.cc cache/digest.cc cache/disk.cc cache/disk_space.cc
@@ -31,7 +32,7 @@ dynamod_layer(adapter
     sources/cloud/azure_source.cc sources/cloud/cloud_listings.cc sources/cloud/cloud_source.cc
     sources/cloud/gcs_source.cc sources/cloud/gzip_body.cc sources/object_store_source.cc
   TESTS
-    weights/file_choice_test.cc weights/store_models_test.cc
+    weights/file_choice_test.cc weights/model_store_test.cc weights/transfer_states_test.cc
     copies/model_record_test.cc copies/peers_test.cc store_copies_test.cc
     signature/fetch_signature_test.cc verify/integrity_test.cc
     sources/secrecy/quoted_secrets_test.cc

@@ -8,13 +8,10 @@
 #include <boost/asio/post.hpp>
 #include <fmt/format.h>
 
-#include "adapter/cache/private_content.h"
-#include "adapter/download/file_limits.h"
 #include "adapter/download/layers.h"
 #include "adapter/signature/fetch_signature.h"
 #include "adapter/verify/inspect.h"
 #include "adapter/verify/integrity.h"
-#include "adapter/weights/model_listing.h"
 #include "base/notifier.h"
 #include "base/tasks/task_scope.h"
 #include "base/text/hash.h"
@@ -28,10 +25,6 @@ constexpr Duration kOtherAgentPeriod = std::chrono::seconds(1);
 // Of remembered signatures, each counted as at least the second number: 16,000 ordinary ones.
 constexpr std::uint64_t kSignaturesBytesMax = std::uint64_t{32} << 20;
 constexpr std::uint64_t kSignatureEntryBytes = 2048;
-constexpr unsigned kLookTries = 4;
-constexpr Duration kLookPause = std::chrono::seconds(1);
-constexpr Duration kLookLimit = std::chrono::minutes(2);  // of one try: a prefix may be long
-constexpr std::uint64_t kSourceBytesMax = std::uint64_t{1} << 50;  // a thousand disks
 
 bool names_its_content(const SourceFile& file) {
   return !file.version.empty() || !file.sha256.empty();
@@ -61,21 +54,6 @@ struct RemoteInterrupt {
     if (interruption) net::post(loop, [work = interruption] { work->interrupt(); });
   }
 };
-
-// Sizes are a stranger's word, and all that follows counts with them.
-Result<std::uint64_t> size_of(const Snapshot& snapshot) {
-  std::uint64_t bytes = 0;
-  for (const SourceFile& file : snapshot.files) {
-    CHECK_OK(check_file_size(file.name, file.size));
-    if (file.size > kSourceBytesMax - bytes) {
-      return fail(Error::Kind::kInvalid,
-                  fmt::format("the source says that {} has {} bytes: no adapter is that large",
-                              file.name, file.size));
-    }
-    bytes += file.size;
-  }
-  return bytes;
-}
 
 }  // namespace
 
@@ -137,20 +115,10 @@ bool breaks_integrity(const std::vector<Problem>& problems) {
                                problems.front().reason == kSignatureInvalid);
 }
 
-std::string Store::Job::scoped(std::string fingerprint) const {
-  return narrow_fingerprint(std::move(fingerprint), set->secret ? set->secret->scope : "");
-}
-
-std::unexpected<Error> Store::Job::explain(Error error) const {
-  if (!set->secret) return std::unexpected(std::move(error));
-  error.message = set->secret->redact(std::move(error.message), uri);
-  return std::unexpected(std::move(error).within("with Secret " + set->secret->name));
-}
-
 Store::Store(Services services, Sources sources, StoreOptions options)
     : services_(std::move(services)),
       options_(std::move(options)),
-      pool_(services_.clock, std::move(sources), options_.pool),
+      access_(services_, std::move(sources), {options_.pool, options_.cache.root, options_.other_cache}),
       cache_(options_.cache),
       tasks_(services_.executor) {}
 
@@ -223,38 +191,10 @@ Async<> Store::answer(std::shared_ptr<Call<T>> call, Async<T> work) {
   co_return Result<>();
 }
 
-Async<Store::Job> Store::admit(std::string uri, lora::SourceTerms terms) {
-  auto parsed = lora::parse_source_uri(uri);
-  if (!parsed) {
-    co_return fail(Error::Kind::kBadRequest, "source.uri " + std::move(parsed).error().message);
-  }
-  if (parsed->scheme == lora::SourceScheme::kFile && !terms.secret.empty()) {
-    co_return fail(Error::Kind::kForbidden, "file:// takes no credentials: remove secretRef");
-  }
-  CO_TRY(std::shared_ptr<SourceSet> set, co_await pool_.acquire(uri, terms));
-  if (!set->sources.contains(parsed->scheme)) {
-    co_return fail(Error::Kind::kBadRequest,
-                   fmt::format("{}:// is not served by this agent", to_string(parsed->scheme)));
-  }
-  if (set->secret) {
-    CO_CHECK(co_await mark_private());
-  }
-  co_return Job{std::move(uri), *std::move(parsed), std::move(terms), std::move(set)};
-}
-
-Async<> Store::mark_private() {
-  if (is_cache_marked_) co_return Result<>();
-  auto mark = [root = cache_.root()] { return mark_cache_private(root); };
-  CO_CHECK(co_await offload(services_.offload, std::move(mark)));
-  is_cache_marked_ = true;
-  co_return Result<>();
-}
-
 Async<std::vector<Candidate>> Store::expand(std::string pattern) {
   if (!pattern.ends_with("/*")) co_return std::vector<Candidate>{{std::move(pattern)}};
-  CO_TRY(Job job, co_await admit(std::move(pattern), lora::SourceTerms()));
-  auto question = [&job] { return job.source().look_below(job.parsed); };
-  co_return co_await ask<std::vector<Candidate>>(std::move(question));
+  CO_TRY(Job job, co_await access_.admit(std::move(pattern), lora::SourceTerms()));
+  co_return co_await access_.look_below(std::move(job));
 }
 
 Async<Fetched> Store::fetch_candidate(Candidate candidate, std::shared_ptr<Watch> watch) {
@@ -267,7 +207,7 @@ Async<Fetched> Store::fetch_candidate(Candidate candidate, std::shared_ptr<Watch
 Async<Fetched> Store::fetch_here(Candidate candidate, Pin pin, std::shared_ptr<Watch> watch) {
   const Reading reading{candidate.uri, pin, watch, readings_};
   if (pin.peers.empty()) readings_.insert(&reading);
-  CO_TRY(Job job, co_await admit(candidate.uri, pin.terms));
+  CO_TRY(Job job, co_await access_.admit(candidate.uri, pin.terms));
   job.owner = pin.owner;
   CopyResult found = co_await fetch_copy(job, pin, watch);
   if (found.copy) {
@@ -286,7 +226,7 @@ Async<Fetched> Store::fetch_here(Candidate candidate, Pin pin, std::shared_ptr<W
 }
 
 Async<Resolved> Store::resolve_here(std::string uri, Pin pin) {
-  CO_TRY(Job job, co_await admit(std::move(uri), pin.terms));
+  CO_TRY(Job job, co_await access_.admit(std::move(uri), pin.terms));
   job.owner = pin.owner;
   const CopyResult found = co_await fetch_copy(job, pin, std::make_shared<Watch>());
   if (const std::optional<Fetched>& copy = found.copy) {
@@ -302,7 +242,7 @@ Async<Resolved> Store::resolve_here(std::string uri, Pin pin) {
 Async<Fetched> Store::fetch_current(Job job, std::optional<Snapshot> known,
                                     std::shared_ptr<Watch> watch) {
   if (!known) {
-    CO_TRY(known, co_await look(job));
+    CO_TRY(known, co_await access_.look(job));
   }
   co_return co_await fetch_listed(std::move(job), *std::move(known), std::move(watch));
 }
@@ -313,11 +253,11 @@ Async<Fetched> Store::fetch_listed(Job job, Snapshot snapshot, std::shared_ptr<W
     if (!names_its_content(file)) file.ranges = SourceFile::Ranges::kNo;
   }
   if (job.set->secret) {
-    CO_CHECK(co_await check_readable(job, snapshot));
+    CO_CHECK(co_await access_.check_readable(job, snapshot));
   }
   SignatureFile signature;
   if (!job.terms.trust.empty() && snapshot.form == Snapshot::Form::kFiles) {
-    CO_TRY(signature, co_await fetch_signature(remote_of(job), snapshot));
+    CO_TRY(signature, co_await fetch_signature(access_.remote_of(job), snapshot));
   }
   const std::string revision = snapshot.revision;
   std::string recorded = revision_of(job.parsed.scheme, snapshot);
@@ -337,12 +277,12 @@ Async<Fetched> Store::fetch_listed(Job job, Snapshot snapshot, std::shared_ptr<W
   if (recorded.empty()) recorded = content_revision(fetched.adapter.digest);
   // The operator asks for this revision again after a change of name or placement.
   if (!job.owner.empty()) fetched.adapter.revision = recorded;
-  co_await record_read(job, job.read_of(fetched.adapter.digest, std::move(recorded)));
+  co_await access_.record_read(job, job.read_of(fetched.adapter.digest, std::move(recorded)));
   co_return fetched;
 }
 
 Result<Store::FlightPtr> Store::join_flight(const Job& job, Snapshot snapshot) {
-  TRY(const std::uint64_t size_bytes, size_of(snapshot));
+  TRY(const std::uint64_t size_bytes, adapter_size(snapshot));
   const std::string fingerprint = job.scoped(fingerprint_of(job.parsed, snapshot));
   const bool unpacks_signature = !job.terms.trust.empty() && snapshot.form != Snapshot::Form::kFiles;
   const std::string key = fmt::format("{} {} {}", fingerprint, job.set->id, unpacks_signature);
@@ -359,70 +299,6 @@ Result<Store::FlightPtr> Store::join_flight(const Job& job, Snapshot snapshot) {
     slot->progress->total_bytes = size_bytes;
   }
   return slot;
-}
-
-template <class T>
-Async<T> Store::ask(std::function<Async<T>()> question) {
-  Duration pause = kLookPause;
-  for (unsigned tries = 1;; ++tries) {
-    auto looking = question();
-    Result<T> seen =
-        co_await with_timeout(services_.clock, kLookLimit, "the source", std::move(looking));
-    if (seen || !is_worth_a_try(seen.error()) || tries == kLookTries) co_return seen;
-    const Duration asked = seen.error().retry_after.value_or(Duration::zero());
-    if (asked > kRetryAfterMax) co_return seen;
-    co_await services_.clock.sleep_for(std::max(asked, services_.rng.jitter(pause, 0.3)));
-    pause *= 2;
-  }
-}
-
-Async<Snapshot> Store::look(Job job) {
-  const bool is_local = job.parsed.scheme == lora::SourceScheme::kFile;
-  std::vector<std::string> paths{job.parsed.path};
-  if (is_local) {  // first, because the source's errors would show what the cache has
-    CO_CHECK(co_await check_outside_cache(paths));
-  }
-  const bool is_adapter = options_.kind == ContentKind::kAdapter;
-  auto question = [&] {
-    return is_adapter ? job.source().look(job.parsed)
-                      : list_model(remote_of(job), job.include, &services_.offload);
-  };
-  CO_TRY(Snapshot snapshot, co_await ask<Snapshot>(std::move(question)));
-  if (is_adapter) CO_CHECK(size_of(snapshot));
-  if (!is_local) co_return snapshot;
-  for (const SourceFile& file : snapshot.files) paths.push_back(file.locator);
-  CO_CHECK(co_await check_outside_cache(std::move(paths)));
-  co_return snapshot;
-}
-
-Async<> Store::check_outside_cache(std::vector<std::string> paths) {
-  return offload(services_.offload, [this, paths = std::move(paths)] -> Result<> {
-    if (!options_.other_cache.empty()) CHECK_OK(check_outside_private_cache(options_.other_cache, paths));
-    return check_outside_private_cache(cache_.root(), paths);
-  });
-}
-
-// Credentials may be allowed to list files and not to read them.
-Async<> Store::check_readable(Job job, Snapshot snapshot) {
-  // Of a base model's many files, one of the weights stands for all.
-  if (options_.kind == ContentKind::kBaseModel)
-    snapshot.files = {std::ranges::max(snapshot.files, {}, &SourceFile::size)};
-  for (const SourceFile& file : snapshot.files) {
-    if (file.size == 0) continue;
-    RemoteFile remote = remote_of(job);
-    remote.file = file;
-    if (remote.has_ranges()) {
-      CO_CHECK(co_await download_prefix(std::move(remote), "", 1));
-    } else {  // the body is dropped unread
-      auto opening = job.source().open(job.parsed, file, {0, file.size});
-      CO_CHECK(co_await with_timeout(services_.clock, kLookLimit, "the source", std::move(opening)));
-    }
-  }
-  co_return Result<>();
-}
-
-RemoteFile Store::remote_of(const Job& job) const {
-  return {job.source(), services_.clock, services_.rng, job.parsed, {}, std::make_shared<Progress>()};
 }
 
 Async<std::optional<Fetched>> Store::find_cached(std::string fingerprint) {

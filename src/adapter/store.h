@@ -1,4 +1,4 @@
-// Adapters or base models by URI: looked at, fetched once however many ask, verified, and kept in
+// Adapters by URI: looked at, fetched once however many ask, verified, and kept in
 // the cache.
 //
 // A store makes its loop wait for the disk (`adapter/download/download.h`). Whoever has to answer
@@ -14,15 +14,13 @@
 #include <string>
 
 #include "adapter/cache/cache.h"
-#include "adapter/copies/copy_rules.h"
 #include "adapter/copies/peer_source.h"
 #include "adapter/download/download.h"
 #include "adapter/download/small_file.h"
 #include "adapter/revision.h"
-#include "adapter/secrets/source_pool.h"
 #include "adapter/signature/signature_file.h"
+#include "adapter/source_access.h"
 #include "adapter/verify/inspector.h"
-#include "adapter/weights/model_transfer.h"
 #include "base/broadcast.h"
 #include "base/lru_map.h"
 
@@ -34,8 +32,6 @@ struct StoreOptions {
   Expected expected = {};
   SourcePoolOptions pool = {};
   PeerOptions peers = {};
-  // A cache holds one kind, because released agents that share it read only adapters.
-  ContentKind kind = ContentKind::kAdapter;
   // The cache of the agent's other store, into which file:// may not lead either; "" for none.
   std::string other_cache = {};
 };
@@ -60,30 +56,6 @@ struct Resolved {
   std::set<std::string> targets = {};  // as in AdapterReport
 };
 
-// A base model. The other members are those of weights::Order.
-struct ModelRequest {
-  std::string uri;
-  std::string owner;
-  lora::SourceTerms terms = {};
-  std::vector<std::string> include = {};
-  weights::Pin pin = {};
-  std::vector<std::string> holders = {};
-  // Content of this source and revision that the caller has verified, and holds.
-  std::optional<CachedAdapter> verified = {};
-};
-
-struct ResolvedModel {
-  weights::Pin pin = {};
-  std::optional<Problem> problem = {};  // DigestMismatch or SignatureInvalid
-};
-
-struct FetchedModel {
-  // Held in the cache. The caller compares its digest with the pin's, which may have been set since,
-  // and its files with the transfer's stamps: the cache may have kept a copy that it already had.
-  CachedAdapter content = {};
-  std::optional<Problem> problem = {};  // as above; there is no content then
-};
-
 // Whether the content fails its terms. Such a problem is the first one.
 [[nodiscard]] bool breaks_integrity(const std::vector<Problem>& problems);
 
@@ -92,13 +64,7 @@ inline constexpr std::size_t kRefusedMax = 1000;
 
 class Store {
  public:
-  // All outlive the store, and are of its loop.
-  struct Services {
-    Executor executor;
-    Clock& clock;
-    Rng& rng;
-    Offload& offload;
-  };
+  using Services = StoreServices;
 
   Store(Services services, Sources sources, StoreOptions options);
 
@@ -143,19 +109,6 @@ class Store {
   [[nodiscard]] Async<std::vector<Candidate>> expand(std::string pattern);
   [[nodiscard]] Async<Fetched> fetch_candidate(Candidate candidate, std::shared_ptr<Watch> watch);
 
-  // Base models, on the store's own loop. Errors: those of a Source; kGone if the source lacks the
-  // pin's revision; kTooLarge if the model does not fit; kInternal for other faults of the volume.
-  //
-  // Lists the source, at the pin's revision if it has one.
-  [[nodiscard]] Async<ResolvedModel> resolve_model(ModelRequest request);
-  // Gets the pinned files, from where `transfer` is directed, and offers them to peers while it
-  // lives. Files that are on the volume are read and verified. As in fetch(), this cache and the
-  // holders stand in for a source that is down, but not for one that refuses.
-  [[nodiscard]] Async<FetchedModel> fetch_model(ModelRequest request,
-                                                std::shared_ptr<ModelTransfer> transfer);
-
-  [[nodiscard]] ContentKind kind() const { return options_.kind; }
-
   // Blocking: for Offload jobs.
   [[nodiscard]] Cache& cache() { return cache_; }
 
@@ -168,27 +121,7 @@ class Store {
   struct Flight;
   class Waiter;
   using FlightPtr = std::shared_ptr<Flight>;
-
-  // One call, after its terms have admitted it.
-  struct Job {
-    std::string uri;
-    lora::SourceUri parsed;
-    lora::SourceTerms terms;
-    std::shared_ptr<SourceSet> set;
-    std::string owner = {};  // as in Pin
-    std::vector<std::string> include = {};  // of a base model
-
-    [[nodiscard]] Source& source() const { return *set->sources.at(parsed.scheme); }
-
-    // Content that was read with a Secret has fingerprints of its own.
-    [[nodiscard]] std::string scoped(std::string fingerprint) const;
-    // Names the Secret, and removes its values.
-    [[nodiscard]] std::unexpected<Error> explain(Error error) const;
-    // What the owner's record says after this job has read that content.
-    [[nodiscard]] ContentRead read_of(std::string digest, std::string revision) const;
-    // In SourceSet::readable_pins: the set's credentials have read this URI for the owner.
-    [[nodiscard]] std::string access_key() const;
-  };
+  using Job = SourceJob;
 
   // A fetch that peers may wait for, because it waits for none of them.
   struct Reading {
@@ -210,16 +143,8 @@ class Store {
   Async<T> on_own_loop(std::string uri, OnCancel on_cancel, std::function<Async<T>()> start);
   template <class T>
   Async<> answer(std::shared_ptr<Call<T>> call, Async<T> work);
-  Async<Job> admit(std::string uri, lora::SourceTerms terms);
-  Async<> mark_private();
   Async<Fetched> fetch_here(Candidate candidate, Pin pin, std::shared_ptr<Watch> watch);
   Async<Resolved> resolve_here(std::string uri, Pin pin);
-  template <class T>
-  Async<T> ask(std::function<Async<T>()> question);
-  Async<Snapshot> look(Job job);
-  Async<> check_outside_cache(std::vector<std::string> paths);
-  Async<> check_readable(Job job, Snapshot snapshot);
-  [[nodiscard]] RemoteFile remote_of(const Job& job) const;
   Async<Fetched> fetch_current(Job job, std::optional<Snapshot> known, std::shared_ptr<Watch> watch);
   Async<Fetched> fetch_listed(Job job, Snapshot snapshot, std::shared_ptr<Watch> watch);
   [[nodiscard]] Result<FlightPtr> join_flight(const Job& job, Snapshot snapshot);
@@ -228,33 +153,17 @@ class Store {
   // store_revisions.cc
   Async<Fetched> fetch_pinned(Job job, Pin pin, std::shared_ptr<Watch> watch);
   Async<Fetched> fetch_revision(Job job, std::string revision, std::shared_ptr<Watch> watch);
-  Async<Snapshot> look_for(Job job, std::string revision);
   Async<Resolved> resolve_job(Job job, Pin pin);
   Async<Resolved> check_listed(Job job, Snapshot snapshot);
 
   // store_copies.cc
-  Task<> record_read(Job job, ContentRead read);
   Task<CopyResult> fetch_copy(Job job, Pin pin, std::shared_ptr<Watch> watch);
-  Async<Snapshot> consult_source(Job job, std::string revision, bool checks_access);
-  Async<Snapshot> probe(Job job, std::string revision, bool checks_access);
   Task<std::optional<Fetched>> take_copy(ContentRead read);
   Task<std::optional<Fetched>> copy_from_peers(Job job, ContentRead like,
                                                std::vector<std::string> peers,
                                                std::shared_ptr<Watch> watch);
   Async<Fetched> copy_from(Job job, std::shared_ptr<PeerSource> peer, std::shared_ptr<Watch> watch);
   Async<FileOffer> offer_here(FileQuery query);
-
-  // weights/store_models.cc
-  struct ModelJob;
-  using ModelJobPtr = std::shared_ptr<ModelJob>;
-  Async<ModelJobPtr> admit_model(ModelRequest request);
-  Async<> check_model_source(ModelJobPtr model, bool has_stand_in);
-  Async<std::optional<CachedAdapter>> take_model(ModelJobPtr model, std::string digest);
-  Async<std::optional<CachedAdapter>> find_model(ModelJobPtr model);
-  Task<> ask_holders(ModelJobPtr model);
-  Async<std::shared_ptr<Source>> open_peer(std::string address, FileQuery query);
-  Async<CachedAdapter> transfer_model(ModelJobPtr model);
-  Async<CachedAdapter> publish_model(ModelJobPtr model, std::vector<FileDigest> files);
 
   Async<> fly(FlightPtr flight);
   Async<Fetched> fetch_snapshot(FlightPtr flight);
@@ -266,7 +175,7 @@ class Store {
 
   Services services_;
   StoreOptions options_;
-  SourcePool pool_;
+  SourceAccess access_;
   Cache cache_;
   Inspector inspector_{options_.expected};
   std::map<std::string, FlightPtr> flights_;  // by Flight::key
@@ -275,11 +184,8 @@ class Store {
   // Those in archives, by fingerprint: signing again keeps the digest.
   base::LruMap<std::string, SignatureFile> signatures_{SIZE_MAX};  // limited by their bytes
   std::uint64_t signature_bytes_ = 0;
-  base::LruMap<std::string, SteadyTime> outages_{kSourceSetsMax};  // when each server failed
   std::set<const Reading*> readings_;
-  std::map<std::string, std::weak_ptr<ModelTransfer>> transfers_;  // by owner
   std::mutex opening_;
-  bool is_cache_marked_ = false;
   std::size_t downloads_ = 0;  // of files, which share the streams
   TaskGroup tasks_;
 };

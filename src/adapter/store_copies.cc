@@ -17,29 +17,10 @@ namespace dynamod::adapter {
 
 namespace {
 
-// A source that has not answered by then has an outage. A listing's retries fit into it.
-constexpr Duration kOutageAfter = std::chrono::seconds(10);
-// The same for a source that has just had one, so that a new worker fills quickly.
-constexpr Duration kRepeatedOutageAfter = std::chrono::seconds(1);
-constexpr Duration kOutageRemembered = std::chrono::seconds(30);
-
 // The digits of the content that a pin or its hint names; "" if it names none.
 std::string named_digest(const Pin& pin) {
   const std::string& digest = pin.terms.digest.empty() ? pin.known_digest : pin.terms.digest;
   return digest.substr(digest.find(':') + 1);
-}
-
-// A bucket's URI alone says where the content comes from. Elsewhere the allow-lists and a Secret's
-// prefixes also decide, over redirects, symbolic links and revisions.
-std::string bounds_of(lora::SourceScheme scheme, const SourceSet& set) {
-  using enum lora::SourceScheme;
-  if (scheme == kS3 || scheme == kGs || scheme == kAz) return "";
-  std::string text;
-  for (const SourceGuard::AllowList& list : set.guard.lists()) {
-    text += fmt::format("{}\n\n", fmt::join(list.prefixes, "\n"));
-  }
-  if (set.secret) text += fmt::format("{}", fmt::join(set.secret->prefixes, "\n"));
-  return text.empty() ? "" : sha256_hex(text);
 }
 
 // A revision identifies this agent's own content, whatever the hint says.
@@ -50,47 +31,23 @@ std::optional<ContentRead> find_own(const ModelRecord& record, ContentRead like)
 
 }  // namespace
 
-ContentRead Store::Job::read_of(std::string digest, std::string revision) const {
-  return {.source = sha256_hex(uri),
-          .digest = std::move(digest),
-          .revision = std::move(revision),
-          .trust = lora::integrity_hash({.trust = terms.trust}),
-          .bounds = bounds_of(parsed.scheme, *set),
-          .had_secret = set->secret != nullptr};
-}
-
-std::string Store::Job::access_key() const {
-  return fingerprint_of_pin(uri, {.owner = owner});
-}
-
-// If the record cannot be written, the source is asked again.
-Task<> Store::record_read(Job job, ContentRead read) {
-  if (job.owner.empty()) co_return;
-  auto write = [root = cache_.root(), uid = job.owner, read = std::move(read)] {
-    return update_record(root, uid, [&read](ModelRecord& record) { add_read(record, read); });
-  };
-  (void)co_await offload(services_.offload, std::move(write));
-}
-
 Task<Store::CopyResult> Store::fetch_copy(Job job, Pin pin, std::shared_ptr<Watch> watch) {
   CopyResult result;
   if (job.owner.empty()) co_return result;
   const bool has_digest = !job.terms.digest.empty();
-  CopyCase facts{.is_pinned = has_digest || !pin.revision.empty(),
-                 .has_secret = job.set->secret != nullptr};
+  CopyCase facts{.is_pinned = has_digest || !pin.revision.empty()};
   ContentRead like = job.read_of(named_digest(pin), has_digest ? "" : pin.revision);
   like.had_secret = true;
-  auto load = [root = cache_.root(), uid = job.owner] { return load_record(root, uid); };
-  const ModelRecord record = co_await offload(services_.offload, std::move(load));
+  const ModelRecord record = co_await access_.record_of(job);
   std::optional<ContentRead> own = find_own(record, like);
   if (options_.peers.transport == nullptr) pin.peers.clear();
   if (!own && pin.peers.empty()) co_return result;
 
-  const bool is_known_readable = own && ((!own->had_secret && !facts.has_secret) ||
-                                         job.set->readable_pins.find(job.access_key()) != nullptr);
+  const bool is_known_readable =
+      own && (job.is_public(*own) || job.set->readable_pins.find(job.access_key()) != nullptr);
   const bool consults_source = !facts.is_pinned || !is_known_readable;
   if (consults_source) {
-    Result<Snapshot> seen = co_await consult_source(job, pin.revision, !is_known_readable);
+    Result<Snapshot> seen = co_await access_.consult_source(job, pin.revision, !is_known_readable);
     if (!seen) facts.state = state_after(seen.error());
     // A local file may have been replaced with its old time, and is no slower than a peer.
     const bool is_local = job.parsed.scheme == lora::SourceScheme::kFile;
@@ -99,7 +56,7 @@ Task<Store::CopyResult> Store::fetch_copy(Job job, Pin pin, std::shared_ptr<Watc
     if (is_local && seen && current == pin.revision) pin.peers.clear();
     if (seen) result.snapshot = *std::move(seen);
   }
-  const std::optional<ContentRead> permitted = permitted_reads(std::move(like), facts);
+  const std::optional<ContentRead> permitted = job.permitted_reads(std::move(like), facts);
   if (!permitted) co_return result;
   own = find_own(record, *permitted);
   if (own) result.copy = co_await take_copy(*own);
@@ -107,38 +64,12 @@ Task<Store::CopyResult> Store::fetch_copy(Job job, Pin pin, std::shared_ptr<Watc
   if (result.copy || !is_named || pin.peers.empty()) co_return result;
   // The files were evicted, and the record alone does not entitle a model to a peer's.
   if (!consults_source) {
-    const Result<Snapshot> seen = co_await consult_source(job, pin.revision, true);
+    const Result<Snapshot> seen = co_await access_.consult_source(job, pin.revision, true);
     if (!seen) facts.state = state_after(seen.error());
-    if (!permitted_reads(*permitted, facts)) co_return result;
+    if (!job.permitted_reads(*permitted, facts)) co_return result;
   }
   result.copy = co_await copy_from_peers(job, *permitted, pin.peers, std::move(watch));
   co_return result;
-}
-
-Async<Snapshot> Store::consult_source(Job job, std::string revision, bool checks_access) {
-  const std::string server =
-      fmt::format("{} {} {}", job.set->id, to_string(job.parsed.scheme), job.parsed.authority);
-  const SteadyTime* failed_at = outages_.find(server);
-  const bool was_down =
-      failed_at != nullptr && services_.clock.now() < *failed_at + kOutageRemembered;
-  const Duration limit = was_down ? kRepeatedOutageAfter : kOutageAfter;
-  auto probing = probe(std::move(job), std::move(revision), checks_access);
-  Result<Snapshot> seen =
-      co_await with_timeout(services_.clock, limit, "the source", std::move(probing));
-  if (seen || !is_worth_a_try(seen.error())) {
-    outages_.erase(server);
-  } else if (!was_down) {
-    outages_.put(server, services_.clock.now());
-  }
-  co_return seen;
-}
-
-Async<Snapshot> Store::probe(Job job, std::string revision, bool checks_access) {
-  CO_TRY(Snapshot snapshot, co_await look_for(job, std::move(revision)));
-  if (!checks_access && !job.set->secret) co_return snapshot;
-  CO_CHECK(co_await check_readable(job, snapshot));
-  job.set->readable_pins.put(job.access_key());
-  co_return snapshot;
 }
 
 Task<std::optional<Fetched>> Store::take_copy(ContentRead read) {
@@ -183,7 +114,7 @@ Async<Fetched> Store::copy_from(Job job, std::shared_ptr<PeerSource> peer,
   CO_TRY(Snapshot snapshot, co_await peer->look(job.parsed));
   const ContentRead read = peer->read();
   if (read.had_secret) {
-    CO_CHECK(co_await mark_private());
+    CO_CHECK(co_await access_.mark_private());
   }
   const auto set = std::make_shared<SourceSet>(SourceSet{.sources = {{job.parsed.scheme, peer}}});
   const Job from_peer{job.uri, job.parsed, {}, set};
@@ -191,19 +122,13 @@ Async<Fetched> Store::copy_from(Job job, std::shared_ptr<PeerSource> peer,
   if (fetched.adapter.digest != read.digest) {
     co_return fail(Error::Kind::kConflict, "its files do not have the digest that it offered");
   }
-  co_await record_read(std::move(job), read);
+  co_await access_.record_read(std::move(job), read);
   fetched.adapter.revision = read.revision.empty() ? content_revision(read.digest) : read.revision;
   co_return fetched;
 }
 
 Async<FileOffer> Store::offer_here(FileQuery query) {
-  CO_CHECK(co_await pool_.acquire(query.uri, lora::SourceTerms()));  // this agent's allow-list
-  if (options_.kind == ContentKind::kBaseModel) {
-    const auto found = transfers_.find(query.uid);
-    const auto transfer = found == transfers_.end() ? nullptr : found->second.lock();
-    if (auto offer = transfer ? transfer->offer(query) : std::nullopt) co_return *std::move(offer);
-    co_return fail(Error::Kind::kNotFound, "this agent has no such file");
-  }
+  CO_CHECK(co_await access_.check_allowed(query.uri));
   // Before the record is read: a download writes it, and then ends.
   std::optional<std::uint64_t> pending_bytes;
   const auto differs = [](const std::string& one, const std::string& other) {

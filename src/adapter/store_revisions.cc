@@ -33,19 +33,6 @@ std::string binding_lists(lora::SourceScheme scheme, const SourceGuard& guard) {
   return text;
 }
 
-// Only the hub and registries keep earlier revisions.
-bool can_ask_for(lora::SourceScheme scheme, std::string_view revision) {
-  return (scheme == lora::SourceScheme::kHf && is_commit(revision)) ||
-         (scheme == lora::SourceScheme::kOci && lora::is_content_digest(revision));
-}
-
-// A prefix may name one branch or tag. A load's revision can be any commit of the repository,
-// because a model's author can edit the annotation that carries it.
-bool covers_revision(const SourceSet& set, std::string_view uri, std::string_view revision) {
-  const std::string at_revision = fmt::format("{}@{}", uri.substr(0, uri.find('@')), revision);
-  return set.guard.check(at_revision) && (!set.secret || set.secret->check_covers(at_revision));
-}
-
 // Whether a resolve can tell the digest without downloading the weights, and gains by it. Their
 // hash in a signature is not enough: a model would move to a version whose weights do not match it.
 bool can_skip_weights(const Snapshot& snapshot) {
@@ -76,8 +63,7 @@ Async<std::vector<FileDigest>> listed_digests(RemoteFile remote, Snapshot snapsh
 }  // namespace
 
 Async<Fetched> Store::fetch_pinned(Job job, Pin pin, std::shared_ptr<Watch> watch) {
-  const bool must_be_current = can_ask_for(job.parsed.scheme, pin.revision) &&
-                               !covers_revision(*job.set, job.uri, pin.revision);
+  const bool must_be_current = job.must_be_current(pin.revision);
   const std::string pinned = narrow_fingerprint(
       job.scoped(fingerprint_of_pin(job.uri, pin)),
       must_be_current ? "was current" : binding_lists(job.parsed.scheme, job.set->guard));
@@ -90,12 +76,12 @@ Async<Fetched> Store::fetch_pinned(Job job, Pin pin, std::shared_ptr<Watch> watc
     fetched.reset();
   }
   if (fetched && job.set->secret && job.set->readable_pins.find(pinned) == nullptr) {
-    CO_TRY(Snapshot snapshot, co_await look_for(job, pin.revision));
-    CO_CHECK(co_await check_readable(job, std::move(snapshot)));
+    CO_TRY(Snapshot snapshot, co_await access_.look_for(job, pin.revision));
+    CO_CHECK(co_await access_.check_readable(job, std::move(snapshot)));
   }
   if (fetched) {  // an earlier release may have cached it without a record
     const std::string revision = job.terms.digest.empty() ? pin.revision : "";
-    co_await record_read(job, job.read_of(fetched->adapter.digest, revision));
+    co_await access_.record_read(job, job.read_of(fetched->adapter.digest, revision));
   } else {
     CO_TRY(fetched, co_await fetch_revision(job, pin.revision, std::move(watch)));
     if (breaks_integrity(fetched->report.problems)) co_return *std::move(fetched);
@@ -113,7 +99,7 @@ Async<Fetched> Store::fetch_pinned(Job job, Pin pin, std::shared_ptr<Watch> watc
 
 // With a digest, the content decides: the same bytes may have been uploaded again.
 Async<Fetched> Store::fetch_revision(Job job, std::string revision, std::shared_ptr<Watch> watch) {
-  CO_TRY(Snapshot snapshot, co_await look_for(job, revision));
+  CO_TRY(Snapshot snapshot, co_await access_.look_for(job, revision));
   std::string found =
       job.terms.digest.empty() ? revision_of(job.parsed.scheme, snapshot) : revision;
   if (!found.empty() && found != revision) co_return source_changed(job.uri, revision, found);
@@ -123,24 +109,13 @@ Async<Fetched> Store::fetch_revision(Job job, std::string revision, std::shared_
   co_return fetched;
 }
 
-// Returns the current revision if this one is lost, or may not be asked for.
-Async<Snapshot> Store::look_for(Job job, std::string revision) {
-  if (can_ask_for(job.parsed.scheme, revision) && covers_revision(*job.set, job.uri, revision)) {
-    Job pinned = job;
-    pinned.parsed.revision = std::move(revision);
-    Result<Snapshot> found = co_await look(std::move(pinned));
-    if (found || found.error().kind != Error::Kind::kNotFound) co_return found;
-  }
-  co_return co_await look(std::move(job));
-}
-
 Async<Resolved> Store::resolve_job(Job job, Pin pin) {
   const std::optional<Duration> listing_limit = pin.listing_limit;
   if (listing_limit == Duration::zero())
     co_return fail(Error::Kind::kUnavailable, "this agent's cache does not have the content");
-  auto listing = listing_limit
-                     ? with_timeout(services_.clock, *listing_limit, "the source", look(job))
-                     : look(job);
+  auto listing =
+      listing_limit ? with_timeout(services_.clock, *listing_limit, "the source", access_.look(job))
+                    : access_.look(job);
   CO_TRY(Snapshot snapshot, co_await std::move(listing));
   Resolved resolved{revision_of(job.parsed.scheme, snapshot)};
   const bool is_checked = has_integrity_terms(job.terms) || pin.wants_digest;
@@ -160,7 +135,7 @@ Async<Resolved> Store::resolve_job(Job job, Pin pin) {
     CO_TRY(resolved, co_await check_listed(job, snapshot));
     if (!resolved.problems.empty()) co_return resolved;
   }
-  CO_TRY(auto outline, co_await download_outline(remote_of(job), std::move(snapshot)));
+  CO_TRY(auto outline, co_await download_outline(access_.remote_of(job), std::move(snapshot)));
   if (!outline) co_return resolved;
   auto work = [this, read = *std::move(outline)] { return inspector_.inspect_outline(read); };
   CO_TRY(AdapterReport report, co_await offload(services_.offload, std::move(work)));
@@ -174,12 +149,13 @@ Async<Resolved> Store::resolve_job(Job job, Pin pin) {
 // Trusts what the source states about large files. Each load checks the bytes.
 Async<Resolved> Store::check_listed(Job job, Snapshot snapshot) {
   Resolved resolved{revision_of(job.parsed.scheme, snapshot)};
-  CO_TRY(std::vector<FileDigest> files, co_await listed_digests(remote_of(job), snapshot));
+  CO_TRY(std::vector<FileDigest> files, co_await listed_digests(access_.remote_of(job), snapshot));
   std::optional<Problem> problem;
   if (job.terms.trust.empty()) {
     problem = check_integrity(job.terms, files, {}, services_.clock.wall());
   } else {
-    CO_TRY(const SignatureFile signature, co_await fetch_signature(remote_of(job), snapshot));
+    CO_TRY(const SignatureFile signature,
+           co_await fetch_signature(access_.remote_of(job), snapshot));
     auto covered = signed_files(job.terms, files, signature, services_.clock.wall());
     if (!covered) problem = covered.error();
     files = std::move(covered).value_or(std::vector<FileDigest>());

@@ -73,9 +73,6 @@ class FileServer::FileBody final : public http::Body {
   std::shared_ptr<std::optional<DiskFile>> file_ = std::make_shared<std::optional<DiskFile>>();
 };
 
-FileServer::FileServer(Services services)
-    : FileServer(services, std::bind_front(&Store::offer, &services.store), kPeerStreamsMax) {}
-
 FileServer::FileServer(Services services, FindOffer find_offer, std::size_t streams_max)
     : services_(services),
       find_offer_(std::move(find_offer)),
@@ -88,7 +85,7 @@ Async<http::Response> FileServer::handle(http::Request request) {
     return services_.next.handle(std::move(request));
   Result<FileQuery> query = parse_file_query(request.headers.get(kFileQueryHeader));
   if (!query) return refuse_query(std::move(query).error());
-  if (query->kind != services_.store.kind()) return services_.next.handle(std::move(request));
+  if (query->kind != services_.kind) return services_.next.handle(std::move(request));
   return serve(std::move(request), *std::move(query));
 }
 
@@ -107,7 +104,7 @@ Async<http::Response> FileServer::serve(http::Request request, FileQuery query) 
   const std::optional<ByteRange> range = asked_range(request.headers.get("Range"), file->size);
   if (!range) co_return http::text_response(416, "ask for one range within the file");
   auto open = [directory = offer->directory, name = stored_name(file->name),
-               cached = services_.store.cache().folder_of(offer->read.digest)] {
+               cached = services_.cache.folder_of(offer->read.digest)] {
     return directory ? directory->open(name) : DiskFile::open(cached + "/" + name);
   };
   http::Response response{.headers = {{"Content-Type", "application/octet-stream"}}};

@@ -5,8 +5,10 @@
 #include <functional>
 #include <string>
 
-#include "adapter/store.h"
+#include "adapter/cache/cache.h"
+#include "adapter/copies/peer_api.h"
 #include "base/metrics.h"
+#include "base/system/offload.h"
 #include "http/handler.h"
 
 namespace dynamod::adapter {
@@ -18,17 +20,16 @@ class FileServer final : public http::Handler {
  public:
   // All outlive the server, and the server its bodies. `offload` is of the server's loop.
   struct Services {
-    Store& store;
+    const Cache& cache;
     Offload& offload;
     Metrics& metrics;
     http::Handler& next;  // for all other paths, and queries for another kind of content
+    ContentKind kind = ContentKind::kAdapter;
   };
 
   using FindOffer = std::function<Async<FileOffer>(FileQuery)>;
 
-  // Serves what Store::offer() permits.
-  explicit FileServer(Services services);
-  FileServer(Services services, FindOffer find_offer, std::size_t streams_max);
+  FileServer(Services services, FindOffer find_offer, std::size_t streams_max = kPeerStreamsMax);
 
   [[nodiscard]] Async<http::Response> handle(http::Request request) override;
 

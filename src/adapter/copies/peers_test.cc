@@ -67,7 +67,8 @@ class PeersTest : public ::testing::Test,
                     StoreOptions{.cache = {folder.path() + "/holder", 0, "holder"},
                                  .pool = {limits, build, &secrets}});
     ASSERT_TRUE(holder_->open());
-    server_.emplace(FileServer::Services{*holder_, loop, metrics_, *this});
+    server_.emplace(FileServer::Services{holder_->cache(), loop, metrics_, *this},
+                    std::bind_front(&Store::offer, &*holder_));
   }
 
   // Loads it on the holder, and returns the pin with hints that name the holder.

@@ -148,7 +148,6 @@ struct SourceWorld {
     if (store) loop.await(store->stop());
     store.reset();
     const auto local = std::make_shared<FileSource>(reader);
-    Sources sources;
     sources[lora::SourceScheme::kHttp] = std::make_shared<HttpSource>(web);
     sources[lora::SourceScheme::kHttps] = sources[lora::SourceScheme::kHttp];
     sources[lora::SourceScheme::kS3] =
@@ -162,8 +161,8 @@ struct SourceWorld {
     sources[lora::SourceScheme::kHf] =
         std::make_shared<HfSource>(web, [this] { return hub; }, local);
     store = std::make_unique<Store>(
-        Store::Services{loop.executor(), loop, loop.rng(), loop}, std::move(sources),
-        StoreOptions{.cache = {folder.path() + "/cache", 0, "agent"}, .download = options, .kind = kind});
+        Store::Services{loop.executor(), loop, loop.rng(), loop}, sources,
+        StoreOptions{.cache = {folder.path() + "/cache", 0, "agent"}, .download = options});
     ASSERT_TRUE(store->open());
   }
 
@@ -214,7 +213,6 @@ struct SourceWorld {
 
   // Faults are scripted in the order of the requests, so files come one after the other.
   DownloadOptions options{.part_bytes = 16'384, .streams = 2, .files = 1};
-  ContentKind kind = ContentKind::kAdapter;
   testing::SimLoop loop;
   FolderReader reader{loop};
   TemporaryFolder folder;
@@ -232,6 +230,7 @@ struct SourceWorld {
                 .token = "hf_secret",
                 .token_place = "HF_TOKEN",
                 .cache = folder.path() + "/hub"};
+  Sources sources;
   std::unique_ptr<Store> store;
 };
 

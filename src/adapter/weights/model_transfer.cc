@@ -1,6 +1,4 @@
-// A file is kMissing, then kClaimed and kReading from the source or kCopying from a peer, and then
-// kVerified, or kMissing again. Its parts stay when its origin changes, because the whole file is
-// compared with its SHA-256 in the end.
+// A file's parts stay when its origin changes, because the whole is compared with its SHA-256.
 #include "adapter/weights/model_transfer.h"
 
 #include <algorithm>
@@ -50,15 +48,6 @@ Error as_disk_error(Error error) {
 
 }  // namespace
 
-Error as_volume_error(Error error) {
-  if (!is_volume_error(error)) error.kind = Error::Kind::kInternal;
-  return error;
-}
-
-bool is_volume_error(const Error& error) {
-  return error.kind == Error::Kind::kTooLarge || error.kind == Error::Kind::kInternal;
-}
-
 std::vector<SourceFile> files_of(const std::vector<FileDigest>& known) {
   std::vector<SourceFile> files;
   for (const FileDigest& file : known)
@@ -71,6 +60,8 @@ std::size_t ModelTransfer::count(FileState state) const {
 }
 
 void ModelTransfer::direct(const weights::Origins& origins) {
+  std::erase_if(bad_peers_,
+                [now = clock_.now()](const auto& entry) { return entry.second <= now; });
   if (phase_ != Phase::kRunning || origins.files.size() != files_.size()) return;
   reads_at_once_ = origins.reads_at_once;
   for (std::size_t i = 0; i < files_.size(); ++i) {
@@ -78,13 +69,13 @@ void ModelTransfer::direct(const weights::Origins& origins) {
     if (file.state != FileState::kMissing && file.state != FileState::kClaimed) continue;
     const int origin = origins.files[i];
     const bool is_claimed = origin == weights::kFromSource && !source_error_;
-    file.state = is_claimed ? FileState::kClaimed : FileState::kMissing;
+    file.note(is_claimed ? FileEvent::kAssigned : FileEvent::kWithdrawn);
     file.peer = origin >= 0 ? origins.peers.at(static_cast<std::size_t>(origin)) : "";
   }
   changed_.notify_all();
 }
 
-void ModelTransfer::describe(weights::Report& report) {
+void ModelTransfer::describe(weights::Report& report) const {
   report.source_bytes = source_bytes_;
   report.peer_bytes = peer_bytes_;
   report.can_read = phase_ == Phase::kRunning && !source_error_;
@@ -102,18 +93,16 @@ void ModelTransfer::describe(weights::Report& report) {
                                   weights::kFileVerified};
     if (shows_files) report.files += kLetters.at(std::to_underlying(file.state));
   }
-  std::erase_if(bad_peers_,
-                [now = clock_.now()](const auto& entry) { return entry.second <= now; });
   for (const auto& [peer, until] : bad_peers_)
     report.bad_peers.push_back({peer.first, peer.second});
 }
 
-std::optional<Error> ModelTransfer::failure() const {
-  if (failed_file_) return failed_file_->second;
+std::optional<ModelFailure> ModelTransfer::failure() const {
+  if (failed_file_) return model_failure(failed_file_->second);
   for (const File& file : files_) {
     if (!file.progress || clock_.now() < file.moved_at + kTransferStallLimit) continue;
-    return Error{
-        Error::Kind::kConflict,
+    return ModelFailure{
+        weights::Reason::kDownloadFailed,
         fmt::format("no data of {} has arrived from {} for {} s: check the network and the disk",
                     file.listed.name, file.state == FileState::kCopying ? file.peer : "the source",
                     std::chrono::duration_cast<std::chrono::seconds>(kTransferStallLimit).count())};
@@ -124,7 +113,7 @@ std::optional<Error> ModelTransfer::failure() const {
 void ModelTransfer::leave_partial() {
   for (File& file : files_) file = {.listed = std::move(file.listed)};
   partial_.reset();
-  phase_ = Phase::kIdle;
+  note(TransferEvent::kStopped);
 }
 
 std::string ModelTransfer::stamps() const {
@@ -148,15 +137,15 @@ void ModelTransfer::set_files(std::vector<SourceFile> files) {
     file.listed = std::move(files[i]);
     if (file.listed.sha256.empty() || file.listed.sha256 == file.sha256) continue;
     file.sha256 = file.listed.sha256;
-    file.state = FileState::kMissing;
+    file.note(FileEvent::kLost);
   }
 }
 
 Async<bool> ModelTransfer::verify(Offload* offload, std::string directory) {
-  phase_ = Phase::kVerifying;
+  note(TransferEvent::kCheckStarted);
   auto check = [&](std::size_t i) { return verify_file(offload, directory, i); };
   CO_CHECK(co_await for_each_index(files_.size(), weights::kReadsAtOnce, std::move(check)));
-  phase_ = Phase::kIdle;
+  note(TransferEvent::kStopped);
   co_return count(FileState::kVerified) == files_.size();
 }
 
@@ -172,7 +161,7 @@ Async<> ModelTransfer::verify_file(Offload* pool, std::string directory, std::si
   const bool is_intact = co_await offload(*pool, std::move(check));
   file.stamp = std::move(stamp);
   if (is_intact && failed_file_ && failed_file_->first == index) failed_file_.reset();
-  file.state = is_intact ? FileState::kVerified : FileState::kMissing;
+  file.note(is_intact ? FileEvent::kMatched : FileEvent::kLost);
   if (!is_intact) file.sha256 = file.listed.sha256;
   co_return Result<>();
 }
@@ -188,7 +177,7 @@ void ModelTransfer::set_partial(std::shared_ptr<Partial> partial) {
     const std::string noted =
         hashes.substr(std::min(hashes.size(), i * kSha256Digits), kSha256Digits);
     if (file.sha256.empty() && is_digest(noted)) file.sha256 = noted;
-    file.state = is_digest(noted) ? FileState::kClaimed : FileState::kMissing;
+    if (is_digest(noted)) file.note(FileEvent::kAssigned);
   }
 }
 
@@ -205,7 +194,7 @@ Async<std::vector<FileDigest>> ModelTransfer::run(Attempt attempt) {
   has_leftovers_ = false;
   source_error_ = attempt.source_error;
   disk_error_.reset();
-  phase_ = Phase::kRunning;
+  note(TransferEvent::kRunStarted);
   auto body = [&](TaskGroup* tasks) { return steer(attempt, tasks); };
   CO_CHECK(co_await with_tasks(std::move(body)));
   std::vector<FileDigest> digests;
@@ -216,7 +205,7 @@ Async<std::vector<FileDigest>> ModelTransfer::run(Attempt attempt) {
 }
 
 void ModelTransfer::end_attempt() {
-  phase_ = Phase::kIdle;
+  note(TransferEvent::kStopped);
   for (File& file : files_) {
     if (file.state != FileState::kVerified)
       file = {.listed = std::move(file.listed), .sha256 = std::move(file.sha256)};
@@ -257,7 +246,7 @@ void ModelTransfer::start_files(const Attempt& attempt, TaskGroup* tasks) {
   std::size_t copies = count(FileState::kCopying);
   for (std::size_t i = 0; i < files_.size(); ++i) {
     File& file = files_[i];
-    if (file.state == FileState::kClaimed && source_error_) file.state = FileState::kMissing;
+    if (source_error_) file.note(FileEvent::kWithdrawn);
     const bool reads_it = file.state == FileState::kClaimed && reads < reads_at_once_;
     // The order may be older than the peer's failure.
     const bool copies_it = file.state == FileState::kMissing && copies < kCopiesAtOnce &&
@@ -266,7 +255,7 @@ void ModelTransfer::start_files(const Attempt& attempt, TaskGroup* tasks) {
                            !bad_peers_.contains({file.peer, static_cast<int>(i)});
     if (!reads_it && !copies_it) continue;
     ++(reads_it ? reads : copies);
-    file.state = reads_it ? FileState::kReading : FileState::kCopying;
+    file.note(reads_it ? FileEvent::kReadStarted : FileEvent::kCopyStarted);
     file.progress = std::make_shared<Progress>();
     file.moved_at = clock_.now();
     tasks->spawn("fetch " + file.listed.name,
@@ -296,7 +285,7 @@ Async<> ModelTransfer::read_file(Attempt attempt, TaskGroup* tasks, std::size_t 
   if (!kept) {
     const Error& error = kept.error();
     if (error.kind == Error::Kind::kConflict) file.sha256 = file.listed.sha256;
-    file.state = FileState::kMissing;
+    file.note(FileEvent::kLost);
     (is_volume_error(error) ? disk_error_ : source_error_) = error;
     failed_file_.emplace(index, attempt.explain(error));
   }
@@ -316,7 +305,7 @@ Async<> ModelTransfer::copy_file(Attempt attempt, TaskGroup* tasks, std::size_t 
   if (kept) co_return Result<>();
   using enum Error::Kind;
   const Error& error = kept.error();
-  file.state = FileState::kMissing;
+  file.note(FileEvent::kLost);
   if (is_volume_error(error)) {
     disk_error_ = error;
     failed_file_.emplace(index, error);
@@ -371,7 +360,7 @@ Result<> ModelTransfer::keep(std::size_t index, std::string sha256) {
   CHECK_OK(note_verified(index, sha256));
   file.sha256 = std::move(sha256);
   file.stamp = file_stamp(partial_->file(file.listed.name));
-  file.state = FileState::kVerified;
+  file.note(FileEvent::kMatched);
   file.peer_source.reset();
   if (failed_file_ && failed_file_->first == index) failed_file_.reset();
   return {};
@@ -398,11 +387,11 @@ void ModelTransfer::set_complete(const CachedAdapter& content) {
   bad_peers_.clear();
   directory_ = std::make_shared<DiskDirectory>(content.folder);
   read_.digest = content.digest;
-  phase_ = Phase::kComplete;
+  note(TransferEvent::kPublished);
 }
 
 std::optional<FileOffer> ModelTransfer::offer(const FileQuery& query) const {
-  if (!matches(read_, query.like) ||
+  if (query.uid != owner_ || !matches(read_, query.like) ||
       (phase_ != Phase::kComplete && (!partial_ || query.file.empty())))
     return std::nullopt;
   FileOffer offer{.read = read_, .has_ranges = true, .directory = directory_};

@@ -16,6 +16,8 @@
 #include "adapter/cache/cache.h"
 #include "adapter/copies/peer_api.h"
 #include "adapter/download/download.h"
+#include "adapter/weights/model_failure.h"
+#include "adapter/weights/transfer_states.h"
 #include "base/broadcast.h"
 #include "protocol/weights/orders.h"
 
@@ -28,11 +30,6 @@ inline constexpr Duration kBadPeerAvoidedFor = std::chrono::seconds(60);
 
 // Files that are known by their SHA-256 alone, and cannot be read from a source.
 [[nodiscard]] std::vector<SourceFile> files_of(const std::vector<FileDigest>& known);
-
-// A failure of the pod's own volume is kTooLarge if the volume is full, and else kInternal. That
-// tells it from the failure of a source or a peer.
-[[nodiscard]] Error as_volume_error(Error error);
-[[nodiscard]] bool is_volume_error(const Error& error);
 
 class ModelTransfer {
  public:
@@ -53,14 +50,12 @@ class ModelTransfer {
   // `clock` outlives the transfer.
   explicit ModelTransfer(Clock& clock) : clock_(clock) {}
 
-  // --- For the agent ---
-
   // Replaces the origins of the files that are not yet under way.
   void direct(const weights::Origins& origins);
   // Sets the report's files, bytes and bad peers.
-  void describe(weights::Report& report);
+  void describe(weights::Report& report) const;
   // Why a file does not arrive. It stays through retries, until that file is verified.
-  [[nodiscard]] std::optional<Error> failure() const;
+  [[nodiscard]] std::optional<ModelFailure> failure() const;
 
   // Whether it reads files that were on the volume, or waits for another agent that fetches them.
   [[nodiscard]] bool is_verifying() const { return phase_ == Phase::kVerifying; }
@@ -73,14 +68,12 @@ class ModelTransfer {
   // The file_stamp() of each file when it was verified.
   [[nodiscard]] std::string stamps() const;
 
-  // --- For the store ---
-
   // `files` are sorted by name. Verified files stay so if the list describes them alike.
   void set_files(std::vector<SourceFile> files);
   // Whether every file in `directory` has the SHA-256 of its list. Several are read at a time.
   Async<bool> verify(Offload* offload, std::string directory);
 
-  void wait_for_other_agent() { phase_ = Phase::kWaiting; }
+  void wait_for_other_agent() { note(TransferEvent::kVolumeBusy); }
 
   // From now on the files go there. Those that an earlier process has left are verified and kept.
   void set_partial(std::shared_ptr<Partial> partial);
@@ -94,13 +87,15 @@ class ModelTransfer {
   void set_complete(const CachedAdapter& content);
 
   // Peers get files only for this model and source. The digest is set by set_complete().
-  void set_read(ContentRead read) { read_ = std::move(read); }
+  void set_read(std::string owner, ContentRead read) {
+    owner_ = std::move(owner);
+    read_ = std::move(read);
+  }
 
   [[nodiscard]] std::optional<FileOffer> offer(const FileQuery& query) const;
 
  private:
-  enum class Phase : std::uint8_t { kIdle, kWaiting, kVerifying, kRunning, kComplete };
-  enum class FileState : std::uint8_t { kMissing, kClaimed, kReading, kCopying, kVerified };
+  using Phase = TransferPhase;
 
   struct File {
     SourceFile listed;
@@ -112,7 +107,11 @@ class ModelTransfer {
     std::shared_ptr<Progress> progress = {};
     std::uint64_t seen_bytes = 0;
     SteadyTime moved_at = {};
+
+    void note(FileEvent event) { state = transition(state, event); }
   };
+
+  void note(TransferEvent event) { phase_ = transition(phase_, event); }
 
   Async<> verify_file(Offload* offload, std::string directory, std::size_t index);
   Async<> steer(Attempt attempt, TaskGroup* tasks);
@@ -136,6 +135,7 @@ class ModelTransfer {
   bool has_leftovers_ = false;  // in partial_, which are not verified yet
   // Of the verified files. Peers go on copying while it moves into the cache.
   std::shared_ptr<const DiskDirectory> directory_;
+  std::string owner_;
   ContentRead read_;
   std::optional<Error> source_error_;  // of this attempt, which then takes only copies
   std::optional<Error> disk_error_;    // ends this attempt

@@ -59,7 +59,8 @@ void GroupLeader::start(http::Handler& next) {
   next_ = &next;
   // Twice the copies, because a follower may ask for a file before its last one is closed here.
   files_ = std::make_unique<adapter::FileServer>(
-      adapter::FileServer::Services{services_.store, services_.offload, services_.metrics, next},
+      adapter::FileServer::Services{services_.store.cache(), services_.offload, services_.metrics,
+                                    next},
       std::bind_front(&GroupLeader::offer, this), 2 * kFollowerCopiesMax * followers_.size());
   replicated_ = services_.store.cache().holds().value_or(std::set<std::string>());
   for (const Url& follower : followers_) tasks_.spawn("sync a follower", keep_in_step(follower));

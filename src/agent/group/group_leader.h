@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "adapter/copies/file_server.h"
+#include "adapter/store.h"
 #include "agent/group/sync_api.h"
 #include "base/context.h"
 #include "base/interruptible.h"

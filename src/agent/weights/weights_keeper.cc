@@ -27,34 +27,6 @@ Duration next_pause(Reason reason, Duration last) {
   return std::clamp<Duration>(2 * last, 1s, reason == Reason::kDownloadFailed ? 300s : 30s);
 }
 
-Reason reason_of(const Error& error) {
-  using enum Error::Kind;
-  switch (error.kind) {
-    case kNotFound:
-      return Reason::kSourceNotFound;
-    case kUnauthorized:
-    case kForbidden:
-      return Reason::kSourceDenied;
-    case kInvalid:
-      return Reason::kInvalidModel;
-    case kGone:
-      return Reason::kSourceChanged;
-    case kConflict:
-      return Reason::kDownloadFailed;
-    case kTooLarge:
-      return Reason::kNoSpace;
-    case kInternal:
-      return Reason::kVolumeFailed;
-    default:
-      return Reason::kSourceUnavailable;
-  }
-}
-
-Reason reason_of(const adapter::Problem& problem) {
-  return problem.reason == lora::EndpointReason::kDigestMismatch ? Reason::kDigestMismatch
-                                                                 : Reason::kSignatureInvalid;
-}
-
 // An attempt goes on through orders that differ only in other members.
 auto task_of(const weights::Order& order) {
   return std::tie(order.refusal, order.uid, order.uri, order.include, order.terms,
@@ -76,8 +48,20 @@ WeightsKeeper::WeightsKeeper(Services services, weights::Reference reference,
                              const std::string& hub_root)
     : services_(std::move(services)),
       reference_(std::move(reference)),
-      hub_(hub_root, reference_.name),
-      transfer_(std::make_shared<adapter::ModelTransfer>(services_.clock)) {}
+      hub_(hub_root, reference_.name) {}
+
+void WeightsKeeper::note(Event event) {
+  using enum Phase;
+  using enum Event;
+  constexpr auto kTable = std::to_array<adapter::TransitionRow<Phase, Event>>({
+      {kIdle, kFilesChanged, kRestoring},
+      {kIdle, kUnpinnedOrder, kResolving},
+      {kIdle, kPinnedOrder, kFetching},
+      {kFetching, kFetched, kConfirming},
+      {std::nullopt, kEnded, kIdle},
+  });
+  phase_ = adapter::follow(kTable, phase_, event);
+}
 
 weights::Report WeightsKeeper::apply(weights::Order order) {
   const bool is_new_task = !order_ || task_of(*order_) != task_of(order);
@@ -87,7 +71,7 @@ weights::Report WeightsKeeper::apply(weights::Order order) {
     failure_.reset();
     found_ = {};
     if (order_ && (order_->uid != order.uid || order_->pin.revision != order.pin.revision))
-      transfer_ = std::make_shared<adapter::ModelTransfer>(services_.clock);
+      services_.store.forget(name());
     if (!order.refusal.empty())
       services_.log.warning("The operator sends no weights",
                             {{"model", name()}, {"cause", lora::worker_text(order.refusal)}});
@@ -98,7 +82,7 @@ weights::Report WeightsKeeper::apply(weights::Order order) {
   }
   if (!is_new_task) notice_holders(order);
   order_ = std::move(order);
-  if (!is_new_task) transfer_->direct(order_->origins);
+  if (!is_new_task) services_.store.direct(name(), order_->origins);
   ordered_.notify_all();
   return report();
 }
@@ -107,8 +91,8 @@ weights::Report WeightsKeeper::apply(weights::Order order) {
 void WeightsKeeper::notice_holders(const weights::Order& order) {
   if (exposed_ || !order_->holders.empty() || order.holders.empty()) return;
   retry_at_ = {};
-  const bool is_listing = phase_ == Phase::kFetching && !transfer_->partial() &&
-                          !transfer_->is_verifying() && !transfer_->is_waiting();
+  const bool is_listing = phase_ == Phase::kFetching && !transfer().partial() &&
+                          !transfer().is_verifying() && !transfer().is_waiting();
   if (is_listing) std::shared_ptr(interruption_)->interrupt();
 }
 
@@ -120,7 +104,7 @@ Async<> WeightsKeeper::run() {
   co_await restore();
   const std::function<bool()> has_work = [this] { return is_due(); };
   for (;;) {
-    phase_ = Phase::kIdle;
+    note(Event::kEnded);
     const Duration until_retry = retry_at_ - services_.clock.now();
     const Duration limit = until_retry > Duration::zero()
                                ? std::min(until_retry, kWeightsCheckPeriod)
@@ -135,8 +119,7 @@ Async<> WeightsKeeper::run() {
       continue;
     }
     if (!*ended) {
-      note_failure(
-          {reason_of(ended->error()), adapter::explain_fetch_error(ended->error(), "").message});
+      note_failure(adapter::model_failure(ended->error()));
     } else if (const Outcome& failure = **ended) {
       note_failure(*failure);
     } else {
@@ -156,11 +139,11 @@ void WeightsKeeper::note_failure(Failure failure) {
         {{"model", name()}, {"error", lora::worker_text(failure.message, order_->uri)}});
   }
   weights::Report now;
-  transfer_->describe(now);
-  failure.done_bytes = now.done_bytes;
+  transfer().describe(now);
   // Another pod on the volume may be able to go on.
-  if (failure_ && failure.done_bytes <= failure_->done_bytes && transfer_->partial())
-    transfer_->leave_partial();
+  if (failure_ && now.done_bytes <= bytes_at_failure_ && transfer().partial())
+    services_.store.hand_over(name());
+  bytes_at_failure_ = now.done_bytes;
   failure_ = std::move(failure);
 }
 
@@ -179,13 +162,10 @@ Task<> WeightsKeeper::restore() {
   auto hide = [this] { return hub_.hide(*entry_); };
   (void)co_await offload(services_.offload, std::move(hide));
   if (content) {
-    const auto checker = transfer_;  // an order may replace it
-    checker->set_files(adapter::files_of(content->files));
-    const Result<bool> is_intact = co_await checker->verify(&services_.offload, content->folder);
+    const std::optional<std::string> stamps = co_await services_.store.verify(name(), *content);
     HubEntry entry = *entry_;
-    entry.stamp = stamp_of(checker->stamps());
-    if (is_intact.value_or(false))
-      is_exposed = co_await expose(std::move(entry), *std::move(content));
+    entry.stamp = stamp_of(stamps.value_or(""));
+    if (stamps) is_exposed = co_await expose(std::move(entry), *std::move(content));
   }
   if (is_exposed.value_or(false)) co_return;
   services_.log.warning("The weights on the volume are damaged, and are fetched again",
@@ -203,9 +183,10 @@ Task<> WeightsKeeper::check_files() {
   if (is_unchanged) co_return;
   is_ready_ = false;
   exposed_.reset();
-  transfer_ = std::make_shared<adapter::ModelTransfer>(services_.clock);
-  phase_ = Phase::kRestoring;
+  services_.store.forget(name());
+  note(Event::kFilesChanged);
   co_await restore();
+  note(Event::kEnded);
   is_settled_ = false;
 }
 
@@ -225,10 +206,9 @@ Async<> WeightsKeeper::open_store() {
 }
 
 Async<WeightsKeeper::Outcome> WeightsKeeper::attempt(weights::Order order) {
-  adapter::ModelRequest request{order.uri,     order.uid, order.terms,
-                                order.include, order.pin, order.holders};
   CO_CHECK(co_await open_store());
-  if (!order.is_pinned) co_return co_await resolve(std::move(request));
+  if (!order.is_pinned) co_return co_await resolve(std::move(order));
+  adapter::ModelRequest request{order};
   if (entry_) {
     const std::string held = "sha256:" + entry_->digest;
     const bool has_same_source =
@@ -239,32 +219,30 @@ Async<WeightsKeeper::Outcome> WeightsKeeper::attempt(weights::Order order) {
     }
     // The source has not shown that it has these files, so peers do not get them from here.
     if (!has_same_source && exposed_) co_return Outcome();
-    request.pin.digest = held;
+    request.order.pin.digest = held;
     request.verified = exposed_;
   }
   co_return co_await fetch(std::move(order), std::move(request));
 }
 
-Async<WeightsKeeper::Outcome> WeightsKeeper::resolve(adapter::ModelRequest request) {
-  phase_ = Phase::kResolving;
-  CO_TRY(adapter::ResolvedModel resolved,
-         co_await services_.store.resolve_model(std::move(request)));
-  if (resolved.problem) co_return Failure{reason_of(*resolved.problem), resolved.problem->message};
-  found_ = std::move(resolved.pin);
+Async<WeightsKeeper::Outcome> WeightsKeeper::resolve(weights::Order order) {
+  note(Event::kUnpinnedOrder);
+  adapter::ModelResult<weights::Pin> pin = co_await services_.store.resolve(std::move(order));
+  if (!pin) co_return pin.error();
+  found_ = *std::move(pin);
   co_return Outcome();
 }
 
 Async<WeightsKeeper::Outcome> WeightsKeeper::fetch(weights::Order order,
                                                    adapter::ModelRequest request) {
-  phase_ = Phase::kFetching;
+  note(Event::kPinnedOrder);
   found_ = {};
-  const auto transfer = transfer_;  // an order may replace it
-  CO_TRY(adapter::FetchedModel fetched,
-         co_await services_.store.fetch_model(std::move(request), transfer));
-  if (fetched.problem) co_return Failure{reason_of(*fetched.problem), fetched.problem->message};
+  auto result = co_await services_.store.fetch(std::move(request));
+  if (!result) co_return result.error();
+  adapter::FetchedModel& fetched = *result;
   const std::string digest = "sha256:" + fetched.content.digest;
   found_ = {order.pin.revision, digest, fetched.content.files.size(), fetched.content.bytes};
-  phase_ = Phase::kConfirming;
+  note(Event::kFetched);
   while (order_->pin.digest.empty()) co_await ordered_.wait();
   // The files may have been read under an order that had no digest yet.
   if (order_->pin.digest != digest)
@@ -282,10 +260,10 @@ Async<WeightsKeeper::Outcome> WeightsKeeper::fetch(weights::Order order,
                        branch_of(order.uri),
                        order.is_served,
                        order.allows_code || !reference_.digest.empty(),
-                       exposed_ ? entry_->stamp : stamp_of(transfer->stamps())};
+                       exposed_ ? entry_->stamp : stamp_of(fetched.stamps)};
   CO_TRY(const bool is_exposed, co_await expose(entry, std::move(fetched.content)));
   if (is_exposed) co_return Outcome();
-  transfer->leave_partial();
+  services_.store.hand_over(name());
   co_return Failure{Reason::kVerifying, "the files on its volume have changed, and are read again"};
 }
 
@@ -294,7 +272,7 @@ Async<WeightsKeeper::Outcome> WeightsKeeper::fetch(weights::Order order,
 Task<WeightsKeeper::Failure> WeightsKeeper::reject(adapter::CachedAdapter content,
                                                    std::string wanted) {
   found_ = {};
-  transfer_ = std::make_shared<adapter::ModelTransfer>(services_.clock);
+  services_.store.forget(name());
   auto drop = [&content, &cache = services_.store.cache()] -> Result<> {
     CHECK_OK(cache.release(content.digest));
     TRY(const auto all, cache.list());
@@ -342,7 +320,7 @@ Async<bool> WeightsKeeper::expose(HubEntry entry, adapter::CachedAdapter content
 weights::Report WeightsKeeper::report() {
   weights::Report report{.uid = order_->uid};
   if (entry_) report.held = "sha256:" + entry_->digest;
-  if (order_->is_pinned) transfer_->describe(report);
+  if (order_->is_pinned) transfer().describe(report);
   if (report.found.files > 0) report.found.revision = order_->pin.revision;
   if (!found_.revision.empty() && (report.files.empty() || report.files.size() == found_.files))
     report.found = found_;
@@ -359,18 +337,17 @@ void WeightsKeeper::explain(weights::Report& report) const {
   };
   const bool is_past_failure =
       phase_ == Phase::kConfirming ||
-      (phase_ == Phase::kFetching && failure_ && report.done_bytes > failure_->done_bytes);
+      (phase_ == Phase::kFetching && failure_ && report.done_bytes > bytes_at_failure_);
   if (failure_ && (exposed_ ? failure_->reason == Reason::kPinConflict || !order_->is_pinned
                             : !is_past_failure))
     return say(failure_->reason, failure_->message);
   if (exposed_) return say(Reason::kVerified, "");
-  if (const std::optional<Error> error = transfer_->failure())
-    return say(reason_of(*error), error->message);
-  if (phase_ == Phase::kRestoring || transfer_->is_verifying())
+  if (const Outcome failure = transfer().failure()) return say(failure->reason, failure->message);
+  if (phase_ == Phase::kRestoring || transfer().is_verifying())
     return say(Reason::kVerifying, "it reads the files on its volume");
   if (phase_ == Phase::kConfirming)
     return say(Reason::kVerifying, "it waits for the digest to be pinned");
-  if (transfer_->is_waiting())
+  if (transfer().is_waiting())
     return say(Reason::kDownloading, "another pod downloads the files to the shared volume");
   say(report.files.empty() ? Reason::kResolving : Reason::kDownloading, "");
 }

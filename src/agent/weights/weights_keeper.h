@@ -14,7 +14,7 @@
 #include <optional>
 #include <string>
 
-#include "adapter/store.h"
+#include "adapter/weights/model_store.h"
 #include "agent/weights/hub_cache.h"
 #include "base/interruptible.h"
 #include "base/log.h"
@@ -34,7 +34,7 @@ class WeightsKeeper {
     Rng& rng;
     Log& log;
     Offload& offload;
-    adapter::Store& store;
+    adapter::ModelStore& store;
     // Called with the directory of the engine's own model and its name, once that is verified.
     std::function<void(std::string directory, std::string model_name)> on_served;
   };
@@ -53,19 +53,20 @@ class WeightsKeeper {
 
  private:
   enum class Phase : std::uint8_t { kRestoring, kIdle, kResolving, kFetching, kConfirming };
+  enum class Event : std::uint8_t { kFilesChanged, kUnpinnedOrder, kPinnedOrder, kFetched, kEnded };
 
-  struct Failure {
-    weights::Reason reason;
-    std::string message;
-    std::uint64_t done_bytes = 0;  // when it happened
-  };
-
+  using Failure = adapter::ModelFailure;
   using Outcome = std::optional<Failure>;
 
+  [[nodiscard]] const adapter::ModelTransfer& transfer() const {
+    return services_.store.progress(name());
+  }
+
+  void note(Event event);
   Task<> restore();
   Task<> check_files();
   Async<Outcome> attempt(weights::Order order);
-  Async<Outcome> resolve(adapter::ModelRequest request);
+  Async<Outcome> resolve(weights::Order order);
   Async<Outcome> fetch(weights::Order order, adapter::ModelRequest request);
   Task<Failure> reject(adapter::CachedAdapter content, std::string wanted);
   // Returns false if the files no longer have the entry's stamp.
@@ -84,11 +85,11 @@ class WeightsKeeper {
   std::optional<weights::Order> order_;
   bool is_settled_ = false;  // the order is carried out
   weights::Pin found_;
-  std::shared_ptr<adapter::ModelTransfer> transfer_;
   std::optional<HubEntry> entry_;                  // what an engine may have started from
   std::optional<adapter::CachedAdapter> exposed_;  // its files, while they are intact
   std::atomic<bool> is_ready_ = false;
   std::optional<Failure> failure_;
+  std::uint64_t bytes_at_failure_ = 0;
   Duration pause_{};
   SteadyTime retry_at_{};
   std::shared_ptr<Interruption> interruption_ = std::make_shared<Interruption>();

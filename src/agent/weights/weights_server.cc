@@ -16,12 +16,20 @@ Async<> apply_order(WeightsKeeper* keeper, weights::Order order, weights::Report
   co_return Result<>();
 }
 
+Async<> find_offer(adapter::ModelStore* store, adapter::FileQuery query,
+                   adapter::FileOffer* offer) {
+  CO_TRY(*offer, co_await store->offer(std::move(query)));
+  co_return Result<>();
+}
+
 }  // namespace
 
 WeightsServer::WeightsServer(Services services, const Options& options)
     : services_(std::move(services)),
       can_copy_(options.can_copy),
-      files_({services_.keeper.store, services_.offload, services_.metrics, services_.next}),
+      files_({services_.keeper.store.cache(), services_.offload, services_.metrics, services_.next,
+              adapter::ContentKind::kBaseModel},
+             std::bind_front(&WeightsServer::offer, this)),
       tasks_(services_.store_loop) {
   for (const weights::Reference& reference : options.references)
     keepers_.emplace_back(services_.keeper, reference, options.hub_root);
@@ -45,9 +53,8 @@ Async<> WeightsServer::start_here() {
 }
 
 Async<> WeightsServer::stop_here(bool releases_files) {
-  adapter::Store& store = services_.keeper.store;
+  adapter::ModelStore& store = services_.keeper.store;
   co_await tasks_.stop();
-  co_await store.stop();
   if (!releases_files) co_return Result<>();
   auto release = [&cache = store.cache()] -> Result<> {
     for (const std::string& digest : cache.holds().value_or(std::set<std::string>()))
@@ -62,6 +69,13 @@ Async<http::Response> WeightsServer::handle(http::Request request) {
   if (request.method == "POST" && request.path() == weights::kOrdersPath)
     return take_order(std::move(request));
   return can_copy_ ? files_.handle(std::move(request)) : services_.next.handle(std::move(request));
+}
+
+Async<adapter::FileOffer> WeightsServer::offer(adapter::FileQuery query) {
+  adapter::FileOffer found;
+  CO_CHECK(co_await services_.on_store_loop(
+      find_offer(&services_.keeper.store, std::move(query), &found)));
+  co_return found;
 }
 
 Async<http::Response> WeightsServer::answer_probe() {

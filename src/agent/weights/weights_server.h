@@ -45,6 +45,7 @@ class WeightsServer final : public http::Handler {
  private:
   Async<http::Response> answer_probe();
   Async<http::Response> take_order(http::Request request);
+  Async<adapter::FileOffer> offer(adapter::FileQuery query);
   Async<> start_here();
   Async<> stop_here(bool releases_files);
 

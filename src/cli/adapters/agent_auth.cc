@@ -39,7 +39,8 @@ AgentAuth::AgentAuth(Services services, const AgentFlags& flags)
     : services_(std::move(services)),
       flags_(flags),
       cluster_(services_.executor, services_.clock, services_.env, flags.cluster),
-      files_({services_.store, services_.offload, services_.metrics, services_.next}) {}
+      files_({services_.store.cache(), services_.offload, services_.metrics, services_.next},
+             std::bind_front(&adapter::Store::offer, &services_.store)) {}
 
 Async<> AgentAuth::start(std::string keys_path) {
   if (!flags_.auth.is_required) {

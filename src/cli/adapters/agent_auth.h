@@ -5,6 +5,7 @@
 #include <string>
 
 #include "adapter/copies/file_server.h"
+#include "adapter/store.h"
 #include "agent/auth/guard.h"
 #include "agent/auth/issuer_keys.h"
 #include "cli/adapters/adapter_world.h"

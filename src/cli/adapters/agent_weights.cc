@@ -39,7 +39,6 @@ AgentWeights::AgentWeights(const Services& services, const AgentFlags& flags, st
              {.cache = weights_cache(flags.weights, std::move(name)),
               .pool = source_pool_options(doors_, flags.sources, secrets_),
               .peers = peer_options(doors_, flags.auth, "base weights"),
-              .kind = adapter::ContentKind::kBaseModel,
               .other_cache = cache_root(flags.cache, services.env)}),
       server_({.keeper = {*doors_.clock, doors_.rng, services.log, *doors_.offload, store_,
                           std::bind_front(&AgentWeights::read_config, this)},

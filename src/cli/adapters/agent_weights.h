@@ -41,7 +41,7 @@ class AgentWeights {
   LoopThread thread_;
   AdapterDoors doors_;
   ClusterSecrets secrets_;
-  adapter::Store store_;
+  adapter::ModelStore store_;
   agent::WeightsServer server_;
 };
 

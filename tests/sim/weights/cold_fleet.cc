@@ -67,8 +67,7 @@ struct ColdFleet::Agent final : http::Transport {
                                                     kSimPartBytes)}},
               {.cache = {fleet.directory_.path() + "/volume-" + pod.volume, pod.room_bytes, name},
                .download = {.part_bytes = kSimPartBytes, .streams = 8},
-               .peers = {peers.get(), [] { return "token"; }},
-               .kind = adapter::ContentKind::kBaseModel}),
+               .peers = {peers.get(), [] { return "token"; }}}),
         server({.keeper = {fleet.cluster.loop,
                            fleet.cluster.loop.rng(),
                            fleet.log_,
@@ -91,7 +90,7 @@ struct ColdFleet::Agent final : http::Transport {
   SlowBucket& bucket;
   bool has_source = true;
   std::unique_ptr<http::Transport> peers;
-  adapter::Store store;
+  adapter::ModelStore store;
   agent::WeightsServer server;
 };
 

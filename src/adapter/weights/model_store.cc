@@ -1,5 +1,5 @@
-// The store's part in base models: who may have which content, and where its list of files comes
-// from. ModelTransfer moves the bytes.
+#include "adapter/weights/model_store.h"
+
 #include <algorithm>
 #include <utility>
 
@@ -7,11 +7,11 @@
 #include <fmt/ranges.h>
 
 #include "adapter/cache/disk_space.h"
-#include "adapter/copies/record_files.h"
+#include "adapter/revision.h"
 #include "adapter/signature/fetch_signature.h"
-#include "adapter/store.h"
 #include "adapter/verify/integrity.h"
 #include "adapter/weights/file_choice.h"
+#include "adapter/weights/model_listing.h"
 #include "base/text/hash.h"
 #include "base/text/size.h"
 #include "protocol/weights/pod_contract.h"
@@ -86,10 +86,10 @@ Error no_room_for(std::uint64_t size_bytes, const Cache& cache, std::uint64_t li
 
 }  // namespace
 
-// One call of resolve_model() or fetch_model().
-struct Store::ModelJob {
-  Job job;
+// Holds the state of one call of resolve() or fetch().
+struct ModelStore::ModelJob {
   ModelRequest request;
+  SourceJob job = {};
   std::shared_ptr<ModelTransfer> transfer = {};
   std::string digest = {};  // the wanted one, in hexadecimal; "" if it is not pinned yet
   ContentRead like = {};    // the reads that may stand in for the source
@@ -98,39 +98,103 @@ struct Store::ModelJob {
   weights::Pin found = {};             // at the source
   std::string listed_as = {};          // the fingerprint of the source's list
   std::optional<Error> source_error = {};
-  std::optional<Problem> problem = {};
+  std::optional<ModelFailure> problem = {};  // The content fails its digest or its signature.
+
+  template <class T>
+  [[nodiscard]] ModelResult<T> outcome(Result<T> result) const {
+    if (!result) return std::unexpected(model_failure(result.error()));
+    if (problem) return std::unexpected(*problem);
+    return *std::move(result);
+  }
 
   // Of the download. It does not depend on the list, which the source may fail to give later.
   [[nodiscard]] std::string fingerprint() const {
-    return job.scoped(fingerprint_of_pin(job.uri, {request.pin.revision, job.owner}));
+    return job.scoped(fingerprint_of_pin(job.uri, {request.order.pin.revision, job.owner}));
   }
 
   void learn(const std::vector<FileDigest>& known) {
     if (merge_digests(files, known)) return;
     if (!source_error)
-      source_error = source_changed(job.uri, request.pin.revision, found.revision).error();
+      source_error = source_changed(job.uri, request.order.pin.revision, found.revision).error();
     files = files_of(known);
   }
 };
 
-Async<Store::ModelJobPtr> Store::admit_model(ModelRequest request) {
+ModelStore::ModelStore(StoreServices services, Sources sources, ModelStoreOptions options)
+    : services_(std::move(services)),
+      options_(std::move(options)),
+      access_(services_, std::move(sources),
+              {options_.pool, options_.cache.root, options_.other_cache}),
+      cache_(options_.cache) {}
+
+Result<> ModelStore::open() {
+  const std::scoped_lock lock(opening_);
+  return cache_.open();
+}
+
+std::shared_ptr<ModelTransfer> ModelStore::transfer_of(const std::string& name) {
+  std::shared_ptr<ModelTransfer>& transfer = transfers_[name];
+  if (!transfer) transfer = std::make_shared<ModelTransfer>(services_.clock);
+  return transfer;
+}
+
+void ModelStore::direct(const std::string& name, const weights::Origins& origins) {
+  transfer_of(name)->direct(origins);
+}
+
+void ModelStore::hand_over(const std::string& name) {
+  transfer_of(name)->leave_partial();
+}
+
+Task<std::optional<std::string>> ModelStore::verify(std::string name, CachedAdapter content) {
+  const std::shared_ptr<ModelTransfer> transfer = transfer_of(name);
+  transfer->set_files(files_of(content.files));
+  const Result<bool> is_intact = co_await transfer->verify(&services_.offload, content.folder);
+  if (!is_intact.value_or(false)) co_return std::nullopt;
+  co_return transfer->stamps();
+}
+
+Async<FileOffer> ModelStore::offer(FileQuery query) {
+  CO_CHECK(co_await access_.check_allowed(query.uri));
+  for (const auto& [name, transfer] : transfers_) {
+    if (std::optional<FileOffer> offer = transfer->offer(query)) co_return *std::move(offer);
+  }
+  co_return fail(Error::Kind::kNotFound, "this agent has no such file");
+}
+
+Task<ModelResult<weights::Pin>> ModelStore::resolve(weights::Order order) {
+  const auto model = std::make_shared<ModelJob>(ModelJob{{std::move(order)}});
+  Result<weights::Pin> pin = co_await resolve_job(model);
+  co_return model->outcome(std::move(pin));
+}
+
+Task<ModelResult<FetchedModel>> ModelStore::fetch(ModelRequest request) {
+  const auto model = std::make_shared<ModelJob>(ModelJob{std::move(request)});
+  model->transfer = transfer_of(model->request.order.name);
+  Result<FetchedModel> fetched = co_await fetch_job(model);
+  co_return model->outcome(std::move(fetched));
+}
+
+Async<> ModelStore::admit(ModelJobPtr model) {
+  weights::Order& order = model->request.order;
   // The digest is compared here, and by the caller.
-  const std::string digest = request.pin.digest.empty() ? request.terms.digest : request.pin.digest;
-  request.terms.digest.clear();
-  CO_TRY(Job job, co_await admit(request.uri, request.terms));
-  job.owner = request.owner;
-  job.include = request.include;
-  co_return std::make_shared<ModelJob>(
-      ModelJob{.job = std::move(job), .request = std::move(request), .digest = digits_of(digest)});
+  model->digest = digits_of(order.pin.digest.empty() ? order.terms.digest : order.pin.digest);
+  order.terms.digest.clear();
+  CO_TRY(model->job, co_await access_.admit(order.uri, order.terms));
+  model->job.owner = order.uid;
+  model->job.list_model = [this, include = order.include](RemoteFile remote) {
+    return list_model(std::move(remote), include, &services_.offload);
+  };
+  co_return Result<>();
 }
 
 // Sets the job's files, or its problem. If `has_stand_in`, a source that is down is given up soon.
-// The error may quote the Secret, so it must pass Job::explain() before it leaves the store.
-Async<> Store::check_model_source(ModelJobPtr model, bool has_stand_in) {
-  const Job& job = model->job;
-  const weights::Pin& pin = model->request.pin;
-  auto listing =
-      has_stand_in ? consult_source(job, pin.revision, true) : probe(job, pin.revision, true);
+// The error may quote the Secret, so it must pass SourceJob::explain() before it leaves the store.
+Async<> ModelStore::check_model_source(ModelJobPtr model, bool has_stand_in) {
+  const SourceJob& job = model->job;
+  const weights::Pin& pin = model->request.order.pin;
+  auto listing = has_stand_in ? access_.consult_source(job, pin.revision, true)
+                              : access_.probe(job, pin.revision, true);
   Result<Snapshot> snapshot = co_await std::move(listing);
   if (!snapshot) co_return std::unexpected(std::move(snapshot).error());
   model->found = pin_of(job.parsed.scheme, *snapshot);
@@ -150,21 +214,21 @@ Async<> Store::check_model_source(ModelJobPtr model, bool has_stand_in) {
   if (!weights::is_valid(found))
     co_return fail(Error::Kind::kInvalid, "the source names no usable revision");
   if (!job.terms.trust.empty()) {
-    Result<SignatureFile> signature = co_await fetch_signature(remote_of(job), *snapshot);
+    Result<SignatureFile> signature = co_await fetch_signature(access_.remote_of(job), *snapshot);
     if (!signature) co_return std::unexpected(std::move(signature).error());
     auto covered = signed_files(job.terms, digests_of(snapshot->files), *signature,
                                 services_.clock.wall(), is_companion_file);
     if (covered) {
       merge_digests(snapshot->files, *covered);
     } else {
-      model->problem = std::move(covered).error();
+      model->problem = {weights::Reason::kSignatureInvalid, covered.error().message};
     }
   }
   if (std::ranges::count(snapshot->files, "", &SourceFile::sha256) == 0)
     model->found.digest = "sha256:" + content_digest(digests_of(snapshot->files));
   if (!model->digest.empty() && !found.digest.empty() && digits_of(found.digest) != model->digest) {
     model->problem = {
-        lora::EndpointReason::kDigestMismatch,
+        weights::Reason::kDigestMismatch,
         fmt::format("the source's files have the digest {}, and sha256:{} is required: restore "
                     "the files, or correct the digest",
                     found.digest, model->digest)};
@@ -176,29 +240,26 @@ Async<> Store::check_model_source(ModelJobPtr model, bool has_stand_in) {
   co_return Result<>();
 }
 
-Async<ResolvedModel> Store::resolve_model(ModelRequest request) {
-  CO_TRY(const ModelJobPtr model, co_await admit_model(std::move(request)));
+Async<weights::Pin> ModelStore::resolve_job(ModelJobPtr model) {
+  CO_CHECK(co_await admit(model));
   const Result<> listed = co_await check_model_source(model, false);
   if (!listed) co_return model->job.explain(listed.error());
-  ResolvedModel resolved{model->found, model->problem};
-  if (!model->request.pin.revision.empty()) resolved.pin.revision = model->request.pin.revision;
-  if (!model->digest.empty()) resolved.pin.digest = "sha256:" + model->digest;
-  co_return resolved;
+  weights::Pin pin = model->found;
+  if (!model->request.order.pin.revision.empty()) pin.revision = model->request.order.pin.revision;
+  if (!model->digest.empty()) pin.digest = "sha256:" + model->digest;
+  co_return pin;
 }
 
-Async<FetchedModel> Store::fetch_model(ModelRequest request,
-                                       std::shared_ptr<ModelTransfer> transfer) {
-  CO_TRY(const ModelJobPtr model, co_await admit_model(std::move(request)));
-  const Job& job = model->job;
-  const std::string& revision = model->request.pin.revision;
-  model->transfer = transfer;
+Async<FetchedModel> ModelStore::fetch_job(ModelJobPtr model) {
+  CO_CHECK(co_await admit(model));
+  const SourceJob& job = model->job;
+  const std::string& revision = model->request.order.pin.revision;
+  const std::shared_ptr<ModelTransfer>& transfer = model->transfer;
   model->like = job.read_of(model->digest, revision);
   model->like.had_secret = true;
   CO_TRY(std::optional<CachedAdapter> content, co_await find_model(model));
-  if (model->problem) co_return FetchedModel{.problem = model->problem};
-  std::erase_if(transfers_, [](const auto& entry) { return entry.second.expired(); });
-  transfers_[job.owner] = transfer;
-  transfer->set_read(job.read_of("", revision));
+  if (model->problem) co_return FetchedModel();
+  transfer->set_read(job.owner, job.read_of("", revision));
   if (!content) {
     co_await ask_holders(model);
     if (model->files.empty() && model->source_error) co_return job.explain(*model->source_error);
@@ -208,35 +269,33 @@ Async<FetchedModel> Store::fetch_model(ModelRequest request,
   }
   if (model->digest.empty() || content->digest == model->digest) {
     transfer->set_complete(*content);
-    co_await record_read(job, job.read_of(content->digest, revision));
+    co_await access_.record_read(job, job.read_of(content->digest, revision));
   }
-  co_return FetchedModel{*std::move(content)};
+  co_return FetchedModel{*std::move(content), transfer->stamps()};
 }
 
 // Asks the source unless the record makes that needless, and returns what the cache has and the
 // model may get.
-Async<std::optional<CachedAdapter>> Store::find_model(ModelJobPtr model) {
-  const Job& job = model->job;
-  auto load = [root = cache_.root(), uid = job.owner] { return load_record(root, uid); };
-  const ModelRecord record = co_await offload(services_.offload, std::move(load));
+Async<std::optional<CachedAdapter>> ModelStore::find_model(ModelJobPtr model) {
+  const SourceJob& job = model->job;
+  const ModelRecord record = co_await access_.record_of(job);
   std::optional<ContentRead> own = find_read(record, model->like);
-  const bool is_public = own && !own->had_secret && !job.set->secret;
+  const bool is_public = own && job.is_public(*own);
   std::optional<CachedAdapter> content;
   if (is_public) {
     CO_TRY(content, co_await take_model(model, own->digest));
     if (content) co_return content;
   }
   const std::vector<FileDigest> damaged = digests_of(std::exchange(model->files, {}));
-  const bool has_stand_in = own || !model->request.holders.empty();
+  const bool has_stand_in = own || !model->request.order.holders.empty();
   const Result<> listed = co_await check_model_source(model, has_stand_in);
   if (model->problem) co_return std::nullopt;
   if (!listed) model->source_error = listed.error();
   // A source that has other content has let the model list it.
   const bool has_answered = listed || listed.error().kind == Error::Kind::kGone;
   const CopyCase facts{.state = has_answered ? SourceState::kAnswers : state_after(listed.error()),
-                       .is_pinned = true,
-                       .has_secret = job.set->secret != nullptr};
-  const std::optional<ContentRead> permitted = permitted_reads(model->like, facts);
+                       .is_pinned = true};
+  const std::optional<ContentRead> permitted = job.permitted_reads(model->like, facts);
   if (!permitted) co_return model->job.explain(listed.error());
   model->like = *permitted;
   if (!damaged.empty()) model->learn(damaged);
@@ -254,7 +313,7 @@ Async<std::optional<CachedAdapter>> Store::find_model(ModelJobPtr model) {
 }
 
 // Nothing if the cache lacks it. A damaged copy becomes the start of the download.
-Async<std::optional<CachedAdapter>> Store::take_model(ModelJobPtr model, std::string digest) {
+Async<std::optional<CachedAdapter>> ModelStore::take_model(ModelJobPtr model, std::string digest) {
   const std::optional<CachedAdapter>& verified = model->request.verified;
   if (verified && verified->digest == digest) co_return verified;
   auto take = [this, digest] { return cache_.take_unverified(digest); };
@@ -274,13 +333,13 @@ Async<std::optional<CachedAdapter>> Store::take_model(ModelJobPtr model, std::st
 }
 
 // A holder's list has each file's SHA-256, and the pinned digest vouches for it.
-Task<> Store::ask_holders(ModelJobPtr model) {
+Task<> ModelStore::ask_holders(ModelJobPtr model) {
   const bool knows_all =
       !model->files.empty() && std::ranges::count(model->files, "", &SourceFile::sha256) == 0;
   if (model->digest.empty() || knows_all) co_return;
   FileQuery query{model->job.owner, model->job.uri, model->like, ContentKind::kBaseModel};
   query.like.had_secret = query.like.had_secret && model->job.set->secret != nullptr;
-  for (const std::string& address : model->request.holders) {
+  for (const std::string& address : model->request.order.holders) {
     const Result<std::shared_ptr<Source>> holder = co_await open_peer(address, query);
     if (!holder) co_return;
     Result<Snapshot> offer = co_await (*holder)->look(model->job.parsed);
@@ -292,7 +351,7 @@ Task<> Store::ask_holders(ModelJobPtr model) {
   }
 }
 
-Async<std::shared_ptr<Source>> Store::open_peer(std::string address, FileQuery query) {
+Async<std::shared_ptr<Source>> ModelStore::open_peer(std::string address, FileQuery query) {
   std::string token;
   if (options_.peers.transport != nullptr)
     token = co_await offload(services_.offload, options_.peers.read_token);
@@ -302,7 +361,7 @@ Async<std::shared_ptr<Source>> Store::open_peer(std::string address, FileQuery q
                                          std::move(query));
 }
 
-Async<CachedAdapter> Store::transfer_model(ModelJobPtr model) {
+Async<CachedAdapter> ModelStore::transfer_model(ModelJobPtr model) {
   ModelTransfer& transfer = *model->transfer;
   std::uint64_t size_bytes = 0;
   for (const SourceFile& file : model->files) size_bytes += file.size;
@@ -333,7 +392,8 @@ Async<CachedAdapter> Store::transfer_model(ModelJobPtr model) {
   }
   // Peers may not know the digest yet, and each file is checked against the signature's list.
   FileQuery query{model->job.owner, model->job.uri,
-                  model->job.read_of("", model->request.pin.revision), ContentKind::kBaseModel};
+                  model->job.read_of("", model->request.order.pin.revision),
+                  ContentKind::kBaseModel};
   query.like.trust.clear();
   const auto open = [this, query](std::string address, std::string file) mutable {
     query.file = std::move(file);
@@ -348,7 +408,7 @@ Async<CachedAdapter> Store::transfer_model(ModelJobPtr model) {
   const ModelTransfer::Attempt attempt{services_.offload,
                                        downloads_,
                                        options_.download,
-                                       remote_of(model->job),
+                                       access_.remote_of(model->job),
                                        model->source_error,
                                        explain,
                                        open,
@@ -357,13 +417,13 @@ Async<CachedAdapter> Store::transfer_model(ModelJobPtr model) {
   co_return co_await publish_model(model, std::move(files));
 }
 
-Async<CachedAdapter> Store::publish_model(ModelJobPtr model, std::vector<FileDigest> files) {
+Async<CachedAdapter> ModelStore::publish_model(ModelJobPtr model, std::vector<FileDigest> files) {
   auto publish = [this, model, partial = model->transfer->partial(),
                   files = std::move(files)] -> Result<CachedAdapter> {
     CachedAdapter about{.digest = "",
                         .folder = "",
                         .uri = lora::redact_uri(model->job.uri),
-                        .revision = model->request.pin.revision,
+                        .revision = model->request.order.pin.revision,
                         .bytes = partial->bytes(),
                         .files = files};
     TRY(about, cache_.publish(*partial, model->fingerprint(), std::move(about)));

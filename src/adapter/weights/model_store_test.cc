@@ -1,4 +1,6 @@
 // One base model from every kind of source. Fleets and their faults are in tests/sim/weights.
+#include "adapter/weights/model_store.h"
+
 #include <gmock/gmock.h>
 
 #include "adapter/sources/sources_fixture.h"
@@ -9,11 +11,10 @@ namespace {
 using ::testing::HasSubstr;
 using ::testing::StartsWith;
 
-class StoreModelsTest : public ::testing::Test, public SourceWorld {
+class ModelStoreTest : public ::testing::Test, public SourceWorld {
  protected:
-  StoreModelsTest() {
-    kind = ContentKind::kBaseModel;
-    restart();
+  ModelStoreTest() {
+    EXPECT_TRUE(models_.open());
     serve_everywhere();
     web.files.clear();
     for (const auto& [name, bytes] : model_) {
@@ -27,28 +28,28 @@ class StoreModelsTest : public ::testing::Test, public SourceWorld {
     serve_artifact(web, {model_.begin(), model_.end()});
   }
 
-  Async<> read_all_from_source(std::shared_ptr<ModelTransfer> transfer, std::size_t count) {
+  Async<> read_all_from_source(std::size_t count) {
     const weights::Origins origins{.files = std::vector<int>(count, weights::kFromSource)};
     for (;;) {
-      transfer->direct(origins);
+      models_.direct("", origins);
       co_await loop.sleep_for(std::chrono::milliseconds(100));
     }
   }
 
   // The digest, or the message of the failure.
-  std::string get(ModelRequest request) {
-    const Result<ResolvedModel> resolved = loop.await(store->resolve_model(request));
-    if (!resolved || resolved->problem)
-      return resolved ? resolved->problem->message : resolved.error().message;
-    request.pin = resolved->pin;
-    const auto transfer = std::make_shared<ModelTransfer>(loop);
+  std::string get(weights::Order order) {
+    const auto pin = loop.await(models_.resolve(order));
+    if (!pin) return pin.error().message;
+    order.pin = *pin;
+    order.is_pinned = true;
+    models_.forget("");
     TaskGroup orders(loop.executor());
-    orders.spawn("orders", read_all_from_source(transfer, request.pin.files));
-    const Result<FetchedModel> fetched = loop.await(store->fetch_model(request, transfer));
+    orders.spawn("orders", read_all_from_source(order.pin.files));
+    const auto fetched = loop.await(models_.fetch({order}));
     loop.await(orders.stop());
     if (!fetched) return fetched.error().message;
-    EXPECT_EQ(store->cache().verify(fetched->content), "");
-    EXPECT_TRUE(store->cache().release(fetched->content.digest) && store->cache().clear());
+    EXPECT_EQ(models_.cache().verify(fetched->content), "");
+    EXPECT_TRUE(models_.cache().release(fetched->content.digest) && models_.cache().clear());
     return "sha256:" + fetched->content.digest;
   }
 
@@ -60,6 +61,9 @@ class StoreModelsTest : public ::testing::Test, public SourceWorld {
     return "sha256:" + content_digest(all);
   }
 
+  ModelStore models_{{loop.executor(), loop, loop.rng(), loop},
+                     sources,
+                     {.cache = {folder.path() + "/models", 0, "agent"}, .download = options}};
   std::map<std::string, std::string> model_ = {
       {"config.json", "{}"},
       {"model.safetensors.index.json",
@@ -70,36 +74,35 @@ class StoreModelsTest : public ::testing::Test, public SourceWorld {
       {"pytorch_model.bin", "pickle"}};
 };
 
-TEST_F(StoreModelsTest, EveryKindOfSourceGivesTheSameDigest) {
+TEST_F(ModelStoreTest, EveryKindOfSourceGivesTheSameDigest) {
   for (const std::string& uri :
        {std::string("s3://bucket/m"), std::string("hf://org/a"), std::string("https://w.test/m"),
         "file://" + folder.path() + "/m", std::string("gs://bucket/m"),
         std::string("az://account/box/m"), std::string(kOciUri)})
-    EXPECT_EQ(get({.uri = uri, .owner = "uid", .include = {"modeling.py"}}), digest()) << uri;
+    EXPECT_EQ(get({.uid = "uid", .uri = uri, .include = {"modeling.py"}}), digest()) << uri;
 }
 
-TEST_F(StoreModelsTest, AWrongDigestIsRefusedBeforeTheDownloadIfTheSourceStatesAllChecksums) {
+TEST_F(ModelStoreTest, AWrongDigestIsRefusedBeforeTheDownloadIfTheSourceStatesAllChecksums) {
   const std::string other = "sha256:" + std::string(64, '0');
-  EXPECT_THAT(get({.uri = "hf://org/a", .owner = "uid", .terms = {.digest = other}}),
+  EXPECT_THAT(get({.uid = "uid", .uri = "hf://org/a", .terms = {.digest = other}}),
               HasSubstr(digest()));
   EXPECT_LT(web.sent_bytes, 1000U);
-  EXPECT_EQ(get({.uri = "hf://org/a", .owner = "uid", .terms = {.digest = digest()}}), digest());
+  EXPECT_EQ(get({.uid = "uid", .uri = "hf://org/a", .terms = {.digest = digest()}}), digest());
 }
 
-TEST_F(StoreModelsTest, ThePinsCommitIsAskedForAndNotTheBranch) {
-  const weights::Pin pin =
-      loop.await(store->resolve_model({.uri = "hf://org/a", .owner = "uid"}))->pin;
+TEST_F(ModelStoreTest, ThePinsCommitIsAskedForAndNotTheBranch) {
+  const weights::Pin pin = loop.await(models_.resolve({.uid = "uid", .uri = "hf://org/a"})).value();
   EXPECT_EQ(pin.revision, kCommit);
   web.calls.clear();
-  EXPECT_EQ(get({.uri = "hf://org/a", .owner = "uid", .pin = pin}), digest());
+  EXPECT_EQ(get({.uid = "uid", .uri = "hf://org/a", .pin = pin}), digest());
   EXPECT_THAT(web.calls, ::testing::Each(::testing::Not(HasSubstr("main"))));
 }
 
-TEST_F(StoreModelsTest, ArchivesAndMissingShardsAreRefusedWithTheRemedy) {
+TEST_F(ModelStoreTest, ArchivesAndMissingShardsAreRefusedWithTheRemedy) {
   for (const char* uri : {"s3://bucket/m.tar.gz", "https://w.test/m.zip"})
-    EXPECT_THAT(get({.uri = uri, .owner = "uid"}), HasSubstr("is packed")) << uri;
+    EXPECT_THAT(get({.uid = "uid", .uri = uri}), HasSubstr("is packed")) << uri;
   web.files.erase("w.test/m/a.safetensors");
-  EXPECT_THAT(get({.uri = "https://w.test/m", .owner = "uid"}),
+  EXPECT_THAT(get({.uid = "uid", .uri = "https://w.test/m"}),
               StartsWith("the source lacks a.safetensors"));
 }
 

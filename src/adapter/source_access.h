@@ -1,0 +1,104 @@
+// The rules for reading sources, which adapters and base models share: allow-lists, Secrets, the
+// privacy of the cache, and the records of what was read. No source is listed except through here.
+// It belongs to its store's loop.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "adapter/copies/copy_rules.h"
+#include "adapter/download/range_reader.h"
+#include "adapter/secrets/source_pool.h"
+#include "base/lru_map.h"
+#include "base/system/offload.h"
+
+namespace dynamod::adapter {
+
+// All of these outlive the store, and belong to its loop.
+struct StoreServices {
+  Executor executor;
+  Clock& clock;
+  Rng& rng;
+  Offload& offload;
+};
+
+// Describes one call to a store, after its terms have admitted it.
+struct SourceJob {
+  std::string uri;
+  lora::SourceUri parsed;
+  lora::SourceTerms terms;
+  std::shared_ptr<SourceSet> set;
+  std::string owner = {};  // This is the model's UID.
+  // Only a base model has this. It takes the place of Source::look().
+  std::function<Async<Snapshot>(RemoteFile)> list_model = {};
+
+  [[nodiscard]] Source& source() const { return *set->sources.at(parsed.scheme); }
+
+  // Content that was read with a Secret has fingerprints of its own.
+  [[nodiscard]] std::string scoped(std::string fingerprint) const;
+  // Names the Secret in the error, and removes its values.
+  [[nodiscard]] std::unexpected<Error> explain(Error error) const;
+  // Returns what the owner's record says after this job has read that content.
+  [[nodiscard]] ContentRead read_of(std::string digest, std::string revision) const;
+  // SourceSet::readable_pins has this key once its credentials have read the URI for the owner.
+  [[nodiscard]] std::string access_key() const;
+  // Returns whether the source keeps this revision, but the allow-lists cover only the URI's own.
+  [[nodiscard]] bool must_be_current(std::string_view revision) const;
+  // Returns whether the job may have this recorded content without any check of credentials.
+  [[nodiscard]] bool is_public(const ContentRead& read) const;
+  // Narrows `like` to the reads that may stand in for this job's source.
+  [[nodiscard]] std::optional<ContentRead> permitted_reads(ContentRead like, CopyCase facts) const;
+};
+
+// Sums the sizes that a source states, and refuses those that no adapter has.
+[[nodiscard]] Result<std::uint64_t> adapter_size(const Snapshot& snapshot);
+
+class SourceAccess {
+ public:
+  struct Options {
+    SourcePoolOptions pool;
+    // A file:// URI may lead into neither cache. The second is that of the agent's other store.
+    std::string cache_root;
+    std::string other_cache;
+  };
+
+  SourceAccess(StoreServices services, Sources sources, Options options);
+
+  [[nodiscard]] Async<SourceJob> admit(std::string uri, lora::SourceTerms terms);
+  // Applies only the agent's own allow-list, as for an offer to a peer.
+  [[nodiscard]] Async<> check_allowed(std::string uri);
+  // This must succeed before content that a Secret has read enters the cache.
+  [[nodiscard]] Async<> mark_private();
+
+  // These list the source, with a few retries. Their errors must pass SourceJob::explain().
+  [[nodiscard]] Async<Snapshot> look(SourceJob job);
+  [[nodiscard]] Async<std::vector<Candidate>> look_below(SourceJob job);
+  // Returns the current revision if this one is lost, or may not be asked for.
+  [[nodiscard]] Async<Snapshot> look_for(SourceJob job, std::string revision);
+  // Calls look_for(), and with a Secret or `checks_access` also check_readable().
+  [[nodiscard]] Async<Snapshot> probe(SourceJob job, std::string revision, bool checks_access);
+  // Calls probe(), but gives up soon, because a copy can stand in during an outage.
+  [[nodiscard]] Async<Snapshot> consult_source(SourceJob job, std::string revision,
+                                               bool checks_access);
+  [[nodiscard]] Async<> check_readable(SourceJob job, Snapshot snapshot);
+  [[nodiscard]] RemoteFile remote_of(const SourceJob& job) const;
+
+  [[nodiscard]] Task<ModelRecord> record_of(SourceJob job);
+  Task<> record_read(SourceJob job, ContentRead read);
+
+ private:
+  template <class T>
+  Async<T> ask(std::function<Async<T>()> question);
+  Async<> check_outside_cache(std::vector<std::string> paths);
+
+  StoreServices services_;
+  Options options_;
+  SourcePool pool_;
+  base::LruMap<std::string, SteadyTime> outages_{kSourceSetsMax};  // Each server failed then.
+  bool is_cache_marked_ = false;
+};
+
+}  // namespace dynamod::adapter

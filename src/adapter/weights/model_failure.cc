@@ -1,0 +1,46 @@
+#include "adapter/weights/model_failure.h"
+
+#include "adapter/sources/source.h"
+
+namespace dynamod::adapter {
+namespace {
+
+weights::Reason model_reason(const Error& error) {
+  using enum Error::Kind;
+  switch (error.kind) {
+    case kNotFound:
+      return weights::Reason::kSourceNotFound;
+    case kUnauthorized:
+    case kForbidden:
+      return weights::Reason::kSourceDenied;
+    case kInvalid:
+      return weights::Reason::kInvalidModel;
+    case kGone:
+      return weights::Reason::kSourceChanged;
+    case kConflict:
+      return weights::Reason::kDownloadFailed;
+    case kTooLarge:
+      return weights::Reason::kNoSpace;
+    case kInternal:
+      return weights::Reason::kVolumeFailed;
+    default:
+      return weights::Reason::kSourceUnavailable;
+  }
+}
+
+}  // namespace
+
+Error as_volume_error(Error error) {
+  if (!is_volume_error(error)) error.kind = Error::Kind::kInternal;
+  return error;
+}
+
+bool is_volume_error(const Error& error) {
+  return error.kind == Error::Kind::kTooLarge || error.kind == Error::Kind::kInternal;
+}
+
+ModelFailure model_failure(const Error& error) {
+  return {model_reason(error), explain_fetch_error(error, "").message};
+}
+
+}  // namespace dynamod::adapter

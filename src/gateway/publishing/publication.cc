@@ -91,38 +91,28 @@ Task<CallResult> Publication::load(BasePtr base, std::string digest) {
   if (step) step = co_await await_copies(std::move(base));
   if (step)
     co_return json::object{{"status", "success"}, {"lora_name", call_.name}, {"digest", digest}};
-  const Result<> restored = co_await restore();
-  if (!restored) {
+  const bool is_restored = co_await restore();
+  if (!is_restored) {
     step.error().message +=
         " The previous state is not restored yet, so this version may be served.";
-    context_.log.warning("Failed to restore a published model",
-                         {{"model", key_.text()}, {"error", restored.error().message}});
+    context_.log.warning("Failed to restore a published model", {{"model", key_.text()}});
   }
   co_return std::unexpected(std::move(step).error());
 }
 
 Task<CallResult> Publication::unload() {
-  const SteadyTime limit = context_.clock.now() + kWriteLimit;
-  for (;;) {
-    const Result<std::optional<DynamoModel>> model = co_await read();
+  auto edit = [this, has_tried = false](const Found& model) mutable -> Decision {
     // Another graph's gateway may have a publisher of the same name.
-    if (model && (!*model || !is_own(**model) || (*model)->metadata.deleting() ||
-                  (!shared_.options.base_models.empty() &&
-                   !shared_.router.find_base((*model)->spec.base_model_name)))) {
-      if (has_changed_) break;
-      co_return std::unexpected(ApiError{
-          404, "model_not_found",
-          fmt::format("This publisher has no adapter {}.", in_quotes(call_.name)), "lora_name"});
-    }
-    if (model) has_changed_ = true;
-    Result<> removed;
-    if (model) removed = co_await remove(**model);
-    if (model && removed) break;
-    const Error& error = model ? removed.error() : model.error();
-    if (!is_worth_repeating(error) || context_.clock.now() >= limit)
-      co_return std::unexpected(failed(error));
-    co_await context_.clock.sleep_for(kWritePause);
-  }
+    const bool is_there = model && is_own(*model) && !model->metadata.deleting() &&
+                          (shared_.options.base_models.empty() ||
+                           shared_.router.find_base(model->spec.base_model_name));
+    has_tried |= is_there;
+    if (has_tried) return Change{is_there ? Change::Kind::kDelete : Change::Kind::kNone};
+    return std::unexpected(ApiError{
+        404, "model_not_found",
+        fmt::format("This publisher has no adapter {}.", in_quotes(call_.name)), "lora_name"});
+  };
+  CO_CHECK(co_await update_object(edit));
   const bool is_gone = co_await await_catalogue(INT64_MAX);
   if (!is_gone)
     co_return std::unexpected(
@@ -137,54 +127,70 @@ Async<std::optional<DynamoModel>> Publication::read() {
   co_return std::unexpected(std::move(model).error());
 }
 
-Task<Publication::Step> Publication::write(kinds::DynamoModelSpec wanted) {
+Task<std::expected<Publication::Found, ApiError>> Publication::update_object(
+    std::function<Decision(const Found&)> edit) {
   Clock& clock = context_.clock;
-  written_.spec = wanted;
   for (SteadyTime limit = clock.now() + kWriteLimit;;) {
-    const Result<std::optional<DynamoModel>> current = co_await read();
-    if (!current) {
-      if (!is_worth_repeating(current.error()) || clock.now() >= limit)
-        co_return std::unexpected(failed(current.error()));
-      co_await clock.sleep_for(kWritePause);
-      continue;
+    Result<Found> result = co_await read();
+    if (result) {
+      CO_TRY(Change change, edit(*result));
+      if (change.kind == Change::Kind::kLater) {
+        co_await clock.sleep_for(kWritePause * 2);
+        limit = clock.now() + kWriteLimit;
+        continue;
+      }
+      result = co_await apply(*std::move(result), std::move(change));
     }
-    const std::optional<DynamoModel>& found = *current;
-    if (found && !is_own(*found)) co_return std::unexpected(name_taken(call_.name));
-    if (is_overtaken(found)) co_return std::unexpected(replaced_meanwhile(call_.name));
-    if (found && found->metadata.deleting()) {
-      if (clock.now() >= end_ || shared_.is_cutting)
-        co_return std::unexpected(
-            call_unavailable("The name's last version is still being unloaded"));
-      co_await clock.sleep_for(kWritePause * 2);
-      limit = clock.now() + kWriteLimit;
-      continue;
-    }
-    if (found && found->spec.base_model_name != wanted.base_model_name)
-      co_return std::unexpected(name_taken(call_.name));
-    if (found && found->spec.canary) co_return std::unexpected(has_canary(call_.name));
-    const kinds::DynamoModelSpec spec = found ? with_content(found->spec, *wanted.source) : wanted;
-    const bool changes = !found || found->spec.source != spec.source;
-    if (changes) {
-      previous_ = found ? serving_source(*found) : std::nullopt;
-      has_changed_ = true;
-    }
-    written_.spec = spec;
-    auto writing = found ? patch(*found, spec) : create(spec);
-    Result<DynamoModel> stored = co_await std::move(writing);
-    if (stored) {
-      written_ = *std::move(stored);
-      written_at_ = clock.now();
-      if (written_.spec.source == spec.source) co_return Step();
-      co_return std::unexpected(cluster_too_old());
-    }
-    // Another call has written first, perhaps the same version. Then that one must not be undone.
-    const Error::Kind kind = stored.error().kind;
-    if (changes && (kind == Error::Kind::kConflict || kind == Error::Kind::kAlreadyExists))
-      has_changed_ = false;
-    if (!is_worth_repeating(stored.error()) || clock.now() >= limit)
-      co_return std::unexpected(failed(stored.error()));
+    if (result) co_return *std::move(result);
+    if (!is_worth_repeating(result.error()) || clock.now() >= limit)
+      co_return std::unexpected(failed(result.error()));
     co_await clock.sleep_for(kWritePause);
   }
+}
+
+Async<Publication::Found> Publication::apply(Found found, Change change) {
+  if (change.kind == Change::Kind::kDelete) {
+    const client::RemoveOptions options{.resource_version = found->metadata.resource_version};
+    CO_CHECK(co_await client_.remove<DynamoModel>(key_, options));
+  }
+  if (change.kind != Change::Kind::kStore) co_return Found();
+  auto writing = found ? patch(*std::move(found), change.spec) : create(change.spec);
+  Result<DynamoModel> stored = co_await std::move(writing);
+  // A write without an answer may have arrived. But if another call has written first, perhaps the
+  // same version, that one must not be undone.
+  const bool has_lost = !stored && (stored.error().kind == Error::Kind::kConflict ||
+                                    stored.error().kind == Error::Kind::kAlreadyExists);
+  if (change.needs_undo) undo_ = has_lost ? Undo::kNothing : Undo::kUnlessRepeated;
+  CO_TRY(found, std::move(stored));
+  co_return found;
+}
+
+Publication::Decision Publication::plan_write(const Found& found,
+                                              const kinds::DynamoModelSpec& wanted) {
+  if (found && !is_own(*found)) return std::unexpected(name_taken(call_.name));
+  if (is_overtaken(found)) return std::unexpected(replaced_meanwhile(call_.name));
+  if (found && found->metadata.deleting()) {
+    if (context_.clock.now() < end_ && !shared_.is_cutting) return Change{Change::Kind::kLater};
+    return std::unexpected(call_unavailable("The name's last version is still being unloaded"));
+  }
+  if (found && found->spec.base_model_name != wanted.base_model_name)
+    return std::unexpected(name_taken(call_.name));
+  if (found && found->spec.canary) return std::unexpected(has_canary(call_.name));
+  written_.spec = found ? with_content(found->spec, *wanted.source) : wanted;
+  const bool changes = !found || found->spec.source != written_.spec.source;
+  if (changes) previous_ = found ? serving_source(*found) : std::nullopt;
+  return Change{Change::Kind::kStore, written_.spec, changes};
+}
+
+Task<Publication::Step> Publication::write(kinds::DynamoModelSpec wanted) {
+  written_.spec = wanted;
+  const auto edit = [&](const Found& found) { return plan_write(found, wanted); };
+  CO_TRY(Found stored, co_await update_object(edit));
+  const bool is_whole = stored->spec.source == written_.spec.source;
+  written_ = *std::move(stored);
+  written_at_ = context_.clock.now();
+  if (is_whole) co_return Step();
+  co_return std::unexpected(cluster_too_old());
 }
 
 Async<DynamoModel> Publication::create(kinds::DynamoModelSpec spec) {
@@ -209,10 +215,6 @@ kube::Labels Publication::call_annotations() const {
   return {{std::string(kinds::kPublisherAnnotation), call_.publisher()},
           {std::string(kinds::kUsedAtAnnotation), format_time(context_.clock.wall())},
           {std::string(kinds::kLastCallAnnotation), id_}};
-}
-
-Async<> Publication::remove(DynamoModel model) {
-  return client_.remove<DynamoModel>(key_, {.resource_version = model.metadata.resource_version});
 }
 
 Task<Publication::Step> Publication::await_copies(BasePtr base) {
@@ -266,8 +268,10 @@ Task<Publication::Step> Publication::check_progress(const BaseWorkers* base) {
   if (!failure ||
       (!failure->pod.empty() && std::ranges::none_of(base->keepers(nullptr), is_its_worker)))
     co_return Step();
-  has_load_failed_ = tolerance_.is_used_up(failure->reason, now);
-  if (has_load_failed_) co_return std::unexpected(not_published(call_, *failure));
+  if (tolerance_.is_used_up(failure->reason, now)) {
+    if (undo_ != Undo::kNothing) undo_ = Undo::kAlways;
+    co_return std::unexpected(not_published(call_, *failure));
+  }
   // The operator would wait for longer than a mount does. But a load may have ended an engine.
   if (kinds::find_reason(failure->reason).link != kinds::Link::kSource) co_return Step();
   const json::object request{
@@ -278,37 +282,21 @@ Task<Publication::Step> Publication::check_progress(const BaseWorkers* base) {
   co_return Step();
 }
 
-Async<> Publication::restore() {
-  const SteadyTime limit = context_.clock.now() + kWriteLimit;
-  while (has_changed_) {
-    const Result<std::optional<DynamoModel>> found = co_await read();
-    if (found && !is_written(*found)) break;
-    // A call that has repeated this one may have succeeded, unless the version cannot be loaded.
-    if (found && (*found)->metadata.annotation(kinds::kLastCallAnnotation) != id_ &&
-        !has_load_failed_)
-      break;
-    Result<> done;
-    std::int64_t generation = INT64_MAX;
-    if (!found) {
-      done = std::unexpected(found.error());
-    } else if (previous_) {
-      const Result<DynamoModel> patched =
-          co_await patch(**found, with_content((*found)->spec, *previous_));
-      if (patched) generation = patched->metadata.generation;
-      if (!patched) done = std::unexpected(patched.error());
-    } else {
-      done = co_await remove(**found);
-    }
-    if (done) {
-      (void)co_await await_catalogue(generation);
-      const ModelPtr model = served();
-      if (!model || (previous_ && model->version.digest == previous_->digest)) break;
-      co_return fail(Error::Kind::kTimeout, "the gateway still serves the version that has failed");
-    }
-    if (!is_worth_repeating(done.error()) || context_.clock.now() >= limit) co_return done;
-    co_await context_.clock.sleep_for(kWritePause);
-  }
-  co_return Result<>();
+Task<bool> Publication::restore() {
+  if (undo_ == Undo::kNothing) co_return true;
+  bool is_ours = false;
+  const auto edit = [&](const Found& found) -> Decision {
+    is_ours = is_written(found) && (undo_ == Undo::kAlways ||
+                                    found->metadata.annotation(kinds::kLastCallAnnotation) == id_);
+    if (!is_ours) return Change();
+    if (!previous_) return Change{Change::Kind::kDelete};
+    return Change{Change::Kind::kStore, with_content(found->spec, *previous_)};
+  };
+  const std::expected<Found, ApiError> stored = co_await update_object(edit);
+  if (!stored || !is_ours) co_return stored.has_value();
+  (void)co_await await_catalogue(*stored ? (*stored)->metadata.generation : INT64_MAX);
+  const ModelPtr model = served();
+  co_return !model || (previous_ && model->version.digest == previous_->digest);
 }
 
 Task<bool> Publication::await_catalogue(std::int64_t generation) {

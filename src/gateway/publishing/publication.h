@@ -3,6 +3,7 @@
 #pragma once
 
 #include <expected>
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -28,16 +29,35 @@ class Publication {
  private:
   using Step = std::expected<void, ApiError>;
 
+  // Says what an edit does to the object that it was shown.
+  struct Change {
+    enum class Kind : std::uint8_t { kNone, kLater, kStore, kDelete };
+
+    Kind kind = Kind::kNone;
+    kinds::DynamoModelSpec spec = {};
+    bool needs_undo = false;  // The call must take it back if it fails.
+  };
+
+  // A call that has repeated this one may have succeeded, unless the version cannot be loaded.
+  enum class Undo : std::uint8_t { kNothing, kUnlessRepeated, kAlways };
+
+  using Found = std::optional<kinds::DynamoModel>;
+  using Decision = std::expected<Change, ApiError>;
+
+  // Reads, decides and writes, until no other write has come between. Returns what it has stored.
+  Task<std::expected<Found, ApiError>> update_object(std::function<Decision(const Found&)> edit);
+  Async<Found> apply(Found found, Change change);
+  [[nodiscard]] Decision plan_write(const Found& found, const kinds::DynamoModelSpec& wanted);
   // Nothing if there is no such object.
   Async<std::optional<kinds::DynamoModel>> read();
   Task<Step> write(kinds::DynamoModelSpec wanted);
   Async<kinds::DynamoModel> create(kinds::DynamoModelSpec spec);
   Async<kinds::DynamoModel> patch(kinds::DynamoModel model, kinds::DynamoModelSpec spec);
   [[nodiscard]] kube::Labels call_annotations() const;
-  Async<> remove(kinds::DynamoModel model);
   Task<Step> await_copies(BasePtr base);
   Task<Step> check_progress(const BaseWorkers* base);
-  Async<> restore();
+  // Returns false if the failed version may still be served.
+  Task<bool> restore();
   // Waits until this gateway has the status of that generation, or no such model. Returns whether
   // it has.
   Task<bool> await_catalogue(std::int64_t generation);
@@ -63,11 +83,10 @@ class Publication {
   const std::string id_;  // for kinds::kLastCallAnnotation
   std::optional<kinds::DynamoModel> at_begin_;
   kinds::DynamoModel written_;
-  bool has_changed_ = false;                    // a write was sent, which may have arrived
+  Undo undo_ = Undo::kNothing;
   std::optional<kinds::ModelSource> previous_;  // nothing if a failure deletes the object
   SteadyTime written_at_ = {};
   Tolerance tolerance_;
-  bool has_load_failed_ = false;
 };
 
 }  // namespace dynamod::gateway

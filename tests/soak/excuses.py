@@ -66,6 +66,11 @@ EXCUSES = [
     ),
     Excuse(
         "reference/failures.md",
+        "The last worker takes requests until its engine is stopped, so a stream that begins in that moment is cut.",
+        lambda it: it.has(End.CUT, 200) and it.seen.is_stream and it.is_during(Event.SCALE_TO_ZERO),
+    ),
+    Excuse(
+        "reference/failures.md",
         "Requests that reached an engine or its agent's queue before it became suspect may wait for `--stall-limit`.",
         lambda it: it.has(Rule.REQUEST, PLAIN, End.ANSWERED) and it.is_during(Event.WORKER_HANGS, first=6.5 + MARGIN),
     ),

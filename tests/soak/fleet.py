@@ -168,6 +168,8 @@ class Fleet(Up):
             "DYNAMOD_CACHE_SIZE": str(CACHE_BYTES),
             "TEST_DIRECTORY": str(self.folder),
             "NO_COLOR": "1",
+            # Each adapter's router logs every change of discovery, which can starve a frontend on two cores.
+            "DYN_LOG": "info,dynamo_runtime::discovery=warn",
             "DYN_LORA_PATH": "adapters",
             "AWS_ENDPOINT": self.versions.store.url,
             "AWS_ALLOW_HTTP": "true",

@@ -170,6 +170,7 @@ class Fleet(Up):
             "NO_COLOR": "1",
             # Each adapter's router logs every change of discovery, which can starve a frontend on two cores.
             "DYN_LOG": "info,dynamo_runtime::discovery=warn",
+            "DYN_RUNTIME_NUM_WORKER_THREADS": "8",  # A frontend would otherwise have one for each core.
             "DYN_LORA_PATH": "adapters",
             "AWS_ENDPOINT": self.versions.store.url,
             "AWS_ALLOW_HTTP": "true",

@@ -72,7 +72,11 @@ Task<Answer> Attempts::run() {
       note_failure(*std::move(attempt));
       if (policy_.reached_limit() != RetryPolicy::Limit::kNone) co_return give_up();
       if (!exchange_.can_send()) co_return error_or(cannot_resend(cause_));
-      if (!has_alternatives) end = co_await pause(true);
+      if (!has_alternatives && may_fall_back() && services_.clock.now() >= hold_end()) {
+        end = co_await on_shortage(Shortage::kWorkers);
+      } else if (!has_alternatives) {
+        end = co_await pause(true);
+      }
     } else if (attempt.error() == Shortage::kTurn) {
       end = co_await wait_for_turn();
     } else {

@@ -35,6 +35,7 @@ constexpr Duration kPinRefusalLimit = std::chrono::seconds(5);
 // The frontends that refuse with 500 build a route for each adapter of a new generation, which can
 // take many seconds. With their pauses, this many redraws last about 15 s.
 constexpr std::size_t kSlowRedrawsMax = 256;
+constexpr unsigned kFreeDiscardsMax = 3;
 
 bool is_served_for_every_adapter(inference::Operation operation) {
   return operation == inference::Operation::kChat ||
@@ -287,8 +288,11 @@ Task<Attempt> FrontendDispatcher::send(FrontendPlan plan) {
   }
   if (checks_workers && !came_from_holders(*answer, std::move(holders))) {
     steering_ = Steering::kAlways;
-    co_return Attempt{.result = AttemptResult::kRefused,
-                      .cause = "Dynamo's frontend sends it to a worker that does not hold it"};
+    Attempt refused{.result = AttemptResult::kRefused,
+                    .cause = "Dynamo's frontend sends it to a worker that does not hold it"};
+    // A long answer must not use up the time for its repetition.
+    if (++discards_ <= kFreeDiscardsMax) refused.queued = services_.clock.now() - began;
+    co_return refused;
   }
   if (seen.status >= 300) plan.pins = Pins::kNone;  // it says nothing about a worker
   answer->has_other_name = name != target.name();
@@ -319,15 +323,16 @@ FrontendAnswer FrontendDispatcher::describe(const Answer& answer, const Frontend
 }
 
 // When an adapter's last holder in a generation leaves, the frontend uses any worker for a moment.
-// A worker that has left since the request was sent is judged by what it held then.
+// It also replaces a chosen worker that has just left, and still names that one. So a worker must
+// hold the adapter both before and after its answer.
 bool FrontendDispatcher::came_from_holders(const Answer& answer,
-                                           std::map<std::uint64_t, bool> holders) const {
-  const Target& target = exchange_.target;
-  for (const auto& [id, holds] : holding_instances(*target.base, *target.model))
-    holders[id] = holders[id] && holds;
-  // An agent that does not know its worker's ID reports 0.
-  return holders[0] || std::ranges::all_of(worker::answering_instances(answer.start),
-                                           [&](std::uint64_t id) { return holders[id]; });
+                                           std::map<std::uint64_t, bool> before) const {
+  std::map<std::uint64_t, bool> after =
+      holding_instances(*exchange_.target.base, *exchange_.target.model);
+  return std::ranges::all_of(worker::answering_instances(answer.start), [&](std::uint64_t id) {
+    // An agent that does not know its worker's ID reports 0.
+    return before.contains(id) ? before[id] && after[id] : before[0];
+  });
 }
 
 // The next attempt avoids the pinned workers while their failures await a verdict.
@@ -385,6 +390,7 @@ Task<std::optional<Attempt>> FrontendDispatcher::wait_for_frontend(FrontendAnswe
   const bool is_starting = co_await lacks_base_model();
   if (is_starting) co_return hold();
   if (!model || !has_api) co_return std::nullopt;
+  if (exchange_.target.choice == VersionChoice::kCanary) co_return try_again(answer.status);
   co_return final_error(unknown_to_frontend(model->name));  // SDKs do not retry a 404
 }
 

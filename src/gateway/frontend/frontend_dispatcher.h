@@ -37,9 +37,9 @@ class FrontendDispatcher final : public Dispatcher {
   [[nodiscard]] http::Request prepare(const FrontendPlan& plan, const std::string& name) const;
   [[nodiscard]] FrontendAnswer describe(const Answer& answer, const FrontendPlan& plan,
                                         Duration took) const;
-  // `holders` is the result of holding_instances() from before the request was sent.
+  // `before` is the result of holding_instances() from before the request was sent.
   [[nodiscard]] bool came_from_holders(const Answer& answer,
-                                       std::map<std::uint64_t, bool> holders) const;
+                                       std::map<std::uint64_t, bool> before) const;
   [[nodiscard]] Attempt note_break(Answer answer, FrontendPlan plan);
   [[nodiscard]] Attempt accept(Answer answer, FrontendPlan plan);
   // Returns nothing if the frontend's answer goes to the client.
@@ -59,6 +59,7 @@ class FrontendDispatcher final : public Dispatcher {
   bool was_doubtful_ = false;  // since the last load
   bool may_lag_ = false;       // the frontend may not know the name yet
   unsigned breaks_ = 0;
+  unsigned discards_ = 0;  // So many answers may have come from the base model.
   std::size_t redraws_ = 0;
   std::size_t misses_ = 0;  // This counts the answers that the name is unknown or not ready.
   bool was_held_ = false;

@@ -128,5 +128,17 @@ TEST_F(FrontendPathTest, AnOldWorkersAnswerCountsOnlyIfItHoldsTheAdapter) {
             parsed(R"({"model":"k","nvext":{"top":1,"extra_fields":["worker_id"]}})"));
 }
 
+TEST_F(FrontendPathTest, AnOldFrontendIsNotBelievedAboutAWorkerThatHasLeft) {
+  options_.frontend_version = {{1, 3}};
+  add_worker();
+  start_with_holders({1, 2});
+  frontend_.replies = {answer_of(1), answer_of(2)};
+  frontend_.replies.front().delay = seconds(40);
+  ClientCall& call = begin(chat("k"));
+  propagate();
+  api.remove("pods", "ns", "w0");
+  EXPECT_EQ(finish(call).body, answer_of(2).pieces[0]);
+}
+
 }  // namespace
 }  // namespace dynamod::gateway

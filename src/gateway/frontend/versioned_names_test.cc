@@ -154,6 +154,12 @@ TEST_F(VersionedNamesTest, ACanaryIsLoadedOnlyWhereItGetsItsOwnNameOrFallsBack) 
   EXPECT_EQ(send(chat("k")).headers.get("x-dynamod-version"), "canary");
   EXPECT_THAT(names_sent(), ::testing::ElementsAre(name_of('2')));
   EXPECT_TRUE(plain.seen.empty());
+
+  const Reply healthy = std::exchange(frontend_.usual, Reply{.status = 404});
+  ClientCall& unlisted = begin(chat("k"));
+  loop.run_for(options_.hold_limit * 3 / 4);
+  frontend_.usual = healthy;
+  EXPECT_EQ(finish(unlisted).headers.get("x-dynamod-digest"), digest_of('1'));
 }
 
 TEST(ReadFrontendAnswer, RetriesWhatALateViewCanCause) {

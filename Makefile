@@ -296,6 +296,8 @@ bench-engines: release-for-tests ## Measure conversations on two real vLLM worke
 
 bench-fetch: release-for-tests ## Measure how adapters come, beside curl, s5cmd, aws and hf (25 GB of disk, 20 of memory; GIGABYTES=1 for less)
 	@tools/bootstrap fetch
+	@cmake --build $(RELEASE) --target assignment_bench
+	@$(RELEASE)/bench/assignment_bench
 	@bench/fetch/run --gigabytes $(or $(GIGABYTES),8)
 
 bench-gateway: release-for-tests ## Measure the gateway and the agent beside nginx and vllm-router (half an hour; BASELINE=PROGRAM, PARTS=faults)

@@ -23,6 +23,7 @@ dynamod_bench_program(bare_client SOURCES benchlib/bare_client.cc benchlib/bare_
 dynamod_bench_program(scripted_api_server SOURCES converge/scripted_api_server.cc USES dynamod_testing dynamod_kinds)
 dynamod_bench_program(http_bench SOURCES converge/http_bench.cc USES dynamod_testing)
 dynamod_bench_program(store_bench SOURCES apiserver/store_bench.cc USES dynamod_testing dynamod_local_apiserver_store)
+dynamod_bench_program(assignment_bench SOURCES fetch/assignment_bench.cc USES dynamod_protocol_weights)
 dynamod_bench_program(api_load SOURCES apiserver/api_load.cc)
 dynamod_bench_program(ttft_sim
   SOURCES placement/ttft/engine.cc placement/ttft/gateway_router.cc placement/ttft/model_routers.cc placement/ttft/ttft_sim.cc

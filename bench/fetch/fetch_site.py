@@ -180,12 +180,16 @@ def _write_adapter(bucket: Path, place: str, size_bytes: int) -> list[dict]:
 
 
 def _write_base_model(bucket: Path, place: str, size_bytes: int, shards: int) -> list[dict]:
-    """No client reads the shards, so they are noise."""
+    """The tensors are noise."""
     (bucket / place).mkdir(parents=True)
     names = [f"model-{number:05}-of-{shards:05}.safetensors" for number in range(1, shards + 1)]
     index = json.dumps({"weight_map": {f"layers.{number}.weight": name for number, name in enumerate(names)}})
     contents = {"config.json": [b"{}"], "model.safetensors.index.json": [index.encode()]}
-    contents |= {name: [os.urandom(_BLOCK)] * (size_bytes // shards // _BLOCK) for name in names}
+    blocks = size_bytes // shards // _BLOCK
+    tensor = {"dtype": "U8", "shape": [blocks * _BLOCK], "data_offsets": [0, blocks * _BLOCK]}
+    for number, name in enumerate(names):
+        header = json.dumps({f"layers.{number}.weight": tensor}).encode()
+        contents[name] = [len(header).to_bytes(8, "little"), header] + [os.urandom(_BLOCK)] * blocks
     return [_write_file(bucket, f"{place}/{name}", pieces) for name, pieces in contents.items()]
 
 

@@ -110,8 +110,9 @@ SourceAccess::SourceAccess(StoreServices services, Sources sources, Options opti
       options_(std::move(options)),
       pool_(services_.clock, std::move(sources), options_.pool) {}
 
-Async<SourceJob> SourceAccess::admit(std::string uri, lora::SourceTerms terms) {
-  auto parsed = lora::parse_source_uri(uri);
+Async<SourceJob> SourceAccess::admit(std::string uri, lora::SourceTerms terms,
+                                     SourceJob::Lister list_model) {
+  auto parsed = list_model ? lora::parse_model_uri(uri) : lora::parse_source_uri(uri);
   if (!parsed) {
     co_return fail(Error::Kind::kBadRequest, "source.uri " + std::move(parsed).error().message);
   }
@@ -126,7 +127,9 @@ Async<SourceJob> SourceAccess::admit(std::string uri, lora::SourceTerms terms) {
   if (set->secret) {
     CO_CHECK(co_await mark_private());
   }
-  co_return SourceJob{std::move(uri), *std::move(parsed), std::move(terms), std::move(set)};
+  co_return SourceJob{
+      std::move(uri),       *std::move(parsed), std::move(terms), std::move(set), "",
+      std::move(list_model)};
 }
 
 Async<> SourceAccess::mark_private() {

@@ -27,13 +27,15 @@ struct StoreServices {
 
 // Describes one call to a store, after its terms have admitted it.
 struct SourceJob {
+  using Lister = std::function<Async<Snapshot>(RemoteFile)>;
+
   std::string uri;
   lora::SourceUri parsed;
   lora::SourceTerms terms;
   std::shared_ptr<SourceSet> set;
   std::string owner = {};  // This is the model's UID.
   // Only a base model has this. It takes the place of Source::look().
-  std::function<Async<Snapshot>(RemoteFile)> list_model = {};
+  Lister list_model = {};
 
   [[nodiscard]] Source& source() const { return *set->sources.at(parsed.scheme); }
 
@@ -67,7 +69,8 @@ class SourceAccess {
 
   SourceAccess(StoreServices services, Sources sources, Options options);
 
-  [[nodiscard]] Async<SourceJob> admit(std::string uri, lora::SourceTerms terms);
+  [[nodiscard]] Async<SourceJob> admit(std::string uri, lora::SourceTerms terms,
+                                       SourceJob::Lister list_model = {});
   // Applies only the agent's own allow-list, as for an offer to a peer.
   [[nodiscard]] Async<> check_allowed(std::string uri);
   // This must succeed before content that a Secret has read enters the cache.

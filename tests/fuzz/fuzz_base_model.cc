@@ -10,6 +10,8 @@
 #include "adapter/sources/hf_source.h"
 #include "adapter/sources/oci/manifest.h"
 #include "adapter/weights/file_choice.h"
+#include "adapter/weights/further_files.h"
+#include "adapter/weights/shard_index.h"
 #include "kinds/model/weights_pin.h"
 #include "protocol/weights/assignment.h"
 #include "protocol/weights/pod_contract.h"
@@ -24,14 +26,22 @@ void check_name(const std::string& name) {
 }
 
 void choose(std::vector<adapter::SourceFile> listed, const std::set<std::string>& shards) {
+  for (const adapter::SourceFile& file : adapter::add_further_files(listed, {}))
+    check_name(file.name);
+  DYN_ASSERT(adapter::summarize_names(listed).size() <= weights::kLeftOutMax);
   const auto chosen = adapter::choose_files(std::move(listed), shards, {"*"});
   for (const adapter::SourceFile& file : chosen.value_or(std::vector<adapter::SourceFile>()))
     check_name(file.name);
 }
 
 void read_listings(std::string_view text) {
-  const std::set<std::string> shards = adapter::parse_index(text).value_or(std::set<std::string>());
-  for (const std::string& shard : shards) check_name(shard);
+  adapter::IndexReader reader;
+  const bool is_read =
+      reader.add(text.substr(0, text.size() / 2)) && reader.add(text.substr(text.size() / 2));
+  std::set<std::string> shards;
+  if (const auto index = is_read ? reader.finish() : adapter::ShardIndex()) {
+    for (const auto& [shard, modules] : *index) check_name(*shards.insert(shard).first);
+  }
   std::vector<adapter::SourceFile> lines;
   for (const auto line : std::views::split(text, '\n'))
     lines.push_back({.name = std::string(std::string_view(line))});
@@ -56,9 +66,9 @@ void read_messages(std::string_view text) {
   if (const auto order = weights::parse_order(text))
     DYN_ASSERT(weights::parse_order(weights::encode_order(*order)) == order);
   if (const auto report = weights::parse_report(text)) {
-    const weights::Peer peer{"peer", report->files};
-    DYN_ASSERT(weights::assign_files(*report, {&peer, 1}, text.size()).files.size() ==
-               report->files.size());
+    weights::FileBoard board(report->files.size());
+    board.set("peer", report->files);
+    DYN_ASSERT(board.assign("own", *report, text.size()).files.size() == report->files.size());
   }
 }
 

@@ -268,7 +268,8 @@ Result<std::optional<Partial>> Cache::begin(const std::string& fingerprint, std:
   DiskFile note = *std::move(taken);
   TRY(const std::string before, note.read(0, kNoteSize));
   // After a power cut nobody knows which parts are there.
-  if (!before.ends_with(" " + options_.boot)) CHECK_OK(remove_tree(folder));
+  if (!options_.is_verified_by_caller && !before.ends_with(" " + options_.boot))
+    CHECK_OK(remove_tree(folder));
   CHECK_OK(make_folder(folder));
   TRY(const DiskFile guard, lock());
   const std::string need = fmt::format("{} {}", bytes, options_.boot);
@@ -280,8 +281,12 @@ Result<std::optional<Partial>> Cache::begin(const std::string& fingerprint, std:
   if (!has_room) {
     TRY(const bool fits, all_fits());
     if (!fits) {
-      CHECK_OK(note.resize(0));  // it is not counted twice while room is made
-      auto made = remove_locked(bytes);
+      // What has arrived stays counted, so that room is made only for the rest.
+      const std::uint64_t here = before.empty() ? 0 : std::min(bytes, bytes_on_disk(folder));
+      CHECK_OK(note.resize(0));
+      CHECK_OK(note.write(0, fmt::format("{} {}", here, options_.boot)));
+      auto made = remove_locked(bytes - here);
+      CHECK_OK(note.resize(0));
       if (!made) {  // what is here of it may be what is in the way
         CHECK_OK(remove_tree(folder));
         CHECK_OK(make_folder(folder));
@@ -317,7 +322,7 @@ Result<CachedAdapter> Cache::publish(const Partial& partial, const std::string& 
   }
   // Nobody has proven it since the machine started, so no engine has it, and what came now is
   // whole.
-  if (there && there->boot != options_.boot) there.reset();
+  if (there && there->boot != options_.boot && !options_.is_verified_by_caller) there.reset();
   if (there) {
     about = *std::move(there);
     CHECK_OK(touch(place("about", about.digest + ".json")));

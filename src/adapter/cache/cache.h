@@ -54,6 +54,11 @@ struct CacheOptions {
   // Adapters that no engine holds are removed to keep this much of the volume free. It refuses
   // none.
   unsigned keep_free_percent = 0;
+  // A download that would take the volume below this is refused. That does not apply to a volume
+  // that is below it already, since the kubelet evidently tolerates that.
+  unsigned floor_percent = 0;
+  // The caller hashes every file that it finds, so those of another boot or node are kept.
+  bool is_verified_by_caller = false;
 };
 
 // A place for what is being fetched, ours until it is destroyed.
@@ -87,6 +92,9 @@ class Partial {
 
 // Blocking. The SHA-256 of a file's content, in hexadecimal.
 [[nodiscard]] Result<std::string> hash_file(const std::string& path);
+
+// Returns how much of a download's files has been written. This call blocks.
+[[nodiscard]] std::uint64_t bytes_on_disk(const std::string& folder);
 
 // Of what a lock's file says: numbers, and since which start of the machine.
 inline constexpr std::size_t kNoteSize = 128;
@@ -131,6 +139,15 @@ class Cache {
   // To be called now and then: a silent agent's holds end after a day.
   [[nodiscard]] Result<> keep_alive();
 
+  struct Holder {
+    std::string agent;
+    std::string directory;   // Removing it ends the holds.
+    bool is_silent = false;  // It does not run, or has not called keep_alive() for a minute.
+  };
+
+  // Returns the other agents that hold anything.
+  [[nodiscard]] std::vector<Holder> other_holders() const;
+
   // By use, the last used first.
   [[nodiscard]] Result<std::vector<CachedAdapter>> list() const;
 
@@ -151,10 +168,20 @@ class Cache {
   [[nodiscard]] Result<bool> remove(const std::string& digest);
   // Everything that nobody holds or fetches.
   [[nodiscard]] Result<Removed> clear();
+
+  struct Swept {
+    std::set<std::string> gone;
+    bool has_recent = false;  // One was spared only because it has just been read.
+  };
+
+  // Removes those that no agent holds, unless they are a model's current or previous version.
+  [[nodiscard]] Result<Swept> remove_unused(std::set<std::string> digests);
   // Reads it all again. What is wrong, or "".
   [[nodiscard]] Result<std::string> verify(const CachedAdapter& adapter) const;
 
   [[nodiscard]] const std::string& root() const { return options_.root; }
+
+  [[nodiscard]] const CacheOptions& options() const { return options_; }
 
   [[nodiscard]] std::string folder_of(const std::string& digest) const {
     return place("adapters", digest);

@@ -49,6 +49,17 @@ std::uint64_t read_number(const std::string& path) {
   return number;
 }
 
+// Another user's agent may have left a directory that only it can empty. Its holds end anyway.
+Result<> remove_holds(const std::string& folder) {
+  Result<> removed = remove_tree(folder);
+  if (removed || removed.error().kind != Error::Kind::kForbidden) return removed;
+  for (const std::string& name : list_folder(folder).value_or(std::vector<std::string>()))
+    (void)remove_tree(folder + "/" + name);
+  return {};
+}
+
+}  // namespace
+
 // Files grow to their full length at once, and are filled later.
 std::uint64_t bytes_on_disk(const std::string& folder) {
   constexpr std::uint64_t kBlock = 512;
@@ -64,16 +75,18 @@ std::uint64_t bytes_on_disk(const std::string& folder) {
   return bytes;
 }
 
-// Another user's agent may have left a directory that only it can empty. Its holds end anyway.
-Result<> remove_holds(const std::string& folder) {
-  Result<> removed = remove_tree(folder);
-  if (removed || removed.error().kind != Error::Kind::kForbidden) return removed;
-  for (const std::string& name : list_folder(folder).value_or(std::vector<std::string>()))
-    (void)remove_tree(folder + "/" + name);
-  return {};
+std::vector<Cache::Holder> Cache::other_holders() const {
+  constexpr Duration kSilenceLimit = std::chrono::minutes(1);
+  const std::vector<std::string> none;
+  std::vector<Holder> holders;
+  for (const std::string& agent : list_folder(place("holds", "")).value_or(none)) {
+    if (agent == options_.agent || digests_in("holds/" + agent).value_or(none).empty()) continue;
+    const std::string sign = place("holds", agent) + "/agent";
+    holders.push_back({agent, place("holds", agent),
+                       !is_locked(sign).value_or(true) || age_of(sign, agent_file("agent")) > kSilenceLimit});
+  }
+  return holders;
 }
-
-}  // namespace
 
 Result<std::set<std::string>> Cache::all_held() const {
   const std::string folder = options_.root + "/holds";
@@ -289,11 +302,13 @@ Result<Cache::Removed> Cache::remove_locked(std::uint64_t bytes_wanted) {
   std::uint64_t broken = 0;
   for (const Partial& partial : downloads) broken += partial.bytes();
   const auto wanted = static_cast<std::int64_t>(bytes_wanted);
+  TRY(const DiskSpace before, disk_space(options_.root));
+  const unsigned floor = before.free_bytes < free_target_of(before, options_.floor_percent) ? 0 : options_.floor_percent;
   Removed removed;
   for (;;) {
     TRY(const std::int64_t spare, room_left(used, options_.keep_free_percent));
     if (spare >= wanted) break;
-    TRY(const std::int64_t room, room_left(used, 0));
+    TRY(const std::int64_t room, room_left(used, floor));
     // Nothing is removed for what cannot fit.
     const auto free = static_cast<std::int64_t>(used - held + broken);
     if (bytes_wanted > 0 && room + free < wanted) {
@@ -341,6 +356,27 @@ Result<bool> Cache::remove(const std::string& digest) {
   const bool is_free = !held.contains(digest);
   CHECK_OK(is_free ? remove_adapter(digest) : forget(digest));
   return is_free;
+}
+
+Result<Cache::Swept> Cache::remove_unused(std::set<std::string> digests) {
+  constexpr Duration kRecent = std::chrono::seconds(20);
+  TRY(const DiskFile guard, lock());
+  CHECK_OK(touch(guard.path()));
+  TRY(auto adapters, list());
+  const std::set<std::string> versions = sort_for_eviction(options_.root, adapters);
+  Swept swept{std::move(digests)};
+  for (const CachedAdapter& adapter : adapters) {
+    if (!swept.gone.contains(adapter.digest)) continue;
+    const bool is_needed = adapter.held || versions.contains(adapter.digest);
+    if (is_needed || age_of(place("about", adapter.digest + ".json"), guard.path()) < kRecent) {
+      swept.gone.erase(adapter.digest);
+      swept.has_recent |= !is_needed;
+    } else {
+      CHECK_OK(remove_adapter(adapter.digest));
+    }
+  }
+  if (!swept.gone.empty()) CHECK_OK(forget_sources());
+  return swept;
 }
 
 Result<Cache::Removed> Cache::clear() {

@@ -107,7 +107,9 @@ Async<> read_range(RemoteFile* remote, RangeSink* sink) {
     }
     if (read.error().kind == Error::Kind::kRateLimited) sink->slow_down();
     const Duration asked = read.error().retry_after.value_or(Duration::zero());
-    if (asked > kRetryAfterMax) co_return read;
+    if (asked > remote->retry_after_max) co_return read;
+    if (read.error().kind == Error::Kind::kRateLimited)
+      remote->progress->limited_until = remote->clock.now() + asked;
     if (sink->missing().size() == 0) break;
     const Duration wait = std::max(asked, remote->rng.jitter(pause, kSpread));
     co_await remote->clock.sleep_for(wait);

@@ -18,6 +18,7 @@ namespace dynamod::adapter {
 struct Progress {
   std::atomic<std::uint64_t> done_bytes = 0;
   std::atomic<std::uint64_t> total_bytes = 0;
+  std::atomic<SteadyTime> limited_until = {};  // The source has asked for a pause until then.
 };
 
 // A file as it was looked at. `source`, `clock` and `rng` outlive it.
@@ -28,6 +29,7 @@ struct RemoteFile {
   lora::SourceUri uri;
   SourceFile file;
   std::shared_ptr<Progress> progress;
+  Duration retry_after_max = kRetryAfterMax;
 
   [[nodiscard]] bool has_ranges() const { return file.ranges == SourceFile::Ranges::kYes; }
 };

@@ -35,6 +35,10 @@ std::string linked_sha256(const http::Headers& redirect) {
   return digest.size() == digest_bytes(OfferedDigest::Kind::kSha256) ? digest : "";
 }
 
+bool is_resolver(const Url& url) {
+  return url.target.substr(0, url.target.find('?')).contains("/resolve/");
+}
+
 std::string revision(const lora::SourceUri& uri) {
   return uri.revision.empty() ? "main" : uri.revision;
 }
@@ -74,7 +78,7 @@ Result<> add_entry(const json::value& value, const EntryWords& words, HubListing
   if (is_new && listing.names.size() < kHubNamesMax) listing.names.push_back(shown);
   if (listing.scope == HubScope::kTree) {
     if (text_in(entry, "type") == "directory") return {};
-    if (listing.files.size() == kTreeFilesMax) return refuse_large_tree("the repository");
+    if (listing.files.size() > kTreeFilesMax) return {};
   } else if (is_folder || (!is_adapter_file(name) && name != kSignatureName) ||
              has_file(listing.files, name)) {
     return {};
@@ -234,6 +238,7 @@ Async<Snapshot> HfSource::look_at_hub(lora::SourceUri uri, HubScope scope) {
     listing = co_await list(repository, std::move(empty));
   }
   if (!listing) co_return server_fault(std::move(listing).error(), what);
+  if (listing->files.size() > kTreeFilesMax) co_return refuse_large_tree(what);
   std::ranges::sort(listing->files, {}, &SourceFile::name);
   if (scope == HubScope::kAdapter) CO_CHECK(check_listing(what, *listing));
   Snapshot snapshot{.revision = listing->commit, .signature = std::move(listing->signature)};
@@ -267,7 +272,7 @@ Async<HubListing> HfSource::list(std::string repository, HubListing listing) {
            co_await http::read_all(std::move(answer.response.body), kTextAnswerMax));
     CO_CHECK(add_hub_page(text, listing));
     query = next_query(answer.response.headers.get("Link"));
-    if (query.empty()) break;
+    if (query.empty() || listing.files.size() > kTreeFilesMax) break;
   }
   co_return listing;
 }
@@ -295,6 +300,11 @@ Async<std::optional<SourceFile>> HfSource::find_signature(lora::SourceUri /*uri*
 
 Async<WebAnswer> HfSource::ask(SourceFile file, ByteRange range) {
   CO_TRY(WebRequest asked, request(file.locator));
+  // The hub signs a redirect for the range that it is asked with, and limits the number of these
+  // requests. So the first stream of a file asks without a range, and the others wait for it.
+  const bool shares_redirect = !serves_files_ && file.size > kPartBytes;
+  AsyncMutex::Lock resolving;
+  if (shares_redirect && storage_.find(file.locator) == nullptr) resolving = co_await resolving_.at(std::hash<std::string>()(file.locator) % resolving_.size()).lock();
   http::Headers redirect;
   const Redirect* known = storage_.find(file.locator);
   const bool is_storage = known != nullptr;
@@ -303,11 +313,20 @@ Async<WebAnswer> HfSource::ask(SourceFile file, ByteRange range) {
     redirect.set("X-Linked-ETag", known->linked_etag);
     asked.secret = {};
   }
+  const bool omits_range = shares_redirect && !serves_files_ && !is_storage;
+  if (omits_range) asked.omits_range = is_resolver;
+  if (!omits_range) resolving.reset();
   if (file.ranges == SourceFile::Ranges::kYes) asked.headers.set("Range", range_header(range));
   Result<WebAnswer> sent = co_await web_.send(std::move(asked));
   if (!sent) storage_.erase(file.locator);  // the hub may name another host for the next attempt
   CO_TRY(WebAnswer answer, std::move(sent));
   const int status = answer.response.status;
+  if (omits_range && status == 200 && is_resolver(answer.url) && range.size() < file.size) {
+    serves_files_ = true;
+    resolving.reset();
+    answer.response.body.reset();
+    co_return co_await ask(std::move(file), range);
+  }
   if (is_storage && status >= 400 && status != 416) {  // the signed address has ended
     storage_.erase(file.locator);
     co_return co_await ask(std::move(file), range);

@@ -2,10 +2,12 @@
 // revision is resolved to a commit first, and files are read of that commit alone.
 #pragma once
 
+#include <array>
 #include <functional>
 
 #include "adapter/sources/hub_access.h"
 #include "adapter/sources/web.h"
+#include "base/async_mutex.h"
 #include "base/lru_map.h"
 
 namespace dynamod::adapter {
@@ -72,6 +74,8 @@ class HfSource final : public Source {
   std::shared_ptr<Source> files_;
   // Where the hub sent us for a file: its storage takes the ranges, the hub one question.
   base::LruMap<std::string, Redirect> storage_{kStorageMax};
+  std::array<AsyncMutex, 64> resolving_;  // The hash of a file's locator chooses one.
+  bool serves_files_ = false;             // A mirror may answer without a redirect.
 };
 
 }  // namespace dynamod::adapter

@@ -76,7 +76,8 @@ Async<Snapshot> ObjectStoreSource::look(lora::SourceUri uri) {
 Async<Snapshot> ObjectStoreSource::list_tree(lora::SourceUri uri,
                                              std::vector<std::string> /*guesses*/) {
   if (is_archive_name(uri.path)) co_return refuse_packed_model(place(uri.authority, uri.path));
-  const std::string prefix = uri.path.substr(0, uri.path.find_last_not_of('/') + 1) + '/';
+  const std::string prefix =
+      uri.path.empty() ? "" : uri.path.substr(0, uri.path.find_last_not_of('/') + 1) + '/';
   const std::string where = place(uri.authority, prefix);
   Snapshot snapshot;
   std::string next;
@@ -91,7 +92,7 @@ Async<Snapshot> ObjectStoreSource::list_tree(lora::SourceUri uri,
       co_return refuse_large_tree(where);
     next = std::move(page.next);
   }
-  if (!snapshot.files.empty()) co_return snapshot;
+  if (!snapshot.files.empty() || prefix.empty()) co_return snapshot;
   const std::string beside = co_await neighbours(uri.authority, prefix);
   co_return fail(Error::Kind::kNotFound, where + ": nothing is there" + beside);
 }

@@ -29,6 +29,9 @@ inline constexpr Duration kRetryAfterMax = std::chrono::minutes(6);
 // Of the files at and below a base model's URI, of which up to 2,000 are chosen.
 inline constexpr std::size_t kTreeFilesMax = 50'000;
 
+// list_tree() appends this to the name of a packed layer. No model may have a file of such a name.
+inline constexpr std::string_view kPackedMark = " (packed)";
+
 struct SourceFile {
   enum class Ranges : std::uint8_t { kYes, kNo };
 

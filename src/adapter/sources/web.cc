@@ -133,7 +133,9 @@ Async<WebAnswer> Web::send(WebRequest request) {
   http::Headers first;
   for (int hop = 0; hop <= kRedirectsMax; ++hop) {
     const bool with_secret = url.origin() == request.url.origin();
-    auto sent = co_await transport_.send(url, to_request(request, url, with_secret), options);
+    http::Request asked = to_request(request, url, with_secret);
+    if (request.omits_range && request.omits_range(url)) asked.headers.remove("Range");
+    auto sent = co_await transport_.send(url, std::move(asked), options);
     if (!sent && sent.error().kind == Error::Kind::kForbidden) {  // a guard's: it shows no target
       co_return server_fault(std::move(sent).error(), hop == 0 ? "refused" : "refused a redirect");
     }

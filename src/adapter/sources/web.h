@@ -25,6 +25,7 @@ struct WebRequest {
   http::Headers secret = {};   // go to the first host alone
   std::string body = {};
   enum class Redirects : std::uint8_t { kFollow, kAnswer } redirects = Redirects::kFollow;
+  std::function<bool(const Url&)> omits_range = {};  // These hops get no Range header.
 };
 
 struct WebAnswer {

@@ -19,7 +19,6 @@ namespace dynamod::adapter {
 
 namespace {
 
-constexpr std::string_view kMistralConfigFile = "params.json";
 constexpr std::string_view kSafetensors = ".safetensors";
 constexpr std::string_view kSingleWeights = "model.safetensors";
 constexpr std::string_view kWeightsIndex = "model.safetensors.index.json";
@@ -45,14 +44,15 @@ constexpr auto kUsualNames = std::to_array<std::string_view>(
      "preprocessor_config.json", "processor_config.json", "video_preprocessor_config.json",
      "hf_quant_config.json", "quantize_config.json"});
 
+constexpr auto kFurtherNames = std::to_array<std::string_view>(
+    {kMistralConfigFile, kMistralIndex, "consolidated.safetensors", "tekken.json", "spiece.model",
+     "sentencepiece.bpe.model", "tiktoken.model", "mtp.safetensors", "modules.json",
+     "sentence_bert_config.json", "config_sentence_transformers.json", "1_Pooling/config.json",
+     "2_Dense/config.json", "2_Dense/model.safetensors", "3_Dense/config.json",
+     "3_Dense/model.safetensors"});
+
 std::unexpected<Error> unusable(std::string message) {
   return fail(Error::Kind::kInvalid, std::move(message));
-}
-
-bool is_pickle_name(std::string_view name) {
-  const std::string lowered = lower(name);
-  return std::ranges::any_of(kModelPickleEndings,
-                             [&](auto ending) { return lowered.ends_with(ending); });
 }
 
 bool is_safe_segment(std::string_view segment) {
@@ -115,6 +115,12 @@ Result<> add_included(const std::vector<SourceFile>& listed, const std::string& 
 
 }  // namespace
 
+bool is_pickle_name(std::string_view name) {
+  const std::string lowered = lower(name);
+  return std::ranges::any_of(kModelPickleEndings,
+                             [&](auto ending) { return lowered.ends_with(ending); });
+}
+
 bool is_model_file_name(std::string_view name) {
   return !name.empty() && name.size() <= weights::kFileNameBytesMax && name != kSignatureName &&
          std::ranges::count(name, '/') <= kModelDirectoriesMax && !is_pickle_name(name) &&
@@ -130,8 +136,10 @@ bool is_companion_file(std::string_view name) {
          std::ranges::none_of(kUnwantedPatterns, is_match);
 }
 
-std::vector<std::string> guess_files(const std::vector<std::string>& include) {
+std::vector<std::string> guess_files(const std::vector<std::string>& include, weights::Rule rule) {
   std::vector<std::string> names(kUsualNames.begin(), kUsualNames.end());
+  if (rule != weights::Rule::kKnownFiles)
+    names.insert(names.end(), kFurtherNames.begin(), kFurtherNames.end());
   std::ranges::copy_if(include, std::back_inserter(names), is_model_file_name);
   return names;
 }
@@ -153,6 +161,10 @@ Result<std::vector<SourceFile>> choose_files(std::vector<SourceFile> listed,
   if (!has_file(listed, kModelConfigFile) && !has_file(listed, kMistralConfigFile)) {
     if (has_file(listed, "adapter_config.json"))
       return unusable("has an adapter: create it as a DynamoModel with modelType lora");
+    if (std::ranges::any_of(listed,
+                            [](const SourceFile& one) { return one.name.ends_with(".gguf"); }))
+      return unusable(
+          "has GGUF files, which dynamod does not manage: name the model's safetensors");
     return unusable("has no config.json: name the directory that save_pretrained() wrote");
   }
   TRY(std::set<std::string> chosen, choose_weights(listed, shards));

@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 #include <gmock/gmock.h>
 
+#include "adapter/weights/shard_index.h"
 #include "protocol/weights/orders.h"
 
 namespace dynamod::adapter {
@@ -92,6 +93,15 @@ TEST(ModelFiles, CannotLeaveTheirDirectoryOrHideAsTheCachesOwn) {
     EXPECT_FALSE(is_model_file_name(name)) << name;
   EXPECT_FALSE(is_model_file_name(std::string(241, 'a')));
   EXPECT_TRUE(is_model_file_name("a/b/c/model-00001-of-00002.safetensors"));
+}
+
+Result<std::set<std::string>> parse_index(std::string_view text) {
+  IndexReader reader;
+  for (const char& byte : text) CHECK_OK(reader.add({&byte, 1}));
+  TRY(const ShardIndex index, reader.finish());
+  std::set<std::string> shards;
+  for (const auto& [shard, modules] : index) shards.insert(shard);
+  return shards;
 }
 
 TEST(ShardIndex, NamesEachShardOnce) {

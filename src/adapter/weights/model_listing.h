@@ -1,17 +1,38 @@
-// Lists the files of a base model at its source, and reads the index that decides among them.
+// Lists a base model's source, and finds there the files of a pin, or those that a rule chooses.
 #pragma once
 
+#include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "adapter/download/range_reader.h"
-#include "base/system/offload.h"
+#include "adapter/weights/further_files.h"
+#include "adapter/weights/shard_index.h"
+#include "protocol/weights/orders.h"
 
 namespace dynamod::adapter {
 
-// The chosen files by name, with their sizes. `remote.file` is ignored, and `offload` outlives the
-// call. Errors: those of a Source.
-[[nodiscard]] Async<Snapshot> list_model(RemoteFile remote, std::vector<std::string> include,
-                                         Offload* offload);
+struct ModelChoice {
+  SourceFiles files = {};  // They are sorted by name, and have their sizes.
+  weights::Selection selection = {};
+  std::shared_ptr<const ShardIndex> index = std::make_shared<ShardIndex>();
+};
+
+struct ModelListing {
+  Snapshot snapshot = {};  // It has the files of both choices.
+  ModelChoice chosen = {};
+  // The other rule takes these different files. A digest or a signature may have been made for
+  // them.
+  std::optional<ModelChoice> other = {};
+  std::vector<std::string> lost = {};  // The pin names these, and the source lacks them.
+};
+
+// Returns what a pin of these files would be. It has a digest if all their SHA-256 are known.
+[[nodiscard]] weights::Pin pin_of(lora::SourceScheme scheme, const std::string& source_revision,
+                                  const ModelChoice& choice);
+
+// Only indexes are downloaded. `remote.file` is ignored, and the errors are those of a Source.
+[[nodiscard]] Async<ModelListing> list_model(RemoteFile remote, weights::Order order);
 
 }  // namespace dynamod::adapter

@@ -6,13 +6,13 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "adapter/cache/disk_space.h"
 #include "adapter/revision.h"
 #include "adapter/signature/fetch_signature.h"
 #include "adapter/verify/integrity.h"
 #include "adapter/weights/file_choice.h"
+#include "adapter/weights/model_check.h"
 #include "adapter/weights/model_listing.h"
-#include "base/text/hash.h"
+#include "adapter/weights/model_volume.h"
 #include "base/text/size.h"
 #include "protocol/weights/pod_contract.h"
 
@@ -43,45 +43,27 @@ bool merge_digests(std::vector<SourceFile>& files, const std::vector<FileDigest>
   return true;
 }
 
-weights::Pin pin_of(lora::SourceScheme scheme, const Snapshot& snapshot) {
-  weights::Pin pin{.revision = revision_of(scheme, snapshot), .files = snapshot.files.size()};
-  std::string sizes;
-  for (const SourceFile& file : snapshot.files) {
-    pin.size_bytes += file.size;
-    sizes += fmt::format("{}\t{}\n", file.name, file.size);
-  }
-  // A web server may not tell versions apart. Then only the digest does.
-  if (pin.revision.empty()) pin.revision = content_revision(sha256_hex(sizes));
-  return pin;
+CacheOptions with_own_checks(CacheOptions options) {
+  options.is_verified_by_caller = true;
+  return options;
+}
+
+// Returns the digests of the choice's files, or fewer if `known` lacks some.
+std::vector<FileDigest> digests_within(const ModelChoice& choice, std::vector<FileDigest> known) {
+  std::erase_if(known, [&](const FileDigest& file) {
+    return !std::ranges::binary_search(choice.files, file.name, {}, &SourceFile::name);
+  });
+  return known;
+}
+
+bool has_same_files(ModelChoice choice, const std::vector<FileDigest>& known) {
+  return merge_digests(choice.files, known);
 }
 
 template <class T>
 Result<T> on_volume(Result<T> result) {
   if (!result) return std::unexpected(as_volume_error(std::move(result).error()));
   return result;
-}
-
-// The cache's own text speaks of adapters and flags.
-Error no_room_for(std::uint64_t size_bytes, const Cache& cache, std::uint64_t limit_bytes) {
-  std::uint64_t held_bytes = 0;
-  for (const CachedAdapter& other : cache.list().value_or(std::vector<CachedAdapter>()))
-    held_bytes += other.held ? other.bytes : 0;
-  const std::string beside =
-      held_bytes == 0 ? "" : fmt::format(" beside {} in use", size_text(held_bytes));
-  if (limit_bytes != 0 && size_bytes + held_bytes > limit_bytes) {
-    return {Error::Kind::kTooLarge,
-            fmt::format(
-                "the model has {}, which do not fit{} into the pod's volume: set {} to at least {}",
-                size_text(size_bytes), beside, weights::kSizeAnnotation,
-                weights::size_to_set(size_bytes + held_bytes))};
-  }
-  const DiskSpace disk = disk_space(cache.root()).value_or(DiskSpace());
-  return {Error::Kind::kTooLarge,
-          fmt::format(
-              "the model has {}, and the disk of volume {} has {} free{}: free some space, use a "
-              "larger volume, or set {} to {} so that the pod gets a node with room",
-              size_text(size_bytes), weights::kFilesVolume, size_text(disk.free_bytes), beside,
-              weights::kSizeAnnotation, weights::size_to_set(size_bytes))};
 }
 
 }  // namespace
@@ -98,6 +80,7 @@ struct ModelStore::ModelJob {
   weights::Pin found = {};             // at the source
   std::string listed_as = {};          // the fingerprint of the source's list
   std::optional<Error> source_error = {};
+  ModelListing listing = {};
   std::optional<ModelFailure> problem = {};  // The content fails its digest or its signature.
 
   template <class T>
@@ -110,6 +93,43 @@ struct ModelStore::ModelJob {
   // Of the download. It does not depend on the list, which the source may fail to give later.
   [[nodiscard]] std::string fingerprint() const {
     return job.scoped(fingerprint_of_pin(job.uri, {request.order.pin.revision, job.owner}));
+  }
+
+  [[nodiscard]] weights::Pin pin_for(const ModelChoice& choice) const {
+    return pin_of(job.parsed.scheme, listing.snapshot.revision, choice);
+  }
+
+  // A digest does not say which rule it was computed by. If the source's checksums do not tell,
+  // the larger choice is pinned, and narrow() decides after the download.
+  [[nodiscard]] bool prefers_other_rule() const {
+    if (!listing.other || !request.order.pin.revision.empty()) return false;
+    if (request.verified) return has_same_files(*listing.other, request.verified->files);
+    const std::string& named = request.order.named_digest;
+    const std::string other = pin_for(*listing.other).digest;
+    if (named.empty() || pin_for(listing.chosen).digest == named) return false;
+    return other.empty() ? files_outside(listing.chosen.files, listing.other->files).empty()
+                         : other == named;
+  }
+
+  // Returns the files that are to stay of those that have arrived.
+  [[nodiscard]] std::vector<FileDigest> narrow(std::vector<FileDigest> arrived) {
+    if (!listing.other) return arrived;
+    std::vector<FileDigest> fewer = digests_within(*listing.other, arrived);
+    if (content_digest(fewer) != digits_of(request.order.named_digest)) return arrived;
+    listed_as.clear();
+    return fewer;
+  }
+
+  [[nodiscard]] weights::Selection selection_of(const CachedAdapter& content) const {
+    if (has_same_files(listing.chosen, content.files)) return listing.chosen.selection;
+    if (listing.other && has_same_files(*listing.other, content.files))
+      return listing.other->selection;
+    return {};
+  }
+
+  Async<Snapshot> list(RemoteFile remote) {
+    CO_TRY(listing, co_await list_model(std::move(remote), request.order));
+    co_return listing.snapshot;
   }
 
   void learn(const std::vector<FileDigest>& known) {
@@ -125,11 +145,12 @@ ModelStore::ModelStore(StoreServices services, Sources sources, ModelStoreOption
       options_(std::move(options)),
       access_(services_, std::move(sources),
               {options_.pool, options_.cache.root, options_.other_cache}),
-      cache_(options_.cache) {}
+      cache_(with_own_checks(options_.cache)) {}
 
-Result<> ModelStore::open() {
+Result<> ModelStore::open(const std::string& pod) {
   const std::scoped_lock lock(opening_);
-  return cache_.open();
+  CHECK_OK(cache_.open());
+  return register_pod(cache_, pod);
 }
 
 std::shared_ptr<ModelTransfer> ModelStore::transfer_of(const std::string& name) {
@@ -162,8 +183,8 @@ Async<FileOffer> ModelStore::offer(FileQuery query) {
   co_return fail(Error::Kind::kNotFound, "this agent has no such file");
 }
 
-Task<ModelResult<weights::Pin>> ModelStore::resolve(weights::Order order) {
-  const auto model = std::make_shared<ModelJob>(ModelJob{{std::move(order)}});
+Task<ModelResult<weights::Pin>> ModelStore::resolve(ModelRequest request) {
+  const auto model = std::make_shared<ModelJob>(ModelJob{std::move(request)});
   Result<weights::Pin> pin = co_await resolve_job(model);
   co_return model->outcome(std::move(pin));
 }
@@ -180,12 +201,61 @@ Async<> ModelStore::admit(ModelJobPtr model) {
   // The digest is compared here, and by the caller.
   model->digest = digits_of(order.pin.digest.empty() ? order.terms.digest : order.pin.digest);
   order.terms.digest.clear();
-  CO_TRY(model->job, co_await access_.admit(order.uri, order.terms));
+  if (!model->digest.empty()) order.named_digest = "sha256:" + model->digest;
+  CO_TRY(model->job, co_await access_.admit(order.uri, order.terms,
+                                            std::bind_front(&ModelJob::list, model.get())));
   model->job.owner = order.uid;
-  model->job.list_model = [this, include = order.include](RemoteFile remote) {
-    return list_model(std::move(remote), include, &services_.offload);
-  };
   co_return Result<>();
+}
+
+Async<bool> ModelStore::has_model(std::string uri) {
+  const auto list = [](const RemoteFile& remote) {
+    return remote.source.list_tree(remote.uri,
+                                   {std::string(kModelConfigFile), "adapter_config.json"});
+  };
+  CO_TRY(SourceJob job, co_await access_.admit(std::move(uri), lora::SourceTerms(), list));
+  CO_TRY(const Snapshot tree, co_await access_.look(std::move(job)));
+  co_return (has_file(tree.files, kModelConfigFile) || has_file(tree.files, kMistralConfigFile)) &&
+      !has_file(tree.files, "adapter_config.json");
+}
+
+// Gives the chosen files their signed SHA-256. A signature may cover only the older rule's files.
+Async<> ModelStore::apply_signature(ModelJobPtr model) {
+  const SourceJob& job = model->job;
+  ModelListing& listing = model->listing;
+  CO_TRY(const SignatureFile signature,
+         co_await fetch_signature(access_.remote_of(job), listing.snapshot));
+  // Once the operator has pinned the files, a new signature may cover further ones.
+  const auto is_needed =
+      model->request.order.is_pinned ? +[](std::string_view) { return false; } : is_companion_file;
+  const auto problem_of = [&](ModelChoice& choice) -> std::optional<ModelFailure> {
+    const auto covered = signed_files(job.terms, digests_of(choice.files), signature,
+                                      services_.clock.wall(), is_needed);
+    if (!covered) return ModelFailure{weights::Reason::kSignatureInvalid, covered.error().message};
+    merge_digests(choice.files, *covered);
+    return std::nullopt;
+  };
+  model->problem = problem_of(listing.chosen);
+  if (listing.other && problem_of(*listing.other)) listing.other.reset();
+  if (model->problem && listing.other && model->request.order.pin.revision.empty()) {
+    listing.chosen = *std::exchange(listing.other, std::nullopt);
+    model->problem.reset();
+  }
+  co_return Result<>();
+}
+
+Async<> ModelStore::check_files(ModelJobPtr model) {
+  const weights::Needs& needs = model->request.order.needs;
+  if (const Error* refused = refused_.find(model->listed_as)) co_return std::unexpected(*refused);
+  if (std::string unmet = weights::unmet_need(needs, model->found.selection); !unmet.empty()) {
+    model->problem = {weights::Reason::kWeightsMismatch, std::move(unmet)};
+    co_return Result<>();
+  }
+  Result<> checked =
+      co_await check_model(access_.remote_of(model->job), model->listing.chosen, needs.weights);
+  if (!checked && checked.error().kind == Error::Kind::kInvalid && !model->listed_as.empty())
+    refused_.put(model->listed_as, checked.error());
+  co_return checked;
 }
 
 // Sets the job's files, or its problem. If `has_stand_in`, a source that is down is given up soon.
@@ -197,13 +267,23 @@ Async<> ModelStore::check_model_source(ModelJobPtr model, bool has_stand_in) {
                               : access_.probe(job, pin.revision, true);
   Result<Snapshot> snapshot = co_await std::move(listing);
   if (!snapshot) co_return std::unexpected(std::move(snapshot).error());
-  model->found = pin_of(job.parsed.scheme, *snapshot);
+  if (const std::vector<std::string>& lost = model->listing.lost; !lost.empty()) {
+    co_return fail(
+        Error::Kind::kGone,
+        fmt::format("{} no longer has {}: restore the files, or create a new DynamoModel",
+                    lora::source_text(job.uri), names_text(lost)));
+  }
+  if (!job.terms.trust.empty()) CO_CHECK(co_await apply_signature(model));
+  if (model->prefers_other_rule()) std::swap(model->listing.chosen, *model->listing.other);
+  snapshot->files = model->listing.chosen.files;
+  model->found = model->pin_for(model->listing.chosen);
   const weights::Pin& found = model->found;
   // With a digest the content decides: the same bytes may have been uploaded again.
   const bool has_same_size = found.files == pin.files && found.size_bytes == pin.size_bytes;
   const bool is_pinned_one =
       (found.revision == pin.revision || !model->digest.empty()) && has_same_size;
   if (!pin.revision.empty() && !is_pinned_one) {
+    model->problem.reset();  // Peers may still have the pinned files.
     co_return fail(
         Error::Kind::kGone,
         fmt::format("{} has revision {} with {} files, and the model is pinned to {} with {}: "
@@ -213,19 +293,6 @@ Async<> ModelStore::check_model_source(ModelJobPtr model, bool has_stand_in) {
   }
   if (!weights::is_valid(found))
     co_return fail(Error::Kind::kInvalid, "the source names no usable revision");
-  if (!job.terms.trust.empty()) {
-    Result<SignatureFile> signature = co_await fetch_signature(access_.remote_of(job), *snapshot);
-    if (!signature) co_return std::unexpected(std::move(signature).error());
-    auto covered = signed_files(job.terms, digests_of(snapshot->files), *signature,
-                                services_.clock.wall(), is_companion_file);
-    if (covered) {
-      merge_digests(snapshot->files, *covered);
-    } else {
-      model->problem = {weights::Reason::kSignatureInvalid, covered.error().message};
-    }
-  }
-  if (std::ranges::count(snapshot->files, "", &SourceFile::sha256) == 0)
-    model->found.digest = "sha256:" + content_digest(digests_of(snapshot->files));
   if (!model->digest.empty() && !found.digest.empty() && digits_of(found.digest) != model->digest) {
     model->problem = {
         weights::Reason::kDigestMismatch,
@@ -242,7 +309,9 @@ Async<> ModelStore::check_model_source(ModelJobPtr model, bool has_stand_in) {
 
 Async<weights::Pin> ModelStore::resolve_job(ModelJobPtr model) {
   CO_CHECK(co_await admit(model));
-  const Result<> listed = co_await check_model_source(model, false);
+  Result<> listed = co_await check_model_source(model, false);
+  if (listed && !model->problem && model->request.order.pin.revision.empty())
+    listed = co_await check_files(model);
   if (!listed) co_return model->job.explain(listed.error());
   weights::Pin pin = model->found;
   if (!model->request.order.pin.revision.empty()) pin.revision = model->request.order.pin.revision;
@@ -271,7 +340,8 @@ Async<FetchedModel> ModelStore::fetch_job(ModelJobPtr model) {
     transfer->set_complete(*content);
     co_await access_.record_read(job, job.read_of(content->digest, revision));
   }
-  co_return FetchedModel{*std::move(content), transfer->stamps()};
+  weights::Selection selection = model->selection_of(*content);
+  co_return FetchedModel{*std::move(content), transfer->stamps(), std::move(selection)};
 }
 
 // Asks the source unless the record makes that needless, and returns what the cache has and the
@@ -378,7 +448,7 @@ Async<CachedAdapter> ModelStore::transfer_model(ModelJobPtr model) {
     auto begin = [this, model, size_bytes] {
       auto partial = cache_.begin(model->fingerprint(), size_bytes);
       if (!partial && partial.error().kind == Error::Kind::kTooLarge)
-        partial = std::unexpected(no_room_for(size_bytes, cache_, options_.cache.bytes_max));
+        partial = std::unexpected(no_room_for(size_bytes, cache_));
       return partial;
     };
     CO_TRY(std::optional<Partial> partial,
@@ -418,7 +488,8 @@ Async<CachedAdapter> ModelStore::transfer_model(ModelJobPtr model) {
 }
 
 Async<CachedAdapter> ModelStore::publish_model(ModelJobPtr model, std::vector<FileDigest> files) {
-  auto publish = [this, model, partial = model->transfer->partial(),
+  const std::vector<FileDigest> arrived = std::exchange(files, model->narrow(files));
+  auto publish = [this, model, partial = model->transfer->partial(), arrived,
                   files = std::move(files)] -> Result<CachedAdapter> {
     CachedAdapter about{.digest = "",
                         .folder = "",
@@ -426,6 +497,11 @@ Async<CachedAdapter> ModelStore::publish_model(ModelJobPtr model, std::vector<Fi
                         .revision = model->request.order.pin.revision,
                         .bytes = partial->bytes(),
                         .files = files};
+    for (const FileDigest& file : arrived) {
+      if (std::ranges::binary_search(files, file.name, {}, &FileDigest::name)) continue;
+      CHECK_OK(remove_tree(partial->file(file.name)));
+      about.bytes -= file.size;
+    }
     TRY(about, cache_.publish(*partial, model->fingerprint(), std::move(about)));
     const bool is_wanted = model->digest.empty() || model->digest == about.digest;
     if (is_wanted && !model->listed_as.empty()) (void)cache_.alias(model->listed_as, about.digest);

@@ -12,6 +12,7 @@
 #include "adapter/copies/peer_source.h"
 #include "adapter/source_access.h"
 #include "adapter/weights/model_transfer.h"
+#include "protocol/weights/pod_contract.h"
 
 namespace dynamod::adapter {
 
@@ -33,7 +34,8 @@ struct FetchedModel {
   // The cache holds it. The caller compares its digest with the pin's, which may have been set
   // since, and its files with `stamps`, because the cache may have kept a copy that it already had.
   CachedAdapter content = {};
-  std::string stamps = {};  // Each file had this file_stamp() when it was verified.
+  std::string stamps = {};            // Each file had this file_stamp() when it was verified.
+  weights::Selection selection = {};  // It has names if the source was listed, and has these files.
 };
 
 class ModelStore {
@@ -41,12 +43,14 @@ class ModelStore {
   ModelStore(StoreServices services, Sources sources, ModelStoreOptions options);
 
   // These block, and are meant for Offload jobs. open() may be repeated.
-  [[nodiscard]] Result<> open();
+  [[nodiscard]] Result<> open(const std::string& pod = "");
 
   [[nodiscard]] Cache& cache() { return cache_; }
 
-  // Lists the source, at the pin's revision if the order has one.
-  [[nodiscard]] Task<ModelResult<weights::Pin>> resolve(weights::Order order);
+  // Lists the source, at the pin's revision if the order has one. Otherwise it checks the files.
+  [[nodiscard]] Task<ModelResult<weights::Pin>> resolve(ModelRequest request);
+  // Returns whether the URI has a base model's config, and no adapter's.
+  [[nodiscard]] Async<bool> has_model(std::string uri);
   // Gets the pinned files from where direct() says. Files that are on the volume are read and
   // verified. This cache and the holders stand in for a source that is down, but not for one that
   // refuses.
@@ -77,6 +81,8 @@ class ModelStore {
   Async<weights::Pin> resolve_job(ModelJobPtr model);
   Async<FetchedModel> fetch_job(ModelJobPtr model);
   Async<> check_model_source(ModelJobPtr model, bool has_stand_in);
+  Async<> apply_signature(ModelJobPtr model);
+  Async<> check_files(ModelJobPtr model);
   Async<std::optional<CachedAdapter>> take_model(ModelJobPtr model, std::string digest);
   Async<std::optional<CachedAdapter>> find_model(ModelJobPtr model);
   Task<> ask_holders(ModelJobPtr model);
@@ -90,6 +96,8 @@ class ModelStore {
   Cache cache_;
   std::mutex opening_;
   std::map<std::string, std::shared_ptr<ModelTransfer>> transfers_;
+  // A retry reads no header again while the listing keeps its fingerprint.
+  base::LruMap<std::string, Error> refused_{weights::kReferencesMax};
   std::size_t downloads_ = 0;  // This many files share the streams.
 };
 

@@ -4,10 +4,12 @@
 #include <gmock/gmock.h>
 
 #include "adapter/sources/sources_fixture.h"
+#include "adapter/weights/weights_fixture.h"
 
 namespace dynamod::adapter {
 namespace {
 
+using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::StartsWith;
 
@@ -38,7 +40,7 @@ class ModelStoreTest : public ::testing::Test, public SourceWorld {
 
   // The digest, or the message of the failure.
   std::string get(weights::Order order) {
-    const auto pin = loop.await(models_.resolve(order));
+    const auto pin = loop.await(models_.resolve({order}));
     if (!pin) return pin.error().message;
     order.pin = *pin;
     order.is_pinned = true;
@@ -53,6 +55,14 @@ class ModelStoreTest : public ::testing::Test, public SourceWorld {
     return "sha256:" + fetched->content.digest;
   }
 
+  // A name without content gets some that is valid.
+  void upload(const std::string& name, std::string content = "") {
+    if (content.empty()) content = name.ends_with(".safetensors") ? shard_with("x", name) : "{}";
+    web.files[fmt::format("{}/m/{}", kBucket, name)] = std::move(content);
+  }
+
+  weights::Pin pin_of_bucket() { return loop.await(models_.resolve({bucket_})).value(); }
+
   [[nodiscard]] std::string digest() const {
     std::vector<FileDigest> all;
     for (const auto& [name, bytes] : model_) {
@@ -61,6 +71,7 @@ class ModelStoreTest : public ::testing::Test, public SourceWorld {
     return "sha256:" + content_digest(all);
   }
 
+  weights::Order bucket_{.uid = "uid", .uri = "s3://bucket/m", .rule = weights::kNewestRule};
   ModelStore models_{{loop.executor(), loop, loop.rng(), loop},
                      sources,
                      {.cache = {folder.path() + "/models", 0, "agent"}, .download = options}};
@@ -68,8 +79,8 @@ class ModelStoreTest : public ::testing::Test, public SourceWorld {
       {"config.json", "{}"},
       {"model.safetensors.index.json",
        R"({"weight_map":{"a":"a.safetensors","b":"llm/b.safetensors"}})"},
-      {"a.safetensors", std::string(40'000, 'a')},
-      {"llm/b.safetensors", "b"},
+      {"a.safetensors", shard_with("a", std::string(40'000, 'a'))},
+      {"llm/b.safetensors", shard_with("b", "b")},
       {"modeling.py", "import os"},
       {"pytorch_model.bin", "pickle"}};
 };
@@ -91,7 +102,8 @@ TEST_F(ModelStoreTest, AWrongDigestIsRefusedBeforeTheDownloadIfTheSourceStatesAl
 }
 
 TEST_F(ModelStoreTest, ThePinsCommitIsAskedForAndNotTheBranch) {
-  const weights::Pin pin = loop.await(models_.resolve({.uid = "uid", .uri = "hf://org/a"})).value();
+  const weights::Pin pin =
+      loop.await(models_.resolve({{.uid = "uid", .uri = "hf://org/a"}})).value();
   EXPECT_EQ(pin.revision, kCommit);
   web.calls.clear();
   EXPECT_EQ(get({.uid = "uid", .uri = "hf://org/a", .pin = pin}), digest());
@@ -104,6 +116,78 @@ TEST_F(ModelStoreTest, ArchivesAndMissingShardsAreRefusedWithTheRemedy) {
   web.files.erase("w.test/m/a.safetensors");
   EXPECT_THAT(get({.uid = "uid", .uri = "https://w.test/m"}),
               StartsWith("the source lacks a.safetensors"));
+}
+
+TEST_F(ModelStoreTest, TakesAllButSecondCopiesAndNamesTheWeightsThatItLeavesOut) {
+  for (const char* name : {"mtp.safetensors", "adapters/query/adapter_model.safetensors",
+                           "voices.txt", "consolidated.safetensors", "onnx/model.onnx",
+                           "original/params.json", "checkpoint-500/model.safetensors", "README.md"})
+    upload(name);
+  const weights::Selection chosen = pin_of_bucket().selection;
+  EXPECT_THAT(chosen.names, ElementsAre("adapters/query/adapter_model.safetensors", "config.json",
+                                        "model.safetensors.index.json", "modeling.py",
+                                        "mtp.safetensors", "voices.txt"));
+  EXPECT_THAT(chosen.left_out,
+              ElementsAre("consolidated.safetensors", "pytorch_model.bin", "onnx/model.onnx"));
+  EXPECT_THAT(unmet_need({.layout = weights::Layout::kMistral}, chosen),
+              HasSubstr("consolidated*"));
+  EXPECT_THAT(unmet_need({.tokenizer = true}, chosen), HasSubstr("--skip-tokenizer-init"));
+  EXPECT_EQ(unmet_need({}, chosen), "");
+}
+
+TEST_F(ModelStoreTest, MistralsLayoutReplacesTheOther) {
+  web.files.clear();
+  for (const char* name :
+       {"config.json", "params.json", "model.safetensors", "consolidated.safetensors"})
+    upload(name);
+  bucket_.include = {"consolidated*"};
+  EXPECT_THAT(pin_of_bucket().selection.names,
+              ElementsAre("config.json", "consolidated.safetensors", "params.json"));
+}
+
+TEST_F(ModelStoreTest, ADamagedUploadIsNotPinnedAndItsCorrectionIs) {
+  const std::string shard = model_.at("a.safetensors");
+  const std::map<std::string, std::string> causes{
+      {"Git LFS", "version https://git-lfs.github.com/spec/v1\noid sha256:" + std::string(64, '0') +
+                      "\nsize 40000\n"},
+      {"cut", shard.substr(0, 30'000)},
+      {"different saves", shard_with("other", "a")}};
+  for (const auto& [cause, content] : causes) {
+    upload("a.safetensors", content);
+    EXPECT_THAT(get(bucket_), AllOf(HasSubstr("a.safetensors"), HasSubstr(cause)));
+  }
+  upload("a.safetensors", shard);
+  EXPECT_EQ(get(bucket_), digest());
+}
+
+TEST_F(ModelStoreTest, TheConfigMustFitTheWeightsOfAKnownArchitecture) {
+  web.files.clear();
+  upload("model.safetensors", shard_with("model.embed_tokens.weight", "1234"));
+  upload("config.json", R"({"model_type":"llama","hidden_size":8})");
+  EXPECT_THAT(get(bucket_), HasSubstr("hidden_size 8, and the weights have 4"));
+  for (const char* config :
+       {R"({"model_type":"llama","hidden_size":4})", R"({"model_type":"opt","hidden_size":8})"}) {
+    upload("config.json", config);
+    EXPECT_THAT(get(bucket_), StartsWith("sha256:"));
+  }
+}
+
+TEST_F(ModelStoreTest, OnlyAServedModelNeedsWeights) {
+  web.files.clear();
+  upload("tokenizer.json");
+  EXPECT_THAT(get(bucket_), HasSubstr("has no config.json"));
+  bucket_.needs.weights = false;
+  EXPECT_THAT(get(bucket_), StartsWith("sha256:"));
+}
+
+TEST_F(ModelStoreTest, ALaterFileChangesNoPinOfEitherFormat) {
+  bucket_.pin = pin_of_bucket();
+  upload("eval_results.json");
+  upload("mtp.safetensors");
+  EXPECT_EQ(get(bucket_), digest());
+  bucket_.pin.selection = {};
+  EXPECT_EQ(get(bucket_), digest());
+  EXPECT_THAT(pin_of_bucket().selection.missing, ElementsAre("mtp.safetensors"));
 }
 
 }  // namespace

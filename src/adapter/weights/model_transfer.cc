@@ -66,7 +66,7 @@ void ModelTransfer::direct(const weights::Origins& origins) {
   reads_at_once_ = origins.reads_at_once;
   for (std::size_t i = 0; i < files_.size(); ++i) {
     File& file = files_[i];
-    if (file.state != FileState::kMissing && file.state != FileState::kClaimed) continue;
+    if (file.state == FileState::kCopying || file.state == FileState::kVerified) continue;
     const int origin = origins.files[i];
     const bool is_claimed = origin == weights::kFromSource && !source_error_;
     file.note(is_claimed ? FileEvent::kAssigned : FileEvent::kWithdrawn);
@@ -100,7 +100,18 @@ void ModelTransfer::describe(weights::Report& report) const {
 std::optional<ModelFailure> ModelTransfer::failure() const {
   if (failed_file_) return model_failure(failed_file_->second);
   for (const File& file : files_) {
-    if (!file.progress || clock_.now() < file.moved_at + kTransferStallLimit) continue;
+    if (!file.progress) continue;
+    const SteadyTime limited_until = file.progress->limited_until;
+    if (file.state == FileState::kReading &&
+        limited_until > file.moved_at + kTransferStallLimit / 2 && limited_until > clock_.now()) {
+      return ModelFailure{
+          weights::Reason::kSourceUnavailable,
+          fmt::format(
+              "the source's rate limit is reached, and the download goes on within {} min: a token "
+              "or a mirror may allow more",
+              std::chrono::ceil<std::chrono::minutes>(limited_until - clock_.now()).count())};
+    }
+    if (clock_.now() < std::max(file.moved_at, limited_until) + kTransferStallLimit) continue;
     return ModelFailure{
         weights::Reason::kDownloadFailed,
         fmt::format("no data of {} has arrived from {} for {} s: check the network and the disk",
@@ -194,9 +205,12 @@ Async<std::vector<FileDigest>> ModelTransfer::run(Attempt attempt) {
   has_leftovers_ = false;
   source_error_ = attempt.source_error;
   disk_error_.reset();
-  note(TransferEvent::kRunStarted);
   auto body = [&](TaskGroup* tasks) { return steer(attempt, tasks); };
-  CO_CHECK(co_await with_tasks(std::move(body)));
+  for (;; end_attempt()) {
+    note(TransferEvent::kRunStarted);
+    CO_CHECK(co_await with_tasks(body));
+    if (count(FileState::kVerified) == files_.size()) break;
+  }
   std::vector<FileDigest> digests;
   for (const File& file : files_)
     digests.push_back({file.listed.name, file.listed.size, file.sha256});
@@ -212,9 +226,18 @@ void ModelTransfer::end_attempt() {
   }
 }
 
+// Peers have finished every file that this worker still reads, so copying those is quicker.
+bool ModelTransfer::is_outrun() const {
+  const auto goes_on = [](const File& file) {
+    return file.state == FileState::kCopying ||
+           (file.state == FileState::kReading && file.peer.empty());
+  };
+  return count(FileState::kReading) > 0 && std::ranges::none_of(files_, goes_on);
+}
+
 Async<> ModelTransfer::steer(Attempt attempt, TaskGroup* tasks) {
   SteadyTime busy_at = clock_.now();
-  while (count(FileState::kVerified) < files_.size()) {
+  while (count(FileState::kVerified) < files_.size() && !is_outrun()) {
     if (disk_error_) co_return std::unexpected(*disk_error_);
     start_files(attempt, tasks);
     watch_progress();
@@ -374,6 +397,9 @@ void ModelTransfer::note_bad_peer(const std::string& address, int file) {
 }
 
 void ModelTransfer::set_complete(const CachedAdapter& content) {
+  std::erase_if(files_, [&](const File& file) {
+    return !std::ranges::binary_search(content.files, file.listed.name, {}, &FileDigest::name);
+  });
   files_.resize(content.files.size());
   for (std::size_t i = 0; i < files_.size(); ++i) {
     const FileDigest& file = content.files[i];

@@ -123,6 +123,7 @@ class ModelTransfer {
   [[nodiscard]] Result<> note_verified(std::size_t index, const std::string& sha256) const;
   Result<> keep(std::size_t index, std::string sha256);
   void note_bad_peer(const std::string& address, int file);
+  [[nodiscard]] bool is_outrun() const;
   void watch_progress();
   void end_attempt();
   Async<> await_change();

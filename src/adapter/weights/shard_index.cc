@@ -1,5 +1,5 @@
-// An index has a line for each tensor, up to 300,000, so it is read as events and not as a
-// document.
+#include "adapter/weights/shard_index.h"
+
 #include <cstddef>
 #include <cstdint>
 #include <limits>
@@ -16,6 +16,13 @@ namespace dynamod::adapter {
 
 namespace {
 
+constexpr std::size_t kIndexModulesMax = 2'000'000;
+
+std::unexpected<Error> bad_index(const std::string& problem) {
+  return fail(Error::Kind::kInvalid,
+              (problem.empty() ? "is not valid JSON" : problem) + ": save the model again");
+}
+
 // A handler of boost::json::basic_parser, which dictates its names.
 // NOLINTBEGIN(readability-identifier-naming)
 struct ShardCollector {
@@ -27,7 +34,9 @@ struct ShardCollector {
   static constexpr std::size_t max_key_size = 4096;
   static constexpr std::size_t max_string_size = 65536;
 
-  std::set<std::string> shards = {};
+  ShardIndex shards = {};
+  std::string tensor = {};
+  std::size_t modules = 0;
   std::string problem = {};
   std::string text = {};  // the parts of a key or a string
   int depth = 0;
@@ -44,22 +53,27 @@ struct ShardCollector {
   }
 
   bool on_key(Text last, std::size_t /*size*/, Code& /*code*/) {
-    if (depth == 1) is_in_map = text.append(last) == "weight_map";
-    text.clear();
+    tensor = std::exchange(text, {}).append(last);
+    if (depth == 1) is_in_map = tensor == "weight_map";
     return true;
   }
 
   bool on_string(Text last, std::size_t /*size*/, Code& code) {
     std::string name = std::exchange(text, {}).append(last);
     if (!is_in_map || depth != 2) return on_other(code);
-    if (shards.contains(name)) return true;
-    if (!is_model_file_name(name) || !name.ends_with(".safetensors")) {
+    if (!shards.contains(name) && (!is_model_file_name(name) || !name.ends_with(".safetensors"))) {
       return refuse(
           fmt::format("names \"{}\", which is no .safetensors file inside the model's directory",
                       server_text(name)),
           code);
     }
-    shards.insert(std::move(name));
+    std::vector<std::size_t>& keys = shards[name];
+    // Tied and computed tensors are often listed without being stored.
+    const bool is_optional =
+        tensor.contains("lm_head") || tensor.contains("rotary_emb") || tensor.ends_with("_scale");
+    const std::size_t key = module_key(tensor);
+    if (!is_optional && (keys.empty() || keys.back() != key) && ++modules <= kIndexModulesMax)
+      keys.push_back(key);
     return shards.size() <= weights::kFilesMax ||
            refuse(fmt::format("names more than {} shards", weights::kFilesMax), code);
   }
@@ -106,16 +120,34 @@ struct ShardCollector {
 
 }  // namespace
 
-Result<std::set<std::string>> parse_index(std::string_view text) {
-  boost::json::basic_parser<ShardCollector> parser(boost::json::parse_options{});
+std::size_t module_key(std::string_view tensor) {
+  const std::size_t dot = tensor.rfind('.');
+  const bool is_numbered =
+      tensor.find_first_not_of("0123456789", dot + 1) == std::string_view::npos;
+  return std::hash<std::string_view>()(is_numbered ? tensor : tensor.substr(0, dot));
+}
+
+struct IndexReader::Parser : boost::json::basic_parser<ShardCollector> {
+  Parser() : basic_parser(boost::json::parse_options{}) {}
+};
+
+IndexReader::IndexReader() : parser_(std::make_unique<Parser>()) {}
+
+IndexReader::~IndexReader() = default;
+
+Result<> IndexReader::add(std::string_view piece) {
   boost::system::error_code code;
-  const std::size_t used = parser.write_some(false, text.data(), text.size(), code);
-  ShardCollector& found = parser.handler();
-  if (found.problem.empty() && (code || used < text.size())) found.problem = "is not valid JSON";
-  if (found.problem.empty() && found.shards.empty())
-    found.problem = "names no shard in its weight_map";
-  if (found.problem.empty()) return std::move(found.shards);
-  return fail(Error::Kind::kInvalid, found.problem + ": save the model again");
+  if (!parser_->done())
+    piece.remove_prefix(parser_->write_some(true, piece.data(), piece.size(), code));
+  if (code || piece.find_first_not_of(" \t\r\n") != std::string_view::npos)
+    return bad_index(parser_->handler().problem);
+  return {};
+}
+
+Result<ShardIndex> IndexReader::finish() {
+  if (!parser_->done()) return bad_index(parser_->handler().problem);
+  if (parser_->handler().shards.empty()) return bad_index("names no shard in its weight_map");
+  return std::move(parser_->handler().shards);
 }
 
 }  // namespace dynamod::adapter

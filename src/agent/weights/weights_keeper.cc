@@ -9,9 +9,10 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "agent/copies/wait.h"
+#include "adapter/weights/model_volume.h"
 #include "base/text/hash.h"
 #include "base/text/size.h"
+#include "base/wait_for.h"
 #include "protocol/lora/worker_text.h"
 
 namespace dynamod::agent {
@@ -30,7 +31,7 @@ Duration next_pause(Reason reason, Duration last) {
 // An attempt goes on through orders that differ only in other members.
 auto task_of(const weights::Order& order) {
   return std::tie(order.refusal, order.uid, order.uri, order.include, order.terms,
-                  order.pin.revision, order.is_pinned, order.allows_code);
+                  order.pin.revision, order.is_pinned, order.allows_code, order.rule, order.needs);
 }
 
 std::string source_of(const weights::Order& order) {
@@ -78,7 +79,7 @@ weights::Report WeightsKeeper::apply(weights::Order order) {
   }
   if (is_new_task || order_->retry != order.retry) {
     pause_ = {};
-    retry_at_ = {};
+    retry_at_ = services_.clock.now() + std::chrono::seconds(order.resolve_after_seconds);
   }
   if (!is_new_task) notice_holders(order);
   order_ = std::move(order);
@@ -111,6 +112,7 @@ Async<> WeightsKeeper::run() {
                                : kWeightsCheckPeriod;
     (void)co_await wait_for(services_.clock, ordered_, limit, has_work);
     co_await check_files();
+    co_await review_volume();
     if (!is_due()) continue;
     const auto interruption = interruption_ = std::make_shared<Interruption>();
     const auto ended = co_await interruptible<Outcome>(interruption, attempt(*order_));
@@ -190,11 +192,26 @@ Task<> WeightsKeeper::check_files() {
   is_settled_ = false;
 }
 
+// Only a worker that needs room, or is short of it, looks at the holds of others.
+Task<> WeightsKeeper::review_volume() {
+  if (!order_ || !order_->refusal.empty()) co_return;
+  auto review = [&cache = services_.store.cache(), ended = order_->ended_pods,
+                 is_settled = is_settled_] {
+    std::vector<std::string> silent;
+    if (!is_settled || !ended.empty() || !adapter::disk_warning(cache).empty())
+      silent = adapter::review_holds(cache, ended);
+    // The previous version becomes unused only after this worker has started.
+    if (is_settled && !adapter::disk_warning(cache).empty()) (void)cache.make_room(0);
+    return std::pair(std::move(silent), adapter::disk_warning(cache));
+  };
+  std::tie(silent_pods_, warning_) = co_await offload(services_.offload, std::move(review));
+}
+
 // Every attempt tries it, so that the operator learns of a bad volume.
 Async<> WeightsKeeper::open_store() {
-  auto open = [&store = services_.store] -> Result<> {
+  auto open = [&store = services_.store, pod = order_ && !entry_ ? order_->pod : ""] -> Result<> {
     Result<> made = adapter::make_folder(store.cache().root() + "/holds");
-    if (made) return store.open();
+    if (made) return store.open(pod);
     made.error().message += fmt::format(
         ": the volume {} must be writable for the agent, for example through the pod's fsGroup",
         weights::kFilesVolume);
@@ -227,7 +244,8 @@ Async<WeightsKeeper::Outcome> WeightsKeeper::attempt(weights::Order order) {
 
 Async<WeightsKeeper::Outcome> WeightsKeeper::resolve(weights::Order order) {
   note(Event::kUnpinnedOrder);
-  adapter::ModelResult<weights::Pin> pin = co_await services_.store.resolve(std::move(order));
+  adapter::ModelRequest request{std::move(order), exposed_};
+  adapter::ModelResult<weights::Pin> pin = co_await services_.store.resolve(std::move(request));
   if (!pin) co_return pin.error();
   found_ = *std::move(pin);
   co_return Outcome();
@@ -241,7 +259,8 @@ Async<WeightsKeeper::Outcome> WeightsKeeper::fetch(weights::Order order,
   if (!result) co_return result.error();
   adapter::FetchedModel& fetched = *result;
   const std::string digest = "sha256:" + fetched.content.digest;
-  found_ = {order.pin.revision, digest, fetched.content.files.size(), fetched.content.bytes};
+  found_ = {order.pin.revision, digest, fetched.content.files.size(), fetched.content.bytes,
+            fetched.selection};
   note(Event::kFetched);
   while (order_->pin.digest.empty()) co_await ordered_.wait();
   // The files may have been read under an order that had no digest yet.
@@ -318,7 +337,10 @@ Async<bool> WeightsKeeper::expose(HubEntry entry, adapter::CachedAdapter content
 }
 
 weights::Report WeightsKeeper::report() {
-  weights::Report report{.uid = order_->uid};
+  weights::Report report{.uid = order_->uid,
+                         .rule = weights::kNewestRule,
+                         .silent_pods = silent_pods_,
+                         .warning = exposed_ ? warning_ : ""};
   if (entry_) report.held = "sha256:" + entry_->digest;
   if (order_->is_pinned) transfer().describe(report);
   if (report.found.files > 0) report.found.revision = order_->pin.revision;

@@ -65,6 +65,7 @@ class WeightsKeeper {
   void note(Event event);
   Task<> restore();
   Task<> check_files();
+  Task<> review_volume();
   Async<Outcome> attempt(weights::Order order);
   Async<Outcome> resolve(weights::Order order);
   Async<Outcome> fetch(weights::Order order, adapter::ModelRequest request);
@@ -90,6 +91,8 @@ class WeightsKeeper {
   std::atomic<bool> is_ready_ = false;
   std::optional<Failure> failure_;
   std::uint64_t bytes_at_failure_ = 0;
+  std::vector<std::string> silent_pods_;
+  std::string warning_;
   Duration pause_{};
   SteadyTime retry_at_{};
   std::shared_ptr<Interruption> interruption_ = std::make_shared<Interruption>();

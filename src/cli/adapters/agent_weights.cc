@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <boost/asio/post.hpp>
+#include <sys/stat.h>
 
 #include "adapter/cache/sharing.h"
 #include "cli/adapters/agent_auth.h"
@@ -18,11 +19,22 @@ std::string absolute_path(const std::string& path) {
   return std::filesystem::absolute(path).lexically_normal().string();
 }
 
-adapter::CacheOptions weights_cache(const WeightsFlags& flags, std::string name) {
+// The hub cache is an emptyDir, and so lies on the disk that the kubelet watches.
+bool is_on_nodes_disk(const WeightsFlags& flags) {
+  struct stat files{};
+  struct stat hub{};
+  return ::stat(flags.files_dir.c_str(), &files) == 0 && ::stat(flags.hub_dir.c_str(), &hub) == 0 &&
+         files.st_dev == hub.st_dev;
+}
+
+adapter::CacheOptions weights_cache(const WeightsFlags& flags, unsigned keep_free_percent,
+                                    std::string name) {
   adapter::follow_cache_permissions(flags.files_dir);
   return {.root = weights_cache_root(flags),
           .bytes_max = flags.volume_bytes == 0 ? 0 : weights::room_in_volume(flags.volume_bytes),
-          .agent = std::move(name)};
+          .agent = std::move(name),
+          .keep_free_percent = keep_free_percent,
+          .floor_percent = is_on_nodes_disk(flags) ? keep_free_percent / 2 : 0};
 }
 
 }  // namespace
@@ -36,7 +48,7 @@ AgentWeights::AgentWeights(const Services& services, const AgentFlags& flags, st
       doors_(thread_.executor(), services.env, flags.log_level),
       secrets_(doors_.executor, *doors_.clock, services.env, flags.cluster),
       store_(doors_.services(), make_sources(doors_, flags.sources),
-             {.cache = weights_cache(flags.weights, std::move(name)),
+             {.cache = weights_cache(flags.weights, flags.cache.keep_free_percent, std::move(name)),
               .pool = source_pool_options(doors_, flags.sources, secrets_),
               .peers = peer_options(doors_, flags.auth, "base weights"),
               .other_cache = cache_root(flags.cache, services.env)}),

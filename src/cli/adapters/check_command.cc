@@ -13,6 +13,7 @@
 #include "base/system/process_doors.h"
 #include "cli/adapters/adapter_argument.h"
 #include "cli/adapters/adapter_world.h"
+#include "cli/adapters/check_model.h"
 #include "cli/framework/flags.h"
 #include "protocol/engines/engine_traits.h"
 #include "protocol/engines/engine_slots.h"
@@ -111,6 +112,12 @@ Async<> check(AdapterDoors* doors, const CheckFlags* flags,
   co_await store.stop();
   const bool is_json = flags->output == "json";
   if (!fetched) {
+    using enum Error::Kind;
+    const Error::Kind kind = fetched.error().kind;
+    if (!base && (kind == kInvalid || kind == kNotFound || !lora::parse_source_uri(flags->uri))) {
+      const std::optional<Result<>> checked = co_await check_base_model(doors, flags, terms);
+      if (checked) co_return *checked;
+    }
     if (is_json) fmt::print("{}\n", check_json(flags->uri, fetched.error()));
     co_return fail(fetched.error().kind, report_line(fetched.error().message));
   }

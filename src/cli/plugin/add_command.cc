@@ -163,7 +163,7 @@ Result<> validate_request(Session& session, const ui::NewModel& model) {
     if (!weights::is_repository_name(model.model_name.empty() ? model.name : model.model_name))
       return session.wrong_usage(
           "--model-name must be the engine's model argument: ORG/NAME or NAME");
-    if (const auto uri = lora::parse_source_uri(model.source.uri); !uri)
+    if (const auto uri = lora::parse_model_uri(model.source.uri); !uri)
       return session.wrong_usage("URI " + uri.error().message);
     if (!model.policy.empty() || model.replicas || model.max_replicas ||
         !model.source.interval.empty()) {

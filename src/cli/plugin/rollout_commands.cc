@@ -3,10 +3,13 @@
 
 #include <fmt/format.h>
 
+#include "base/document/json_fields.h"
 #include "base/text/timestamp.h"
 #include "cli/plugin/commands.h"
+#include "cli/plugin/observe.h"
 #include "cli/plugin/session.h"
 #include "cli/plugin/source_argument.h"
+#include "kinds/model/weights_pin.h"
 #include "protocol/lora/source_uri.h"
 #include "ui/rollout/edits.h"
 #include "ui/rollout/history.h"
@@ -122,7 +125,41 @@ class RolloutCommand {
                               std::move(request));
   }
 
+  // The deletion would wait for ever, and cannot be taken back. A workload of a graph that has just
+  // been deleted or edited gets a moment to follow.
+  Async<> refuse_if_used() {
+    constexpr int kTries = 4;
+    diagnosis::ClusterReader& reader = make_reader(session_);
+    const client::ListQuery query{
+        .ns = model_.metadata.ns, .label_selector = "", .field_selector = ""};
+    std::string user;
+    for (int tries = 0; tries < kTries; ++tries) {
+      if (tries > 0) co_await session_.clock().sleep_for(std::chrono::seconds(1));
+      user.clear();
+      for (const kube::ResourceType& type : kinds::kWeightsUsers) {
+        const auto visit = [&](const json::object& workload) {
+          if (!kinds::names_weights(workload, model_.metadata.name) ||
+              find_in(workload, "metadata.deletionTimestamp") != nullptr)
+            return;
+          const std::string_view graph =
+              text_in(object_at(workload, "metadata.labels"), kinds::kGraphDeploymentLabel);
+          user = graph.empty() ? fmt::format("{} {}", type.kind, text_at(workload, "metadata.name"))
+                               : fmt::format("graph {}", graph);
+        };
+        (void)co_await reader.scan(type, query,
+                                   visit);  // Without the permission, nothing is known.
+      }
+      if (user.empty()) co_return Result<>();
+    }
+    co_return fail(Error::Kind::kConflict,
+                   fmt::format("{} is not deleted, because {} starts from it: delete that first, "
+                               "or change its annotation dynamod.dev/weights",
+                               model_.metadata.name, user));
+  }
+
   Async<> remove() {
+    if (arguments_.is_on("--wait") && model_.metadata.has_finalizer(kinds::kWeightsFinalizer))
+      CO_CHECK(co_await refuse_if_used());
     if (arguments_.is_on("--dry-run")) co_return say(" deleted (dry run)");
     const Result<> removed =
         co_await client_.remove(model_, arguments_.is_on("--wait") ? timeout() : Duration::zero());

@@ -1,7 +1,8 @@
-// The annotation is
-// {"version":1,"spec":{...},"revision":...,"digest":...,"files":...,"sizeBytes":...}.
+// The annotation has the members of weights::encode_pin(), with `spec` and `version`. The version
+// is the number of the pin's rule, so that an operator that lacks the rule ignores it.
 #include "kinds/model/weights_pin.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
@@ -16,12 +17,6 @@
 #include "protocol/weights/pod_contract.h"
 
 namespace dynamod::kinds {
-
-namespace {
-
-constexpr std::int64_t kPinRecordVersion = 1;
-
-}  // namespace
 
 std::string PinnedSpec::hash() const {
   std::vector<std::string> parts{model_name, uri, verify ? "verify " + verify->public_key : "",
@@ -38,16 +33,37 @@ PinnedSpec pinned_spec(const DynamoModelSpec& spec) {
 }
 
 weights::Pin pin_of(const WeightsStatus& status) {
-  return {status.revision, status.digest, static_cast<std::uint64_t>(status.files),
-          static_cast<std::uint64_t>(status.size_bytes)};
+  return {status.revision,
+          status.digest,
+          static_cast<std::uint64_t>(status.files),
+          static_cast<std::uint64_t>(status.size_bytes),
+          {weights::rule_of(status.rule), status.names, status.left_out, status.missing}};
+}
+
+void put_pin(const weights::Pin& pin, WeightsStatus& status) {
+  status.revision = pin.revision;
+  status.digest = pin.digest;
+  status.files = static_cast<std::int32_t>(pin.files);
+  status.size_bytes = static_cast<std::int64_t>(pin.size_bytes);
+  status.rule = pin.selection == weights::Selection() ? 0 : std::to_underlying(pin.selection.rule);
+  status.names = pin.selection.names;
+  status.left_out = pin.selection.left_out;
+  status.missing = pin.selection.missing;
+}
+
+bool names_weights(const json::object& workload, std::string_view model) {
+  constexpr std::array kTemplates{"spec.template", "spec.leaderWorkerTemplate.workerTemplate",
+                                  "spec.leaderWorkerTemplate.leaderTemplate"};
+  return std::ranges::any_of(kTemplates, [&](const char* path) {
+    const json::object& annotations = object_at(object_at(workload, path), "metadata.annotations");
+    const auto references = weights::parse_references(text_in(annotations, weights::kAnnotation));
+    return references && std::ranges::count(*references, model, &weights::Reference::name) > 0;
+  });
 }
 
 std::string encode_pin_record(const PinRecord& record) {
-  json::object object{{"version", kPinRecordVersion},
-                      {"revision", record.pin.revision},
-                      {"digest", record.pin.digest},
-                      {"files", record.pin.files},
-                      {"sizeBytes", record.pin.size_bytes}};
+  json::object object = weights::encode_pin(record.pin);
+  object["version"] = std::to_underlying(record.pin.selection.rule);
   object["spec"] = kube::to_json(record.spec);
   return encode_json(object);
 }
@@ -58,11 +74,9 @@ std::optional<PinRecord> decode_pin_record(std::string_view text) {
   const json::object& object = value->get_object();
   std::vector<kube::Problem> problems;
   PinRecord record{kube::from_json<PinnedSpec>(object_in(object, "spec"), problems),
-                   {string_at(*value, "revision"), string_at(*value, "digest"),
-                    static_cast<std::uint64_t>(integer_in(object, "files")),
-                    static_cast<std::uint64_t>(integer_in(object, "sizeBytes"))}};
-  if (integer_in(object, "version") != kPinRecordVersion || !problems.empty() ||
-      !weights::is_valid(record.pin))
+                   weights::decode_pin(object)};
+  if (integer_in(object, "version") != std::to_underlying(record.pin.selection.rule) ||
+      !problems.empty() || !weights::is_valid(record.pin))
     return std::nullopt;
   return record;
 }
@@ -78,7 +92,7 @@ std::string weights_problem(const DynamoModelSpec& spec) {
     return "spec.source.uri must say where its files are";
   if (spec.source->uri.size() > kSourceUriMax)
     return fmt::format("spec.source.uri must have at most {} bytes", kSourceUriMax);
-  if (const auto parsed = lora::parse_source_uri(spec.source->uri); !parsed)
+  if (const auto parsed = lora::parse_model_uri(spec.source->uri); !parsed)
     return "spec.source.uri " + parsed.error().message;
   if (!weights::is_repository_name(spec.model_name))
     return "spec.modelName must be the engine's model argument, in the form ORGANISATION/NAME or "

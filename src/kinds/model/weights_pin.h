@@ -2,10 +2,12 @@
 // backup and a restore. Pure.
 #pragma once
 
+#include <array>
 #include <optional>
 #include <string>
 
 #include "kinds/model/dynamo_model.h"
+#include "kube/documents.h"
 #include "kube/validation.h"
 #include "protocol/weights/orders.h"
 
@@ -42,6 +44,14 @@ struct PinRecord {
 
 [[nodiscard]] PinnedSpec pinned_spec(const DynamoModelSpec& spec);
 [[nodiscard]] weights::Pin pin_of(const WeightsStatus& status);
+void put_pin(const weights::Pin& pin, WeightsStatus& status);
+
+// A workload of these kinds keeps a model from being deleted while its pod template names it.
+inline constexpr std::array kWeightsUsers{
+    kube::kDeployments, kube::ResourceType{"apps", "v1", "statefulsets", "StatefulSet"},
+    kube::ResourceType{"leaderworkerset.x-k8s.io", "v1", "leaderworkersets", "LeaderWorkerSet"}};
+
+[[nodiscard]] bool names_weights(const json::object& workload, std::string_view model);
 
 [[nodiscard]] std::string encode_pin_record(const PinRecord& record);
 // Nothing for other text, and for another version of the format.

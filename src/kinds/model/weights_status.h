@@ -49,6 +49,11 @@ struct WeightsStatus {
   std::int32_t ready_workers = 0;
   std::int32_t total_workers = 0;
   std::vector<WeightsWorker> workers = {};
+  std::int32_t rule = 0;  // These four are the members of weights::Selection.
+  std::vector<std::string> names = {};
+  std::vector<std::string> left_out = {};
+  std::vector<std::string> missing = {};
+  std::string warning = {};
 
   [[nodiscard]] bool is_pinned() const { return !revision.empty(); }
 
@@ -60,7 +65,14 @@ struct WeightsStatus {
           "The content that every worker starts from. It is set when each file's SHA-256 is "
           "known, at the latest before the first engine starts.");
     field("files", &WeightsStatus::files, kube::kOptional, "How many files the model has.");
+    field("leftOut", &WeightsStatus::left_out, kube::kOptional,
+          "The source's other weights, which workers do not get. A set of shards is shown as one "
+          "pattern.");
     field("message", &WeightsStatus::message, kube::kOptional, "The details of the reason.");
+    field("missing", &WeightsStatus::missing, kube::kOptional,
+          "The files that an older rule has left out, and that a new object would get.");
+    field("names", &WeightsStatus::names, kube::kOptional,
+          "The pinned files, apart from the shards that their index lists.");
     field("readyWorkers", &WeightsStatus::ready_workers, kube::kOptional,
           "How many pods have verified all files.");
     field("reason", &WeightsStatus::reason, kube::kOptional,
@@ -69,11 +81,15 @@ struct WeightsStatus {
     field("revision", &WeightsStatus::revision, kube::kOptional,
           "The pinned revision: the hub's commit, the manifest's digest, or a hash of the "
           "source's file list.");
+    field("rule", &WeightsStatus::rule, kube::kOptional,
+          "The version of the rule that has chosen the files. Without it, the version is 1.");
     field("sizeBytes", &WeightsStatus::size_bytes, kube::kOptional, "The size of all files.");
     field("sourceHash", &WeightsStatus::source_hash, kube::kOptional,
           "A hash of the fields of the spec that were pinned.");
     field("totalWorkers", &WeightsStatus::total_workers, kube::kOptional,
           "How many pods name the model.");
+    field("warning", &WeightsStatus::warning, kube::kOptional,
+          "Names a worker that has the files, and whose disk is nearly full.");
     field("workers", &WeightsStatus::workers, kube::kOptional,
           "Up to 32 of the pods that lack files, those with a failure first.");
   }

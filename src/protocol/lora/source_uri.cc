@@ -303,6 +303,15 @@ Result<SourceUri> parse_source_uri(std::string_view text) {
   return advice.empty() ? uri : invalid(uri.error().message + "; " + advice);
 }
 
+Result<SourceUri> parse_model_uri(std::string_view text) {
+  using enum SourceScheme;
+  Result<SourceUri> below = parse_as_written(std::string(text) + (text.ends_with('/') ? "x" : "/x"));
+  const bool is_top = below && below->path == "x" && (below->scheme == kS3 || below->scheme == kGs || below->scheme == kAz);
+  if (!is_top) return parse_source_uri(text);
+  below->path.clear();
+  return below;
+}
+
 std::string source_uri_advice(std::string_view text) {
   if (text.size() > kAdvisedUriMax) return "";
   const Respelling other = respell_source(text);

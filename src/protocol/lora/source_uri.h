@@ -33,6 +33,8 @@ struct SourceUri {
 // Error kInvalid. The message completes "spec.source.uri: ..." and ends with source_uri_advice(),
 // if there is any. It has no other part of the URI.
 [[nodiscard]] Result<SourceUri> parse_source_uri(std::string_view text);
+// A base model may also be at the top of its bucket. Its path is then empty.
+[[nodiscard]] Result<SourceUri> parse_model_uri(std::string_view text);
 
 // "write hf://org/model instead" for a browser's URL, another tool's spelling, or the name of one
 // of an adapter's files; else "". The text may be a valid URI. The advice has no user info or query.

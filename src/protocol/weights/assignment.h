@@ -6,11 +6,13 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <span>
+#include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/system/clock.h"
 #include "protocol/weights/orders.h"
 
 namespace dynamod::weights {
@@ -20,20 +22,72 @@ namespace dynamod::weights {
 inline constexpr std::uint64_t kClaimedBytesMax = std::uint64_t{4} << 30;
 inline constexpr std::size_t kClaimedFilesMin = 6;
 
-// Another worker that can exchange files with this one.
-struct Peer {
-  std::string_view address;
-  std::string_view files;  // as in Report, with the claims of an order that is on its way
+// Judges whether a worker reads its files so slowly that others should not wait for it.
+class ReaderPace {
+ public:
+  void observe(const Report& report, SteadyTime now);
+
+  // Returns the bytes a second of its last period of reading, or 0 if there was none.
+  [[nodiscard]] double rate() const { return rate_; }
+
+  // `best_rate` is that of the fleet's fastest reader.
+  [[nodiscard]] bool is_behind(double best_rate) const;
+
+ private:
+  std::optional<SteadyTime> since_;
+  std::uint64_t bytes_ = 0;
+  double rate_ = 0;
+  bool is_far_from_done_ = false;
+  bool has_failed_ = false;
 };
 
-// `report` is the worker's own, and `seed` spreads different workers over the peers.
-[[nodiscard]] Origins assign_files(const Report& report, std::span<const Peer> peers,
-                                   std::uint64_t seed);
+// Knows who has and who reads each file, among workers that can exchange the same files. A call
+// takes a step for each file, however many workers there are. Only a holder's loss takes more.
+class FileBoard {
+ public:
+  explicit FileBoard(std::size_t files) : supplies_(files) {}
 
-// The addresses of a few peers that have every file.
-[[nodiscard]] std::vector<std::string> choose_holders(const Report& report,
-                                                      std::span<const Peer> peers,
-                                                      std::uint64_t seed);
+  // `files` are as in Report, with the claims of an order that is on its way. A worker with another
+  // number of files, such as none, is removed.
+  void set(const std::string& address, std::string_view files, bool is_behind = false);
+
+  [[nodiscard]] bool empty() const { return workers_.empty(); }
+
+  // `report` is that of the worker at `address`, and `seed` spreads workers over the holders.
+  [[nodiscard]] Origins assign(const std::string& address, const Report& report,
+                               std::uint64_t seed) const;
+  // Returns the addresses of a few other workers that have every file.
+  [[nodiscard]] std::vector<std::string> holders(const std::string& address, const Report& report,
+                                                 std::uint64_t seed) const;
+
+ private:
+  struct Worker {
+    std::string address;
+    std::string files;
+    bool is_behind = false;
+  };
+
+  using Workers = std::vector<const Worker*>;
+
+  struct Claims {
+    int timely = 0;
+    int behind = 0;
+
+    void add(char state, bool is_behind, int count);
+  };
+
+  struct Supply {
+    Workers holders;
+    Claims claims;
+  };
+
+  // Returns the worker itself, and those that it cannot reach.
+  [[nodiscard]] Workers useless_to(const std::string& address, const Report& report) const;
+
+  std::map<std::string, Worker> workers_;
+  std::vector<Supply> supplies_;
+  Workers complete_;
+};
 
 // Marks in `files` what `origins` assign to the source.
 void note_claims(const Origins& origins, std::string& files);

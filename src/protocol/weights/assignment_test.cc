@@ -14,6 +14,23 @@ Report worker_with(std::string files, std::vector<BadPeer> bad_peers = {}) {
   return report;
 }
 
+struct Peer {
+  std::string address;
+  std::string files;
+  bool is_behind = false;
+};
+
+FileBoard board_of(std::size_t files, const std::vector<Peer>& peers) {
+  FileBoard board(files);
+  for (const Peer& peer : peers) board.set(peer.address, peer.files, peer.is_behind);
+  return board;
+}
+
+Origins assign_files(const Report& report, std::vector<Peer> peers, std::uint64_t seed) {
+  peers.push_back({"self", report.files});
+  return board_of(report.files.size(), peers).assign("self", report, seed);
+}
+
 std::string origins_of(const Report& report, const std::vector<Peer>& peers) {
   const Origins origins = assign_files(report, peers, 0);
   std::string text;
@@ -40,6 +57,13 @@ TEST(AssignFiles, FollowsTheTable) {
       {"it waits for a peer's copy", worker_with(".."), {{"a", "cc"}}, "--"},
       {"it keeps its claims", worker_with("rr.."), {{"a", "r..."}}, "SS--"},
       {"a holder replaces a claim", worker_with("r."), {{"a", "vv"}}, "aa"},
+      {"an idle worker takes over", worker_with("...."), {{"a", "rrrr", true}}, "--SS"},
+      {"a busy one does not", worker_with("r..."), {{"a", ".rrr", true}}, "S---"},
+      {"a slow source gets no third reader",
+       worker_with("."),
+       {{"a", "r", true}, {"b", "r", true}},
+       "-"},
+      {"a worker that has left counts no more", worker_with(".."), {{"a", "vr"}, {"a", ""}}, "SS"},
       {"holders take turns", worker_with("...."), {{"a", "vvvv"}, {"b", "vvvv"}}, "abab"},
       {"an unreachable peer neither holds nor claims",
        worker_with("..", {{"a"}}),
@@ -91,12 +115,30 @@ TEST(AssignFiles, SharesTheConcurrentReadsAmongColdWorkers) {
   };
   EXPECT_EQ(reads({{"a", "vv"}}), 4U);
   EXPECT_EQ(reads({{"a", "v."}}), 2U);
-  EXPECT_EQ(reads(std::vector<Peer>(7, {"a", ".."})), 1U);
+  EXPECT_EQ(reads({{"a", ".."}, {"b", ".."}, {"c", ".."}, {"d", ".."}}), 1U);
 }
 
 TEST(ChooseHolders, NamesOnlyReachablePeersWithEveryFile) {
   const std::vector<Peer> peers = {{"a", "vv"}, {"b", "v."}, {"c", "vv"}, {"d", ""}, {"e", "vv"}};
-  EXPECT_THAT(choose_holders(worker_with("", {{"c"}}), peers, 1), ::testing::ElementsAre("e", "a"));
+  EXPECT_THAT(board_of(2, peers).holders("self", worker_with("", {{"c"}}), 1),
+              ::testing::ElementsAre("e", "a"));
+}
+
+TEST(ReaderPace, IsBehindOnlyIfItIsSlowAndFarFromDone) {
+  const auto is_behind = [](std::uint64_t size_mb, std::uint64_t mb_in_10_s, double best_rate) {
+    Report report = worker_with("r");
+    report.found.size_bytes = size_mb * 1'000'000;
+    ReaderPace pace;
+    pace.observe(report, SteadyTime());
+    EXPECT_FALSE(pace.is_behind(best_rate));
+    report.done_bytes = report.source_bytes = mb_in_10_s * 1'000'000;
+    pace.observe(report, SteadyTime() + std::chrono::seconds(10));
+    return pace.is_behind(best_rate);
+  };
+  EXPECT_TRUE(is_behind(5000, 1, 0));
+  EXPECT_TRUE(is_behind(5000, 100, 1e8));
+  EXPECT_FALSE(is_behind(5000, 100, 2e7));
+  EXPECT_FALSE(is_behind(200, 100, 1e8));
 }
 
 }  // namespace

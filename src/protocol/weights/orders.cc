@@ -44,16 +44,17 @@ json::array array_of(const std::vector<std::string>& texts) {
   return array;
 }
 
-json::object encode_pin(const Pin& pin) {
-  return {{"revision", pin.revision},
-          {"digest", pin.digest},
-          {"files", pin.files},
-          {"sizeBytes", pin.size_bytes}};
+bool fits(const std::vector<std::string>& names, std::size_t count_max) {
+  std::size_t bytes = 0;
+  for (const std::string& name : names) {
+    if (name.size() > kFileNameBytesMax) return false;
+    bytes += name.size();
+  }
+  return names.size() <= count_max && bytes <= kNamesBytesMax;
 }
 
 Result<Pin> parse_pin(const json::object& object) {
-  Pin pin{std::string(text_in(object, "revision")), std::string(text_in(object, "digest")),
-          count_in(object, "files"), count_in(object, "sizeBytes")};
+  Pin pin = decode_pin(object);
   if (pin == Pin() || is_valid(pin)) return pin;
   return malformed("its revision, digest or size is invalid");
 }
@@ -87,6 +88,28 @@ std::optional<Reason> parse_reason(std::string_view word) {
   return static_cast<Reason>(found - kReasonWords.begin());
 }
 
+json::object encode_pin(const Pin& pin) {
+  json::object object{{"revision", pin.revision},
+                      {"digest", pin.digest},
+                      {"files", pin.files},
+                      {"sizeBytes", pin.size_bytes}};
+  if (pin.selection == Selection()) return object;
+  object["rule"] = std::to_underlying(pin.selection.rule);
+  object["names"] = array_of(pin.selection.names);
+  object["leftOut"] = array_of(pin.selection.left_out);
+  object["missing"] = array_of(pin.selection.missing);
+  return object;
+}
+
+Pin decode_pin(const json::object& object) {
+  return {std::string(text_in(object, "revision")),
+          std::string(text_in(object, "digest")),
+          static_cast<std::uint64_t>(integer_in(object, "files")),
+          static_cast<std::uint64_t>(integer_in(object, "sizeBytes")),
+          {rule_of(integer_in(object, "rule")), texts_in(object, "names"),
+           texts_in(object, "leftOut"), texts_in(object, "missing")}};
+}
+
 bool is_valid(const Pin& pin) {
   const auto is_allowed = [](char c) {
     return is_alphanumeric(c) || std::string_view("-_.:").contains(c);
@@ -94,7 +117,8 @@ bool is_valid(const Pin& pin) {
   return !pin.revision.empty() && pin.revision.size() <= kRevisionBytesMax &&
          is_alphanumeric(pin.revision.front()) && std::ranges::all_of(pin.revision, is_allowed) &&
          (pin.digest.empty() || lora::is_content_digest(pin.digest)) && pin.files <= kFilesMax &&
-         pin.size_bytes <= kModelBytesMax;
+         pin.size_bytes <= kModelBytesMax && fits(pin.selection.names, kFilesMax) &&
+         fits(pin.selection.left_out, kLeftOutMax) && fits(pin.selection.missing, kLeftOutMax);
 }
 
 std::string encode_order(const Order& order) {
@@ -111,7 +135,15 @@ std::string encode_order(const Order& order) {
                       {"isPinned", order.is_pinned},
                       {"isServed", order.is_served},
                       {"allowsCode", order.allows_code},
-                      {"retry", order.retry}};
+                      {"retry", order.retry},
+                      {"rule", std::to_underlying(order.rule)},
+                      {"mayLackWeights", !order.needs.weights},
+                      {"needsTokenizer", order.needs.tokenizer},
+                      {"layout", std::to_underlying(order.needs.layout)},
+                      {"namedDigest", order.named_digest},
+                      {"resolveAfterSeconds", order.resolve_after_seconds},
+                      {"pod", order.pod}};
+  object["endedPods"] = array_of(order.ended_pods);
   object["include"] = array_of(order.include);
   object["terms"] = lora::encode_source_terms(order.terms);
   object["pin"] = encode_pin(order.pin);
@@ -141,6 +173,15 @@ Result<Order> parse_order(std::string_view text) {
   order.retry = member("retry");
   order.holders = texts_in(object, "holders");
   TRY(order.origins, parse_origins(object_in(object, "origins")));
+  order.rule = rule_of(integer_in(object, "rule"));
+  order.needs = {!true_in(object, "mayLackWeights"), true_in(object, "needsTokenizer")};
+  if (const auto layout = count_in(object, "layout");
+      layout <= std::to_underlying(Layout::kMistral))
+    order.needs.layout = static_cast<Layout>(layout);
+  order.named_digest = member("namedDigest");
+  order.resolve_after_seconds = static_cast<std::uint32_t>(count_in(object, "resolveAfterSeconds"));
+  order.pod = member("pod");
+  order.ended_pods = texts_in(object, "endedPods");
   if (order.uid.empty() || order.uri.empty() || !is_repository_name(order.model_name) ||
       order.include.size() > kIncludesMax || (order.is_pinned && order.pin.revision.empty())) {
     return malformed("it needs a uid, a uri, a repository's name, and a revision if it is pinned");
@@ -159,7 +200,10 @@ std::string encode_report(const Report& report) {
                       {"canCopy", report.can_copy},
                       {"doneBytes", report.done_bytes},
                       {"sourceBytes", report.source_bytes},
-                      {"peerBytes", report.peer_bytes}};
+                      {"peerBytes", report.peer_bytes},
+                      {"rule", std::to_underlying(report.rule)},
+                      {"warning", report.warning}};
+  object["silentPods"] = array_of(report.silent_pods);
   object["found"] = encode_pin(report.found);
   json::array& bad_peers = make_array(object, "badPeers");
   for (const BadPeer& peer : report.bad_peers)
@@ -181,7 +225,10 @@ Result<Report> parse_report(std::string_view text) {
                 .can_copy = true_in(object, "canCopy"),
                 .done_bytes = count_in(object, "doneBytes"),
                 .source_bytes = count_in(object, "sourceBytes"),
-                .peer_bytes = count_in(object, "peerBytes")};
+                .peer_bytes = count_in(object, "peerBytes"),
+                .rule = rule_of(integer_in(object, "rule")),
+                .silent_pods = texts_in(object, "silentPods"),
+                .warning = lora::worker_text(text_in(object, "warning"))};
   TRY(report.found, parse_pin(object_in(object, "found")));
   if (!report.held.empty() && !lora::is_content_digest(report.held))
     return malformed("what it holds is no digest");

@@ -13,8 +13,10 @@
 #include <string_view>
 #include <vector>
 
+#include "base/document/json.h"
 #include "base/result.h"
 #include "protocol/lora/source_terms.h"
+#include "protocol/weights/selection.h"
 
 namespace dynamod::weights {
 
@@ -70,6 +72,7 @@ struct Pin {
   std::string digest = {};  // "sha256:<hex>"; "" until every file's SHA-256 is known
   std::uint64_t files = 0;
   std::uint64_t size_bytes = 0;
+  Selection selection = {};
 
   friend bool operator==(const Pin&, const Pin&) = default;
 };
@@ -108,6 +111,14 @@ struct Order {
   std::string retry = {};                 // a new value ends the pause after a failure
   std::vector<std::string> holders = {};  // a few peers that have all files
   Origins origins = {};
+  // Agents of release 0.3.0 ignore the rest.
+  Rule rule = Rule::kKnownFiles;  // It applies until there is a pin.
+  Needs needs = {};
+  std::string named_digest = {};  // Some workload names this digest, which may be of either rule.
+  // Checking a source takes requests for each shard, so most workers wait for another to do it.
+  std::uint32_t resolve_after_seconds = 0;
+  std::string pod = {};                      // This is the worker's NAMESPACE/NAME/UID.
+  std::vector<std::string> ended_pods = {};  // These are among Report::silent_pods.
 
   friend bool operator==(const Order&, const Order&) = default;
 };
@@ -142,6 +153,10 @@ struct Report {
   std::uint64_t done_bytes = 0;
   std::uint64_t source_bytes = 0;
   std::uint64_t peer_bytes = 0;
+  Rule rule = Rule::kKnownFiles;  // This is the newest that the agent knows.
+  // These other pods hold files on its volume, and their agents show no sign of life.
+  std::vector<std::string> silent_pods = {};
+  std::string warning = {};
 
   friend bool operator==(const Report&, const Report&) = default;
 };
@@ -151,6 +166,10 @@ struct Report {
 [[nodiscard]] Result<Order> parse_order(std::string_view text);
 [[nodiscard]] std::string encode_report(const Report& report);
 [[nodiscard]] Result<Report> parse_report(std::string_view text);
+
+// The pin's annotation has the same members. The result of decoding may be invalid.
+[[nodiscard]] json::object encode_pin(const Pin& pin);
+[[nodiscard]] Pin decode_pin(const json::object& object);
 
 // Whether a revision and a digest can go into a status, an annotation and a path.
 [[nodiscard]] bool is_valid(const Pin& pin);

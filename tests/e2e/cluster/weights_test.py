@@ -519,3 +519,18 @@ def test_a_follower_gets_the_weights_too(team, namespace):
     assert team.source.sent_bytes <= 1.1 * SIZE
     eventually(lambda: team.weights().get("readyWorkers") == RANKS, "the count of workers")
     check_network_policies(team, namespace)
+
+
+def test_eight_gigabytes_arrive_within_the_agents_memory_limit(team):
+    large = sharded_model(3, shards=32, shard_bytes=250_000_000)
+    team.source.publish("first", large)
+    graph = team.graph(size="8Gi")
+    resources = {"limits": {"memory": "1Gi"}, "requests": {"memory": "64Mi"}}
+    graph["spec"]["components"][0]["podTemplate"]["spec"]["containers"][0]["resources"] = resources
+    team.create(in_bucket(), graph)
+    for tenth in range(1, 11):
+        eventually(lambda tenth=tenth: team.source.sent_bytes >= size_of(large) * tenth // 10, "a further tenth")
+    [pod] = team.wait_for_engines(1, large).values()
+    [limit] = [one["resources"]["limits"]["memory"] for one in pod["spec"]["initContainers"] if one["name"] == AGENT]
+    print("the agent's memory limit is", limit)
+    assert container(pod, AGENT)["restartCount"] == 0

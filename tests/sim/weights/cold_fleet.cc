@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "adapter/weights/weights_fixture.h"
 #include "base/document/json_fields.h"
 #include "kube/decode.h"
 
@@ -28,7 +29,12 @@ Async<http::Response> SlowBucket::send(Url peer, http::Request request, http::Se
   co_await loop_.sleep_for(
       Duration(loop_.rng().between(0, static_cast<std::uint64_t>(latency_max.count()))));
   if (status != 200) co_return http::text_response(status, "");
-  const bool is_read = request.method == "GET" && request.path().ends_with(".safetensors");
+  // The check before the pin reads only the start of each file, which has less than 100 bytes.
+  const std::string range = request.headers.get("Range");
+  const bool is_header =
+      range.starts_with("bytes=0-") && range != "bytes=0-" && std::stoul(range.substr(8)) < 100;
+  const bool is_read =
+      !is_header && request.method == "GET" && request.path().ends_with(".safetensors");
   if (is_read && !damaged.empty() && request.path().ends_with(damaged))
     web.faults.push_back({adapter::WebFault::Kind::kDamage});
   CO_TRY(http::Response response,
@@ -40,11 +46,13 @@ Async<http::Response> SlowBucket::send(Url peer, http::Request request, http::Se
 }
 
 std::map<std::string, std::string> SlowBucket::upload(const std::string& prefix, char content) {
-  std::map<std::string, std::string> model{{"config.json", "{}"}, {"tokenizer.json", ""}};
+  std::map<std::string, std::string> model{
+      {"config.json", "{}"}, {"tokenizer.json", "{}"}, {"merges.txt", ""}};
   json::object shards;
   for (std::size_t i = 0; i < kShards; ++i) {
     const std::string name = fmt::format("{}model-{:02}.safetensors", i % 7 == 6 ? "more/" : "", i);
-    model[name] = std::to_string(i) + std::string(500 + (i * 150), content);
+    model[name] =
+        adapter::shard_with(fmt::format("layer.{}", i), std::string(500 + (i * 150), content));
     shards[fmt::format("layer.{}", i)] = name;
   }
   model["model.safetensors.index.json"] =

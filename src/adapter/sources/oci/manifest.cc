@@ -180,6 +180,10 @@ Result<Snapshot> file_layers(const std::string& place, const OciManifest& manife
     const bool is_file = layer.packing == OciLayer::Packing::kFile && !layer.path.empty();
     const ArchiveEntry entry = entry_at(0, layer.path);
     if (is_file) snapshot.files.push_back(blob_of(layer, entry.directory + entry.name));
+    if (!is_file) {
+      const std::string name = layer.path.empty() ? "sha256:" + layer.sha256 : layer.path;
+      snapshot.files.push_back({.name = name + std::string(kPackedMark)});
+    }
     has_archives = has_archives || !is_file;
     has_weights = has_weights || (is_file && entry.name.ends_with(".safetensors"));
   }

@@ -61,7 +61,7 @@ std::optional<std::uint64_t> elements_of(const std::vector<std::uint64_t>& shape
   return count;
 }
 
-Result<Tensor> read_tensor(std::string_view name, const json::value& value) {
+Result<Tensor> read_tensor(std::string_view name, const json::value& value, Dtypes dtypes) {
   const auto wrong = [name](std::string_view why) {
     return malformed(fmt::format("tensor {}: {}", name, why));
   };
@@ -69,7 +69,8 @@ Result<Tensor> read_tensor(std::string_view name, const json::value& value) {
   const json::object& object = value.get_object();
   Tensor tensor{.name = std::string(name), .dtype = std::string(text_in(object, "dtype"))};
   const unsigned bits = dtype_bits(tensor.dtype);
-  if (bits == 0) return wrong(fmt::format("unknown dtype \"{}\"", tensor.dtype));
+  if (bits == 0 && dtypes == Dtypes::kKnown)
+    return wrong(fmt::format("unknown dtype \"{}\"", tensor.dtype));
   const json::array& shape = array_in(object, "shape");
   if (shape.size() > kDimensionsMax) {
     return wrong(
@@ -88,7 +89,7 @@ Result<Tensor> read_tensor(std::string_view name, const json::value& value) {
   const auto elements = elements_of(tensor.shape);
   if (!elements) return wrong("its shape is larger than any file");
   tensor.offset = *begin;
-  tensor.size_bytes = *elements * bits / 8;
+  tensor.size_bytes = bits == 0 ? std::min(*end - *begin, kSizeMax / kTensorsMax) : *elements * bits / 8;
   if (tensor.size_bytes != *end - *begin || *elements * bits % 8 != 0) {
     return wrong(fmt::format("shape and dtype take {} bytes, its data_offsets {}",
                              tensor.size_bytes, *end - *begin));
@@ -122,7 +123,7 @@ bool is_metadata(std::string_view member) {
   return member.substr(start).starts_with(R"("__metadata__")");
 }
 
-Result<> add_tensors(const json::object& members, std::size_t tensors_max,
+Result<> add_tensors(const json::object& members, std::size_t tensors_max, Dtypes dtypes,
                      std::vector<Tensor>& tensors) {
   for (const auto& member : members) {
     if (member.key() == "__metadata__") continue;
@@ -130,13 +131,13 @@ Result<> add_tensors(const json::object& members, std::size_t tensors_max,
       return malformed(fmt::format("it has more than {} tensors, which is dynamod's limit: train "
                                    "fewer modules, or save the experts fused", tensors_max));
     }
-    TRY(Tensor tensor, read_tensor(member.key(), member.value()));
+    TRY(Tensor tensor, read_tensor(member.key(), member.value(), dtypes));
     tensors.push_back(std::move(tensor));
   }
   return {};
 }
 
-Result<std::vector<Tensor>> read_header(std::string_view text, std::size_t tensors_max) {
+Result<std::vector<Tensor>> read_header(std::string_view text, std::size_t tensors_max, Dtypes dtypes) {
   std::vector<Tensor> tensors;
   // Growing would briefly double the memory, and unused pages cost none.
   if (text.size() > kLargeHeaderBytes)
@@ -167,7 +168,7 @@ Result<std::vector<Tensor>> read_header(std::string_view text, std::size_t tenso
     if (!decoded->is_object() || (decoded->get_object().empty() && !is_whole)) {
       return malformed("the safetensors header is no JSON object");
     }
-    CHECK_OK(add_tensors(decoded->get_object(), tensors_max, tensors));
+    CHECK_OK(add_tensors(decoded->get_object(), tensors_max, dtypes, tensors));
     if (is_last) return tensors;
     from = comma + 1;
   }
@@ -216,8 +217,8 @@ Result<std::uint64_t> safetensors_header_size(std::string_view prefix, std::uint
 
 Result<std::vector<Tensor>> parse_safetensors_header(std::string_view header,
                                                      std::uint64_t data_size,
-                                                     std::size_t tensors_max) {
-  TRY(std::vector<Tensor> tensors, read_header(header, tensors_max));
+                                                     std::size_t tensors_max, Dtypes dtypes) {
+  TRY(std::vector<Tensor> tensors, read_header(header, tensors_max, dtypes));
   CHECK_OK(check_unique(tensors));
   std::vector<std::size_t> order(tensors.size());
   std::iota(order.begin(), order.end(), 0);

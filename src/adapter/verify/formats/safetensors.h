@@ -22,6 +22,9 @@ inline constexpr std::uint64_t kLargeHeaderBytes = std::uint64_t{16} << 20;
 
 enum class Values : std::uint8_t { kFinite, kZero, kNotFinite };
 
+// Base models take up new types of numbers before dynamod knows them.
+enum class Dtypes : std::uint8_t { kKnown, kAny };
+
 struct Tensor {
   std::string name;
   std::string dtype;  // "BF16"
@@ -39,7 +42,8 @@ struct Tensor {
 // The tensors, as the header names them. Error kInvalid for gaps, overlaps, sizes that do not fit
 // the shape, and data that ends before or after the `data_size` bytes behind the header.
 [[nodiscard]] Result<std::vector<Tensor>> parse_safetensors_header(
-    std::string_view header, std::uint64_t data_size, std::size_t tensors_max = kTensorsMax);
+    std::string_view header, std::uint64_t data_size, std::size_t tensors_max = kTensorsMax,
+    Dtypes dtypes = Dtypes::kKnown);
 
 // "F32" is 32; 0 for a type that is not known.
 [[nodiscard]] unsigned dtype_bits(std::string_view dtype);

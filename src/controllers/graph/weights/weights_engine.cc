@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include "base/document/json_fields.h"
+#include "controllers/graph/injection/agent_resources.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/pod_parts.h"
 #include "controllers/graph/weights/weights_choice.h"
@@ -84,6 +85,30 @@ std::string repositories_warning(const engines::HubFlags& flags, const std::stri
       fmt::join(naming, " and "), weights::kAnnotation);
 }
 
+// Larger defaults could make pods unschedulable that fit today.
+void warn_of_agent_limits(json::object pod_spec, const json::object& engine,
+                          std::vector<std::string>& warnings) {
+  constexpr std::int64_t kLargeEngineCpus = 4;
+  const json::object* own = find_agent(pod_spec);
+  if (own != nullptr && own->contains("resources")) return;
+  const json::object resources = agent_resources(pod_spec, engine, AgentRole::kCarrier);
+  if (positive_quantity(resources, "limits.cpu") == 1 &&
+      positive_quantity(engine, "resources.limits.cpu") >= kLargeEngineCpus) {
+    warnings.emplace_back(
+        "in this Guaranteed pod the agent has less than one CPU, so 100 GB of weights take at "
+        "least five minutes: "
+        "give the container dynamod-agent a resources.limits.cpu of 4, with the same request");
+  }
+  const json::object* volume = named(array_in(pod_spec, "volumes"), weights::kFilesVolume);
+  if (volume != nullptr && text_at(*volume, "emptyDir.medium") == "Memory" &&
+      positive_quantity(resources, "limits.memory")) {
+    warnings.emplace_back(
+        "weights in memory count against the agent's memory limit, which leaves them 256Mi: "
+        "give the container dynamod-agent a resources.limits.memory of the model's size plus "
+        "512Mi");
+  }
+}
+
 }  // namespace
 
 EngineModel engine_model_of(const kinds::Component& component, std::string_view framework) {
@@ -151,6 +176,14 @@ std::vector<std::string> weights_warnings(const kinds::Component& component,
         "it names that revision",
         flag.name));
   }
+  for (const engines::HubFlag& flag : flags.adapters) {
+    if (!flag.value.contains('/') || !weights::is_repository_name(flag.value)) continue;
+    warnings.push_back(
+        fmt::format("its engine is offline, and cannot download {} ({}): declare that adapter as a "
+                    "DynamoModel instead",
+                    flag.value, flag.name));
+  }
+  warn_of_agent_limits(kinds::template_spec(component.pod_template), main, warnings);
   if (loses_served_name(component, line)) {
     warnings.push_back(fmt::format(
         "offline, vLLM labels its metrics with a path in place of the model's name: give it {}, "

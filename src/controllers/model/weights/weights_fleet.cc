@@ -9,7 +9,6 @@
 #include "base/with_timeout.h"
 #include "kinds/worker/worker_port.h"
 #include "protocol/lora/worker_text.h"
-#include "protocol/weights/assignment.h"
 
 namespace dynamod::controllers::model {
 
@@ -22,6 +21,8 @@ constexpr Duration kOrderPauseInTrouble = std::chrono::seconds(1);
 // To a worker that has them, with and without others that may copy from it.
 constexpr Duration kOrderPauseOfHolder = std::chrono::seconds(3);
 constexpr Duration kOrderPauseAtRest = std::chrono::seconds(30);
+constexpr std::uint32_t kResolveStepSeconds = 3;
+constexpr std::uint32_t kResolveDelaySecondsMax = 30;
 
 bool has_files(const WeightsFleet::Member& member) {
   return member.view.report && member.view.report->reason == weights::Reason::kVerified;
@@ -64,11 +65,13 @@ void WeightsFleet::set_pods(const std::vector<std::shared_ptr<const kube::Pod>>&
                             std::optional<std::uint16_t> port) {
   std::set<std::string> uids;
   for (const auto& pod : pods) uids.insert(pod->metadata.uid);
-  std::erase_if(members_, [&uids](const auto& entry) {
+  std::erase_if(members_, [&](const auto& entry) {
     Member& member = *entry.second;
     member.is_gone = !uids.contains(member.pod->metadata.uid);
-    if (member.is_gone) wake(member);
-    return member.is_gone;
+    if (!member.is_gone) return false;
+    post(member, "");
+    wake(member);
+    return true;
   });
   for (const auto& pod : pods) {
     std::shared_ptr<Member>& member = members_[pod->metadata.name];
@@ -85,6 +88,7 @@ void WeightsFleet::set_pods(const std::vector<std::shared_ptr<const kube::Pod>>&
                             .host = pod->status.pod_ip,
                             .port = kinds::worker_port_of(*pod, port),
                             .target = "/"};
+      if (member->origin != member->address->origin()) post(*member, "");
       member->origin = member->address->origin();
       member->heard_at = services_.clock.now();
       wake(*member);
@@ -92,6 +96,7 @@ void WeightsFleet::set_pods(const std::vector<std::shared_ptr<const kube::Pod>>&
     if (!member->address) member->view.contact.message = kube::unready_text(*pod);
     member->pod = pod;
   }
+  count_members();
 }
 
 void WeightsFleet::set_plan(const WeightsPlan& plan) {
@@ -103,9 +108,35 @@ void WeightsFleet::set_plan(const WeightsPlan& plan) {
   }
 }
 
-bool WeightsFleet::has_asked_all() const {
-  return std::ranges::all_of(
-      members_, [](const auto& entry) { return !entry.second->address || entry.second->is_asked; });
+void WeightsFleet::count_members() {
+  starting_ = 0;
+  best_rate_ = 0;
+  has_asked_all_ = true;
+  std::uint32_t callable = 0;
+  for (const auto& [name, member] : members_) {
+    starting_ += has_files(*member) ? 0 : 1;
+    best_rate_ = std::max(best_rate_, member->pace.rate());
+    has_asked_all_ &= !member->address || member->is_asked;
+    member->rank = member->address ? callable++ : callable;
+  }
+}
+
+void WeightsFleet::post(Member& member, std::string files) {
+  member.files = std::move(files);
+  const std::optional<weights::Report>& report = member.view.report;
+  std::optional<BoardKey> key;
+  if (!member.is_gone && report && report->can_copy && !member.files.empty())
+    key.emplace(member.pod->spec.service_account_name, report->uid, member.files.size());
+  const auto before =
+      member.board && member.board != key ? boards_.find(*member.board) : boards_.end();
+  if (before != boards_.end()) {
+    before->second.set(member.origin, "");
+    if (before->second.empty()) boards_.erase(before);
+  }
+  member.board = key;
+  if (!key) return;
+  weights::FileBoard& board = boards_.try_emplace(*key, member.files.size()).first->second;
+  board.set(member.origin, member.files, member.pace.is_behind(best_rate_));
 }
 
 Async<> WeightsFleet::keep_ordering(std::shared_ptr<WeightsFleet> self,
@@ -120,55 +151,59 @@ Async<> WeightsFleet::keep_ordering(std::shared_ptr<WeightsFleet> self,
 }
 
 Duration WeightsFleet::pause_of(const Member& member) const {
-  const auto starting =
-      std::ranges::count_if(members_, [](const auto& entry) { return !has_files(*entry.second); });
   const std::optional<weights::Report>& report = member.view.report;
   if (!member.address || !member.plan) return kOrderPauseAtRest;
   // A running worker has work again after its agent's restart, and for a restored object.
   const weights::Order& order = member.plan->order;
   const bool is_offering = !member.files.empty() && !order.pin.digest.empty();
   if (has_files(member) && (is_offering || !order.refusal.empty()))
-    return starting > 0 ? kOrderPauseOfHolder : kOrderPauseAtRest;
+    return starting_ > 0 ? kOrderPauseOfHolder : kOrderPauseAtRest;
   const bool is_working = report && !has_files(member) && order.refusal.empty() &&
                           (report->can_read || !weights::is_failure(report->reason));
   const bool has_just_started =
       !report && services_.clock.now() < member.heard_at + kOrderPauseInTrouble;
   return std::max(is_working || has_just_started ? kOrderPauseMin : kOrderPauseInTrouble,
-                  starting * kOrderPausePerWorker);
+                  starting_ * kOrderPausePerWorker);
 }
 
-// Agents accept only the token of their own ServiceAccount.
-void WeightsFleet::add_origins(Member& member, weights::Order& order) const {
+void WeightsFleet::add_origins(Member& member, weights::Order& order) {
   if (!order.is_pinned || has_files(member)) return;
   // The first order has holders too, so that the worker does not wait long for the source.
   weights::Report own = member.view.report.value_or(weights::Report{.can_copy = true});
-  std::vector<weights::Peer> peers;
-  for (const auto& [name, other] : members_) {
-    const auto& theirs = other->view.report;
-    if (other.get() != &member && own.can_copy && theirs && theirs->can_copy &&
-        theirs->uid == order.uid &&
-        other->pod->spec.service_account_name == member.pod->spec.service_account_name)
-      peers.push_back({other->origin, other->files});
-  }
-  const std::uint64_t seed = services_.rng.between(0, peers.size());
-  order.holders = weights::choose_holders(own, peers, seed);
-  own.can_read = own.can_read && has_asked_all();  // else a holder or a claim may be unknown
-  order.origins = weights::assign_files(own, peers, seed);
-  weights::note_claims(order.origins, member.files);
+  const std::size_t count = own.files.empty() ? order.pin.files : own.files.size();
+  const auto shared = boards_.find({member.pod->spec.service_account_name, order.uid, count});
+  const bool is_alone = !own.can_copy || shared == boards_.end();
+  const weights::FileBoard empty(is_alone ? count : 0);
+  const weights::FileBoard& board = is_alone ? empty : shared->second;
+  const std::uint64_t seed = services_.rng.between(0, members_.size());
+  order.holders = board.holders(member.origin, own, seed);
+  own.can_read &= has_asked_all_;  // Otherwise a holder or a claim may be unknown.
+  order.origins = board.assign(member.origin, own, seed);
+  std::string files = member.files;
+  weights::note_claims(order.origins, files);
+  post(member, std::move(files));
 }
 
 Task<> WeightsFleet::send_order(std::shared_ptr<Member> member) {
   weights::Order order = member->plan->order;
   std::string source_hash = member->source_hash;
   add_origins(*member, order);
+  order.pod = member->pod->metadata.key().text() + "/" + member->pod->metadata.uid;
+  if (!order.is_pinned)
+    order.resolve_after_seconds =
+        std::min(member->rank * kResolveStepSeconds, kResolveDelaySecondsMax);
+  if (const auto& last = member->view.report)
+    std::ranges::copy_if(last->silent_pods, std::back_inserter(order.ended_pods),
+                         services_.has_ended);
   const worker::WorkerAddress address(*member->address, member->pod->metadata.ns);
   Result<weights::Report> report =
       co_await services_.workers.order_weights(address, std::move(order));
   const bool is_news = !member->is_asked || !report || *report != member->view.report;
   member->is_asked = true;
   if (report) {
-    member->files = report->files;
+    member->pace.observe(*report, services_.clock.now());
     member->view.report = *std::move(report);
+    post(*member, member->view.report->files);
     member->view.asked_hash = std::move(source_hash);
     member->heard_at = services_.clock.now();
   } else {
@@ -177,12 +212,12 @@ Task<> WeightsFleet::send_order(std::shared_ptr<Member> member) {
   if (is_news && !member->is_gone) services_.on_news();
 }
 
-void WeightsFleet::note_silence(Member& member, const Error& error) const {
+void WeightsFleet::note_silence(Member& member, const Error& error) {
   using enum weights::Reason;
   const bool is_answer = error.kind == Error::Kind::kNotFound;
   if (!is_answer && services_.clock.now() < member.heard_at + kWeightsSilenceLimit) return;
   member.view.report.reset();
-  member.files.clear();
+  post(member, "");
   if (is_answer) {
     member.view.contact = {
         kAgentRequired, "its agent does not manage base weights: give it the operator's version"};

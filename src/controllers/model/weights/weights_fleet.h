@@ -8,12 +8,14 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "base/broadcast.h"
 #include "base/context.h"
 #include "base/task_group.h"
 #include "controllers/model/weights/weights_plan.h"
+#include "protocol/weights/assignment.h"
 #include "protocol/worker/worker_client.h"
 
 namespace dynamod::controllers::model {
@@ -28,7 +30,12 @@ class WeightsFleet : public std::enable_shared_from_this<WeightsFleet> {
     worker::WorkerClient& workers;
     TaskGroup& tasks;
     std::function<void()> on_news;
+    std::function<bool(const std::string& pod)> has_ended;  // It takes a weights::Order::pod.
   };
+
+  // Agents accept only the token of their own ServiceAccount. So workers exchange files if they
+  // agree in that, in the model's UID and in the number of files.
+  using BoardKey = std::tuple<std::string, std::string, std::size_t>;
 
   struct Member {
     std::shared_ptr<const kube::Pod> pod;
@@ -43,6 +50,9 @@ class WeightsFleet : public std::enable_shared_from_this<WeightsFleet> {
     bool is_gone = false;
     bool is_due = false;
     Broadcast woken = {};
+    std::optional<BoardKey> board = {};
+    weights::ReaderPace pace = {};
+    std::uint32_t rank = 0;  // This many members before it can be called.
   };
 
   explicit WeightsFleet(Services services) : services_(std::move(services)) {}
@@ -59,17 +69,25 @@ class WeightsFleet : public std::enable_shared_from_this<WeightsFleet> {
   }
 
   // Whether each member that can be called has answered or failed once.
-  [[nodiscard]] bool has_asked_all() const;
+  [[nodiscard]] bool has_asked_all() const { return has_asked_all_; }
 
  private:
   static Async<> keep_ordering(std::shared_ptr<WeightsFleet> self, std::shared_ptr<Member> member);
   Task<> send_order(std::shared_ptr<Member> member);
-  void add_origins(Member& member, weights::Order& order) const;
-  void note_silence(Member& member, const Error& error) const;
+  void add_origins(Member& member, weights::Order& order);
+  // Sets the member's files, also on its board.
+  void post(Member& member, std::string files);
+  void count_members();
+  void note_silence(Member& member, const Error& error);
   [[nodiscard]] Duration pause_of(const Member& member) const;
 
   Services services_;
   std::map<std::string, std::shared_ptr<Member>> members_;
+  std::map<BoardKey, weights::FileBoard> boards_;
+  // set_pods() counts these, so that no order has to walk the members.
+  std::ptrdiff_t starting_ = 0;
+  double best_rate_ = 0;
+  bool has_asked_all_ = false;
 };
 
 }  // namespace dynamod::controllers::model

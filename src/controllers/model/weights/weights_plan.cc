@@ -11,6 +11,9 @@
 
 #include "base/text/utf8.h"
 #include "kinds/model/dynamo_model_validation.h"
+#include "kinds/worker/dynamo_pod.h"
+#include "kinds/worker/worker_port.h"
+#include "protocol/engines/hub/hub_cache.h"
 #include "protocol/lora/source_uri.h"
 #include "protocol/lora/worker_text.h"
 
@@ -58,18 +61,49 @@ kinds::DynamoModelSpec effective_spec(const WeightsWorld& world,
   return spec;
 }
 
-// What a worker has found for the present spec and pin. `needs_digest` asks for a complete copy.
+// Returns the first pin that a worker has found for the present spec and revision, and that fits.
 std::optional<weights::Pin> found_pin(const WeightsWorld& world, const std::string& source_hash,
-                                      const std::string& revision, bool needs_digest) {
+                                      const std::string& revision, const auto& fits) {
   for (const WeightsWorkerView& worker : world.workers) {
     const auto& report = worker.report;
     if (report && report->uid == world.model->metadata.uid && worker.asked_hash == source_hash &&
         !weights::is_failure(report->reason) && weights::is_valid(report->found) &&
-        (revision.empty() || report->found.revision == revision) &&
-        (!needs_digest || !report->found.digest.empty()))
+        (revision.empty() || report->found.revision == revision) && fits(report->found))
       return report->found;
   }
   return std::nullopt;
+}
+
+// Every agent must be able to find the pinned files.
+weights::Rule common_rule(const WeightsWorld& world) {
+  weights::Rule rule = weights::kNewestRule;
+  for (const WeightsWorkerView& worker : world.workers) {
+    if (worker.report) rule = std::min(rule, worker.report->rule);
+  }
+  return rule;
+}
+
+std::string named_digest(const WeightsWorld& world) {
+  for (const WeightsWorkerView& worker : world.workers) {
+    for (const weights::Reference& reference : worker.request.references) {
+      if (reference.name == world.name && !reference.digest.empty()) return reference.digest;
+    }
+    if (worker.report && !worker.report->held.empty()) return worker.report->held;
+  }
+  return "";
+}
+
+// The first complete copy gives the digest. A copy with that digest also tells its files, if the
+// pin lacks their names, or if the digest has turned out to be that of the other rule.
+void complete_pin(const WeightsWorld& world, const std::string& source_hash, weights::Pin& pin) {
+  const auto is_complete = [](const weights::Pin& found) { return !found.digest.empty(); };
+  if (pin.digest.empty())
+    pin.digest = found_pin(world, source_hash, pin.revision, is_complete).value_or(pin).digest;
+  const auto tells_files = [&](const weights::Pin& found) {
+    return is_complete(found) && found.digest == pin.digest && !found.selection.names.empty() &&
+           (pin.selection.names.empty() || found.files < pin.files);
+  };
+  pin = found_pin(world, source_hash, pin.revision, tells_files).value_or(pin);
 }
 
 void plan_pin(const WeightsWorld& world, const kinds::DynamoModelSpec& spec,
@@ -79,27 +113,31 @@ void plan_pin(const WeightsWorld& world, const kinds::DynamoModelSpec& spec,
   weights::Order& order = goal.order;
   plan.source_hash = pinned.hash();
   order.is_pinned = world.stored.is_pinned();
+  if (world.stored.digest.empty()) order.named_digest = named_digest(world);
   if (order.is_pinned) {
     order.pin = kinds::pin_of(world.stored);
-    const auto complete = found_pin(world, plan.source_hash, order.pin.revision, true);
-    if (order.pin.digest.empty() && complete) order.pin.digest = complete->digest;
+    complete_pin(world, plan.source_hash, order.pin);
   } else {
     // A copy of an object with another source must not inherit its pin.
     if (record && record->spec == pinned &&
         (spec_digest.empty() || spec_digest == record->pin.digest))
       order.pin = record->pin;
-    const auto found = found_pin(world, plan.source_hash, order.pin.revision, false);
-    order.is_pinned = found && (spec_digest.empty() || found->digest == spec_digest);
+    order.rule = common_rule(world);
+    const auto suits_all = [&](const weights::Pin& found) {
+      return !order.pin.revision.empty() || found.selection.rule <= order.rule;
+    };
+    const auto found = found_pin(world, plan.source_hash, order.pin.revision, suits_all);
+    order.is_pinned = found &&
+                      std::ranges::none_of(world.workers, &WeightsWorkerView::is_awaited) &&
+                      (spec_digest.empty() || found->digest == spec_digest);
     if (!order.is_pinned) return;
     order.pin = *found;
   }
   order.terms.digest.clear();  // it is the pin's now
   plan.record = {pinned, order.pin};
   plan.status.source_hash = plan.source_hash;
-  plan.status.revision = order.pin.revision;
-  plan.status.digest = order.pin.digest;
-  plan.status.files = static_cast<std::int32_t>(order.pin.files);
-  plan.status.size_bytes = static_cast<std::int64_t>(order.pin.size_bytes);
+  kinds::put_pin(order.pin, plan.status);
+  order.rule = weights::kNewestRule;  // From now on, the pin has the rule.
 }
 
 // After a restore without the pin, or with an older one, running workers may have other weights.
@@ -193,6 +231,8 @@ std::optional<WeightsState> find_mismatch(const WeightsWorkerView& worker,
                     "in spec.source.uri",
                     lora::worker_text(request.engine_revision)));
   }
+  if (std::string unmet = weights::unmet_need(order.needs, order.pin.selection); !unmet.empty())
+    return mismatch(unmet + "; this model is pinned, so other files need a new DynamoModel");
   const auto reference =
       std::ranges::find(request.references, order.name, &weights::Reference::name);
   if (reference != request.references.end() && !reference->digest.empty() &&
@@ -211,7 +251,18 @@ WeightsWorkerPlan plan_worker(const WeightsWorkerView& worker, const WeightsGoal
       request.engine_model.empty()
           ? !request.references.empty() && request.references.front().name == goal.order.name
           : request.engine_model == goal.order.model_name;
+  plan.order.needs = plan.order.is_served ? request.needs : weights::Needs{.weights = false};
+  // Engines have started from such pins without this check.
+  if (goal.order.is_pinned && goal.order.pin.selection.rule == weights::Rule::kKnownFiles)
+    plan.order.needs.tokenizer = false;
   if (worker.report) plan.state = {worker.report->reason, worker.report->message};
+  if (worker.report && worker.report->rule < goal.order.pin.selection.rule &&
+      (plan.state.reason == WeightsReason::kSourceChanged ||
+       plan.state.reason == WeightsReason::kInvalidModel)) {
+    plan.state = {WeightsReason::kAgentRequired,
+                  "its agent is of release 0.3.0, which chooses other files than the pinned ones: "
+                  "give it the operator's version"};
+  }
   const bool is_running = worker.report && !worker.report->held.empty();
   const std::optional<WeightsState> refusal =
       goal.refusal ? goal.refusal : find_mismatch(worker, plan.order);
@@ -232,6 +283,8 @@ void summarize(const WeightsWorld& world, const WeightsGoal& goal, WeightsPlan& 
     const weights::Report& report = world.workers[i].report ? *world.workers[i].report : none;
     if (report.found.revision == status.revision && status.is_pinned())
       status.code_files = std::max(status.code_files, static_cast<std::int32_t>(report.code_files));
+    if (status.warning.empty() && !report.warning.empty())
+      status.warning = fmt::format("{}: {}", world.workers[i].pod_name, report.warning);
     ++status.total_workers;
     if (reason == WeightsReason::kVerified) {
       ++status.ready_workers;
@@ -264,6 +317,21 @@ void summarize(const WeightsWorld& world, const WeightsGoal& goal, WeightsPlan& 
   status.workers.resize(std::min(status.workers.size(), kinds::kWeightsWorkersMax));
 }
 
+weights::Needs needs_of(const kube::PodSpec& pod, const std::string& model) {
+  for (const kube::Container& container : pod.containers) {
+    if (kinds::is_agent(container) ||
+        std::ranges::none_of(container.env, [](const kube::EnvVar& one) {
+          return one.name == engines::kHubOfflineVariable;
+        }))
+      continue;
+    const engines::FileNeeds needs = engines::file_needs(kinds::container_fields(container), model);
+    using enum weights::Layout;
+    return {.tokenizer = needs.tokenizer,
+            .layout = needs.consolidated ? kMistral : (needs.transformers ? kTransformers : kAny)};
+  }
+  return {};
+}
+
 }  // namespace
 
 WeightsRequest weights_request_of(const kube::Pod& pod) {
@@ -280,13 +348,14 @@ WeightsRequest weights_request_of(const kube::Pod& pod) {
       }
     }
   }
+  request.needs = needs_of(pod.spec, request.engine_model);
   return request;
 }
 
 WeightsPlan plan_weights(const WeightsWorld& world) {
   const kinds::WeightsStatus& stored = world.stored;
-  WeightsPlan plan{.status = {stored.source_hash, stored.revision, stored.digest, stored.files,
-                              stored.size_bytes, stored.code_files}};
+  WeightsPlan plan{.status = {.source_hash = stored.source_hash, .code_files = stored.code_files}};
+  kinds::put_pin(kinds::pin_of(stored), plan.status);
   const WeightsGoal goal = plan_goal(world, plan);
   for (const WeightsWorkerView& worker : world.workers)
     plan.workers.push_back(plan_worker(worker, goal));

@@ -18,6 +18,7 @@ struct WeightsRequest {
   std::vector<weights::Reference> references = {};
   std::string engine_model = {};     // "" if it is not known
   std::string engine_revision = {};  // "" for none
+  weights::Needs needs = {};         // The engine has these for the model that it serves.
 };
 
 [[nodiscard]] WeightsRequest weights_request_of(const kube::Pod& pod);
@@ -38,6 +39,7 @@ struct WeightsWorkerView {
   // The agent's last answer, unless it has been silent for long.
   std::optional<weights::Report> report = {};
   std::string asked_hash = {};  // the WeightsPlan::source_hash of the order that it has answered
+  bool is_awaited = false;      // Its first answer is on its way.
   WeightsState contact = {};    // why there is no report
 };
 

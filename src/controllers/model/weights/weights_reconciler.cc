@@ -27,10 +27,6 @@ constexpr Duration kWeightsNewsDelay = std::chrono::milliseconds(20);
 // For what no watch announces: a workload without pods, and the source policy.
 constexpr Duration kWeightsRecheck = std::chrono::seconds(10);
 
-constexpr std::array kWorkloadTypes{
-    kube::kDeployments, kube::ResourceType{"apps", "v1", "statefulsets", "StatefulSet"},
-    kube::ResourceType{"leaderworkerset.x-k8s.io", "v1", "leaderworkersets", "LeaderWorkerSet"}};
-
 std::vector<kube::ObjectKey> models_of(const kube::Pod& pod) {
   std::vector<kube::ObjectKey> keys;
   for (const weights::Reference& reference : weights_request_of(pod).references)
@@ -57,15 +53,8 @@ class WorkloadSearch final : public client::ListSink {
   Result<> take(std::string_view text) override {
     if (!text.contains(weights::kAnnotation)) return {};
     TRY(const json::value item, decode_json(text));
-    if (!item.is_object()) return {};
-    for (const char* path : {"spec.template", "spec.leaderWorkerTemplate.workerTemplate",
-                             "spec.leaderWorkerTemplate.leaderTemplate"}) {
-      const json::object& annotations =
-          object_at(object_at(item.get_object(), path), "metadata.annotations");
-      const auto references = weights::parse_references(text_in(annotations, weights::kAnnotation));
-      if (references && std::ranges::count(*references, model_, &weights::Reference::name) > 0)
-        found = string_at(item, "metadata.name");
-    }
+    if (item.is_object() && kinds::names_weights(item.get_object(), model_))
+      found = string_at(item, "metadata.name");
     return {};
   }
 
@@ -79,6 +68,7 @@ class WorkloadSearch final : public client::ListSink {
 
 WeightsReconciler::WeightsReconciler(Services services, const std::string& name_space)
     : services_(std::move(services)),
+      name_space_(name_space),
       pods_({services_.context(), services_.client},
             {.ns = name_space,
              .label_selector = std::string(weights::kPodLabel),
@@ -117,11 +107,21 @@ WeightsReconciler::Entry& WeightsReconciler::entry_of(const kube::ObjectKey& key
   if (!entry.fleet) {
     const auto on_news = [this, key] { services_.enqueue(key, kWeightsNewsDelay); };
     entry.fleet = std::make_shared<WeightsFleet>(
-        WeightsFleet::Services{services_.context(), services_.workers, tasks_, on_news});
+        WeightsFleet::Services{services_.context(), services_.workers, tasks_, on_news,
+                               std::bind_front(&WeightsReconciler::has_ended, this)});
   }
   const std::string uid = model ? model->metadata.uid : "";
   if (entry.uid != uid) entry = {entry.fleet, uid};
   return entry;
+}
+
+// Nothing is known of a namespace that is not watched.
+bool WeightsReconciler::has_ended(const std::string& id) const {
+  const std::size_t first = id.find('/');
+  const std::size_t last = id.rfind('/');
+  if (first == last || (!name_space_.empty() && id.substr(0, first) != name_space_)) return false;
+  const PodPtr pod = pods_.find({id.substr(0, first), id.substr(first + 1, last - first - 1)});
+  return !pod || pod->metadata.uid != id.substr(last + 1) || kube::ended(*pod);
 }
 
 WeightsWorld WeightsReconciler::observe(const kube::ObjectKey& key, const ModelPtr& model,
@@ -129,9 +129,19 @@ WeightsWorld WeightsReconciler::observe(const kube::ObjectKey& key, const ModelP
   WeightsWorld world{key.name, model.get(),
                      model ? model->status.weights.value_or(entry.written) : entry.written,
                      &services_.policy.policy()};
+  // The CRD of release 0.3.0 drops the rule and the names from the status.
+  if (model && world.stored.rule == 0 && world.stored.is_pinned()) {
+    weights::Pin pin = kinds::pin_of(world.stored);
+    const auto record = kinds::decode_pin_record(model->metadata.annotation(kinds::kPinAnnotation));
+    if (record && record->pin.revision == pin.revision && record->pin.files == pin.files)
+      pin.selection = record->pin.selection;
+    kinds::put_pin(pin, world.stored);
+    if (world.stored.warning.empty()) world.stored.warning = entry.written.warning;
+  }
   std::map<std::string, std::string> model_names;  // by object
   for (const auto& [name, member] : entry.fleet->members()) {
     WeightsWorkerView& view = world.workers.emplace_back(member->view);
+    view.is_awaited = member->address && !member->is_asked;
     for (const weights::Reference& reference : view.request.references) {
       const auto [known, is_new] = model_names.try_emplace(reference.name);
       if (is_new)
@@ -185,7 +195,7 @@ Async<runtime::Requeue> WeightsReconciler::reconcile(kube::ObjectKey key) {
 // An operator that may not list a kind of workload goes by its pods alone.
 Async<std::string> WeightsReconciler::find_workload(kube::ObjectKey key) {
   const client::ListQuery query{.ns = key.ns, .label_selector = "", .field_selector = ""};
-  for (const kube::ResourceType& type : kWorkloadTypes) {
+  for (const kube::ResourceType& type : kinds::kWeightsUsers) {
     const auto search = std::make_shared<WorkloadSearch>(key.name);
     const Result<std::string> listed = co_await services_.client.list(type, query, search);
     if (!listed && listed.error().kind != Error::Kind::kForbidden &&
@@ -266,6 +276,9 @@ void WeightsReconciler::announce(const kinds::DynamoModel& model,
         fmt::format("Pinned to revision {}: {} files, {}", status.revision, status.files,
                     size_text(static_cast<std::uint64_t>(status.size_bytes))));
   }
+  if (!status.warning.empty() && stored.warning.empty())
+    services_.events.record(regarding, runtime::EventType::kWarning, "WeightsDiskLow",
+                            status.warning);
   const std::optional<weights::Reason> reason = weights::parse_reason(status.reason);
   if (reason && weights::is_failure(*reason) && status.reason != stored.reason)
     services_.events.record(regarding, runtime::EventType::kWarning, "WeightsFailed",

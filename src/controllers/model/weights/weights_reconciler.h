@@ -65,9 +65,11 @@ class WeightsReconciler final : public runtime::Reconciler {
                 const kinds::WeightsStatus& status);
   Async<> write_pod_conditions(std::shared_ptr<WeightsFleet> fleet);
   [[nodiscard]] std::optional<WeightsState> state_of_pod(const WeightsFleet::Member& member) const;
+  [[nodiscard]] bool has_ended(const std::string& id) const;
   Async<std::string> find_workload(kube::ObjectKey key);
 
   Services services_;
+  std::string name_space_;
   runtime::Informer<kube::Pod> pods_;
   std::map<kube::ObjectKey, Entry> entries_;
   TaskGroup tasks_;

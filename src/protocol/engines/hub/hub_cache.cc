@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 #include <span>
 #include <utility>
 
@@ -23,6 +24,15 @@ constexpr auto kFurtherModelFlags = std::to_array<std::string_view>(
 constexpr auto kDraftConfigFlags = std::to_array<std::string_view>({"--speculative-config", "-sc"});
 constexpr auto kFurtherRevisionFlags = std::to_array<std::string_view>(
     {"--code-revision", "--tokenizer-revision", "--speculative-draft-model-revision"});
+
+constexpr auto kAdapterFlags = std::to_array<std::string_view>({"--lora-modules", "--lora-paths"});
+
+// An adapter is given as PATH, as NAME=PATH, or as JSON.
+std::string adapter_path(const std::string& text) {
+  if (!text.starts_with('{')) return text.substr(text.find('=') + 1);
+  const json::value value = decode_json(text).value_or(json::value());
+  return string_at(value, "path") + string_at(value, "lora_path");
+}
 
 bool is_switched_on(const Word& value) {
   const std::string text = lower(trimmed(value.text));
@@ -86,6 +96,12 @@ HubFlags further_hub_flags(const json::object& container, const CommandLine& lin
       flags.models.push_back({flag, value.text});
     if (const auto flag = listed_flag(kFurtherRevisionFlags, name); !flag.empty())
       flags.revisions.push_back({flag, value.text});
+    if (const auto flag = listed_flag(kAdapterFlags, name); !flag.empty()) {
+      if (is_inline) flags.adapters.push_back({flag, adapter_path(value.text)});
+      for (std::size_t next = i + 1; next < words.size() && !words[next].text.starts_with('-');
+           ++next)
+        flags.adapters.push_back({flag, adapter_path(words[next].text)});
+    }
     if (const auto flag = listed_flag(kDraftConfigFlags, name); !flag.empty()) {
       std::string model = string_at(decode_json(value.text).value_or(json::value()), "model");
       if (!model.empty() && model != "ngram" && model != "suffix")
@@ -93,6 +109,33 @@ HubFlags further_hub_flags(const json::object& container, const CommandLine& lin
     }
   }
   return flags;
+}
+
+FileNeeds file_needs(const json::object& container, const std::string& model) {
+  const CommandLine line = read_command_line(container, EngineKind::kVllm);
+  const std::vector<Word> words = engine_words(container, line);
+  if (model.empty() || words.empty()) return {};
+  std::map<std::string, std::string> flags;
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    const std::size_t equals = words[i].text.find('=');
+    std::string name = words[i].text.substr(0, equals);
+    std::ranges::replace(name, '_', '-');
+    const std::string next = i + 1 < words.size() ? words[i + 1].text : "";
+    flags[name] = equals == std::string::npos ? next : words[i].text.substr(equals + 1);
+  }
+  const auto names_other = [&](const char* flag) {
+    return flags.contains(flag) && flags[flag] != model;
+  };
+  const std::string format = flags["--load-format"];
+  // SGLang chooses the format by this name.
+  const bool is_native = line.engine == EngineKind::kSglang && format.empty() &&
+                         lower(model).starts_with("mistralai/mistral-small-4");
+  return {
+      .tokenizer = line.is_complete() && !names_other("--tokenizer") &&
+                   !names_other("--tokenizer-path") && !flags.contains("--skip-tokenizer-init") &&
+                   !flags.contains("--tokens-only"),
+      .consolidated = format == "mistral" || is_native,
+      .transformers = format == "hf" || (format != "mistral" && flags["--config-format"] == "hf")};
 }
 
 }  // namespace dynamod::engines

@@ -31,9 +31,20 @@ struct HubFlag {
 struct HubFlags {
   std::vector<HubFlag> models = {};  // a tokenizer, a configuration, a draft model; also paths
   std::vector<HubFlag> revisions = {};
+  std::vector<HubFlag> adapters = {};  // The engine loads these at its start.
 };
 
 // `line` was read from `container`. Values that cannot be read are left out.
 [[nodiscard]] HubFlags further_hub_flags(const json::object& container, const CommandLine& line);
+
+// Says which files of its model an engine is sure to open.
+struct FileNeeds {
+  bool tokenizer = false;
+  bool consolidated = false;  // These two are the layouts of Mistral's repositories.
+  bool transformers = false;
+};
+
+// `model` is the engine's model argument. If that is unknown, the command line is not trusted.
+[[nodiscard]] FileNeeds file_needs(const json::object& container, const std::string& model);
 
 }  // namespace dynamod::engines

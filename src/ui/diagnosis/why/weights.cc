@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "base/text/size.h"
 #include "kinds/weights_pod.h"
@@ -249,6 +250,43 @@ std::optional<Finding> check_pin(const Scene& scene) {
                                    weights.digest.empty() ? "" : ", digest ", weights.digest));
 }
 
+std::optional<Finding> check_chosen_files(const Scene& scene) {
+  const std::optional<kinds::WeightsStatus>& status = scene.model.status.weights;
+  if (!status || !status->is_pinned()) return std::nullopt;
+  if (!status->missing.empty()) {
+    return Finding{"files",
+                   Verdict::kWarning,
+                   "FilesMissing",
+                   fmt::format("the pin follows the rule of release 0.3.0, and lacks {}",
+                               fmt::join(status->missing, ", ")),
+                   {.advice = "If the engine reads these files, create a new DynamoModel without "
+                              "the old digest, and name it in the workload."}};
+  }
+  if (status->rule == 0) {
+    return passed("files",
+                  "chosen by release 0.3.0, which left out most subdirectories and weights outside "
+                  "the index; "
+                  "the next new worker compares them with the source");
+  }
+  if (status->left_out.empty()) return std::nullopt;
+  std::string text =
+      fmt::format("these weights are left out: {}", fmt::join(status->left_out, ", "));
+  if (std::ranges::count(status->left_out, weights::Layout::kMistral, weights::layout_of) > 0)
+    text +=
+        R"(; a new object with the include "consolidated*" gets Mistral's layout, which vLLM prefers)";
+  return passed("files", std::move(text));
+}
+
+std::optional<Finding> check_weights_disk(const Scene& scene) {
+  const std::optional<kinds::WeightsStatus>& status = scene.model.status.weights;
+  if (!status || status->warning.empty()) return std::nullopt;
+  return Finding{"disk",
+                 Verdict::kWarning,
+                 "WeightsDiskLow",
+                 status->warning,
+                 {.advice = "Free some space there, or use another volume for the weights."}};
+}
+
 std::optional<Finding> check_weights(const Scene& scene) {
   const view::Weights weights = weights_in(scene);
   if (weights.reason.empty()) return std::nullopt;
@@ -373,7 +411,7 @@ std::optional<Remedy> weights_remedy(const Scene& scene, const Problem& problem)
     case kWeightsMismatch:
       return edit_weights_workload(
           scene, problem,
-          "The engine is offline, and finds only the spec.modelName and the pinned revision of "
+          "The engine is offline, and finds only the spec.modelName and the pinned files of "
           "each model that its workload names. Correct its model argument, its --revision, or the "
           "list of models.");
     case kPinConflict:

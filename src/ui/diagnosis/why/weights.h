@@ -29,4 +29,8 @@ void advise_on_code(const Scene& scene, const kube::Pod& pod, Remedy& remedy);
 // Nothing for a reason that base weights do not have.
 [[nodiscard]] std::optional<Remedy> weights_remedy(const Scene& scene, const Problem& problem);
 
+// Names the files of the source that workers do not get.
+[[nodiscard]] std::optional<Finding> check_chosen_files(const Scene& scene);
+[[nodiscard]] std::optional<Finding> check_weights_disk(const Scene& scene);
+
 }  // namespace dynamod::diagnosis

@@ -1,0 +1,29 @@
+// Looks after the volume of base weights, which pods may share: whose holds still count, and what
+// to say when room is short. All calls block.
+//
+// Beside an agent's holds, the file `pod-1` has its pod's NAMESPACE/NAME/UID.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "adapter/cache/cache.h"
+
+namespace dynamod::adapter {
+
+// Records the agent's pod, and ends the holds of an earlier pod of the same name.
+[[nodiscard]] Result<> register_pod(Cache& cache, const std::string& pod);
+
+// Ends the holds of the `ended` pods. Returns some of the other pods whose agents seem dead: their
+// engines may still run, which only the operator can tell.
+[[nodiscard]] std::vector<std::string> review_holds(Cache& cache,
+                                                    const std::vector<std::string>& ended);
+
+// Returns the error kTooLarge, with the limit that applies and the pods that take up the room.
+[[nodiscard]] Error no_room_for(std::uint64_t size_bytes, const Cache& cache);
+
+// Returns "" unless the disk is so full that a kubelet may evict pods for it.
+[[nodiscard]] std::string disk_warning(const Cache& cache);
+
+}  // namespace dynamod::adapter

@@ -1,0 +1,85 @@
+#include "cli/adapters/check_model.h"
+
+#include <utility>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "adapter/weights/model_store.h"
+#include "base/text/size.h"
+#include "ui/check_report.h"
+
+namespace dynamod::cli {
+namespace {
+
+std::vector<std::string> model_notes(const weights::Selection& selection) {
+  std::vector<std::string> notes;
+  if (std::string unmet = weights::unmet_need({.tokenizer = true}, selection); !unmet.empty())
+    notes.push_back(std::move(unmet));
+  if (std::ranges::count(selection.left_out, weights::Layout::kMistral, weights::layout_of) > 0)
+    notes.emplace_back(
+        R"(for --load-format mistral, set spec.source.include to ["consolidated*"])");
+  return notes;
+}
+
+void print_model(const std::string& uri, const weights::Pin& pin) {
+  const auto line = [](std::string_view name, const std::string& value) {
+    if (!value.empty()) fmt::print("{:<9} {}\n", name, report_line(value));
+  };
+  line("MODEL", uri);
+  line("REVISION", pin.revision);
+  line("DIGEST", pin.digest);
+  line("SIZE", fmt::format("{} in {} files", size_text(pin.size_bytes), pin.files));
+  line("LEFT OUT", fmt::format("{}", fmt::join(pin.selection.left_out, ", ")));
+  for (const std::string& note : model_notes(pin.selection)) line("NOTE", note);
+  line("OK", "as a base model; it is not an adapter");
+}
+
+json::object model_json(const std::string& uri, const adapter::ModelResult<weights::Pin>& pin) {
+  json::object report = pin ? weights::encode_pin(*pin) : json::object();
+  report["ok"] = pin.has_value();
+  report["uri"] = uri;
+  report["modelType"] = "base";
+  if (pin) report["notes"] = json::value_from(model_notes(pin->selection));
+  json::array& problems = report["problems"].emplace_array();
+  if (!pin)
+    problems.push_back(
+        json::object{{"reason", to_string(pin.error().reason)}, {"message", pin.error().message}});
+  return report;
+}
+
+}  // namespace
+
+Task<std::optional<Result<>>> check_base_model(AdapterDoors* doors, const CheckFlags* flags,
+                                               lora::SourceTerms terms) {
+  adapter::ModelStore store(doors->services(), make_sources(*doors),
+                            {.cache = prepare_cache(flags->cache, doors->env)});
+  const Result<bool> has_model = co_await store.has_model(flags->uri);
+  if (!has_model.value_or(false)) co_return std::nullopt;
+  const std::string digest = std::exchange(terms.digest, "");
+  const adapter::ModelRequest request{{.uri = flags->uri,
+                                       .terms = std::move(terms),
+                                       .rule = weights::kNewestRule,
+                                       .named_digest = digest}};
+  adapter::ModelResult<weights::Pin> pin = co_await store.resolve(request);
+  if (pin && !digest.empty() && pin->digest != digest) {
+    pin = std::unexpected(adapter::ModelFailure{
+        weights::Reason::kDigestMismatch,
+        pin->digest.empty()
+            ? "the source does not state every file's SHA-256, so only a worker can compare the "
+              "digest: remove --digest"
+            : fmt::format("the model has the digest {}, and {} is required", pin->digest, digest)});
+  }
+  const std::string uri = lora::redact_uri(flags->uri);
+  if (flags->output == "json") {
+    fmt::print("{}\n", encode_json(model_json(uri, pin)));
+  } else if (pin) {
+    print_model(uri, *pin);
+  }
+  if (pin) co_return Result<>();
+  co_return Result<>(
+      fail(Error::Kind::kInvalid,
+           report_line("it is a base model, and not usable: " + pin.error().message)));
+}
+
+}  // namespace dynamod::cli

@@ -8,7 +8,7 @@ dynamod_layer(agent
     lora_server.cc mock_completions.cc record_views.cc storage.cc base_config.cc
     agent.cc lease.cc slot_report.cc
     copies/copy_index.cc copies/demand_names.cc copies/engine_names.cc copies/engine_slots.cc copies/engine_slots_demand.cc
-    copies/engine_slots_list.cc copies/eviction.cc copies/lifecycle.cc copies/resident_table.cc copies/wait.cc
+    copies/engine_slots_list.cc copies/eviction.cc copies/lifecycle.cc copies/resident_table.cc
     copies/work_tracker.cc
     demand/demand_loader.cc demand/drain.cc demand/holdings_feed.cc demand/leases.cc demand/placement_server.cc
     fetch/failure_log.cc fetch/fetcher.cc fetch/file_holds.cc

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "agent/adapters.h"
-#include "agent/copies/wait.h"
+#include "base/wait_for.h"
 #include "agent/engine/engine_http.h"
 #include "agent/engine/keyed_transport.h"
 #include "agent/lease.h"

@@ -54,12 +54,21 @@ class DiskStorage final : public Storage {
   Async<adapter::Fetched> fetch(std::string uri, adapter::Pin pin,
                                 std::shared_ptr<adapter::Watch> watch) override {
     if (before_fetch_) co_await before_fetch_();
-    co_return co_await store_.fetch(std::move(uri), std::move(pin), std::move(watch));
+    // A gateway gives every published version both of these terms.
+    const bool is_published = !pin.terms.digest.empty() && !pin.terms.within.empty();
+    if (is_published) published_models_.insert(pin.owner);
+    CO_TRY(adapter::Fetched fetched,
+           co_await store_.fetch(std::move(uri), std::move(pin), std::move(watch)));
+    if (is_published) note_published(fetched.adapter.digest);
+    co_return fetched;
   }
 
   Async<adapter::Resolved> resolve(std::string uri, adapter::Pin pin) override {
     if (before_fetch_) co_await before_fetch_();
-    co_return co_await store_.resolve_for(std::move(uri), std::move(pin));
+    const bool is_published = pin.wants_digest;
+    CO_TRY(adapter::Resolved resolved, co_await store_.resolve_for(std::move(uri), std::move(pin)));
+    if (is_published) note_published(resolved.digest);
+    co_return resolved;
   }
 
   Task<Replication> replicate(std::string digest) override {
@@ -71,6 +80,15 @@ class DiskStorage final : public Storage {
       (void)adapter::update_record(root, uid, [&](auto& record) { add_served(record, digest); });
     };
     offload_.run(std::move(write), [] {});
+  }
+
+  void note_deleted(const std::string& uid) override {
+    if (published_models_.erase(uid) == 0) return;
+    auto write = [root = store_.cache().root(), uid] {
+      (void)adapter::update_record(root, uid, [](auto& record) { record.served.clear(); });
+    };
+    offload_.run(std::move(write), [] {});
+    is_sweep_due_ = true;
   }
 
   Async<bool> is_intact(std::string digest) override {
@@ -95,13 +113,22 @@ class DiskStorage final : public Storage {
   }
 
   Async<> hold_only(std::set<std::string> digests) override {
+    is_sweep_due_ = true;
     return offload(offload_, [this, digests = std::move(digests)] {
       return set_holds(store_.cache(), digests);
     });
   }
 
   Async<> keep_alive() override {
-    return offload(offload_, [this] { return store_.cache().keep_alive(); });
+    auto renew = [this] { return store_.cache().keep_alive(); };
+    CO_CHECK(co_await offload(offload_, std::move(renew)));
+    // A trainer makes versions without end, often on the disk that it needs for its checkpoints.
+    if (published_.empty() || !std::exchange(is_sweep_due_, false)) co_return Result<>();
+    auto sweep = [this, digests = published_] { return store_.cache().remove_unused(digests); };
+    CO_TRY(const adapter::Cache::Swept swept, co_await offload(offload_, std::move(sweep)));
+    for (const std::string& digest : swept.gone) published_.erase(digest);
+    is_sweep_due_ |= swept.has_recent;
+    co_return Result<>();
   }
 
   [[nodiscard]] std::string folder_of(const std::string& digest) const override {
@@ -133,6 +160,11 @@ class DiskStorage final : public Storage {
   }
 
  private:
+  void note_published(const std::string& digest) {
+    published_.insert(digest.substr(digest.find(':') + 1));
+    is_sweep_due_ = true;
+  }
+
   Async<std::string> read_if_present(std::string path) {
     return offload(offload_, [this, path = std::move(path)] -> Result<std::string> {
       Result<std::string> text = files_->read(path, kJournalSizeMax);
@@ -147,6 +179,9 @@ class DiskStorage final : public Storage {
   Replicate replicate_;
   std::string journal_;
   std::string demand_names_;
+  std::set<std::string> published_;  // These are digests.
+  std::set<std::string> published_models_;
+  bool is_sweep_due_ = false;
   std::unique_ptr<Files> files_ = make_real_files();
 };
 

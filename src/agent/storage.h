@@ -34,6 +34,9 @@ class Storage {
   // This content is now the model's stable version. The cache evicts it and its predecessor last.
   virtual void note_served(const std::string& /*uid*/, const std::string& /*digest*/) {}
 
+  // The model is deleted, so no rollback needs its versions.
+  virtual void note_deleted(const std::string& /*uid*/) {}
+
   // Whether the cached files are still whole. If so, the cache holds them as after a fetch.
   [[nodiscard]] virtual Async<bool> is_intact(std::string digest) = 0;
 

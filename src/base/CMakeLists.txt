@@ -1,7 +1,7 @@
 dynamod_layer(base
   LIBRARIES OpenSSL::Crypto spdlog::spdlog yaml-cpp prometheus-cpp::core
   SOURCES
-    broadcast.cc interruptible.cc log.cc metrics.cc notifier.cc result.cc task_group.cc with_timeout.cc
+    broadcast.cc interruptible.cc log.cc metrics.cc notifier.cc result.cc task_group.cc wait_for.cc with_timeout.cc
     document/go_number.cc document/json.cc document/json_encode.cc document/json_fields.cc document/json_order.cc
     document/manifest_text.cc
     document/yaml.cc document/yaml_encode.cc document/yaml_scalar.cc document/yaml_text.cc document/yaml_tree.cc

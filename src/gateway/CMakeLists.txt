@@ -11,7 +11,7 @@ dynamod_layer(gateway
     requests/headers.cc requests/keep_alive.cc requests/model_list.cc requests/request_handler.cc requests/request_record.cc
     requests/required_digest.cc requests/stored_responses.cc requests/targets.cc requests/version_usage.cc
     publishing/agent_questions.cc publishing/call.cc publishing/expiry.cc publishing/failures.cc publishing/keepers.cc
-    publishing/publication.cc publishing/publisher.cc publishing/sources.cc publishing/trainer_routes.cc
+    publishing/engine_load.cc publishing/publication.cc publishing/publisher.cc publishing/sources.cc publishing/trainer_routes.cc
     records/activity_log.cc records/request_summary.cc records/request_trace.cc records/timeline.cc
     attempts/agent_answer.cc attempts/agent_dispatcher.cc attempts/attempts.cc attempts/dispatcher.cc
     attempts/held_requests.cc attempts/retry_policy.cc attempts/upstream_client.cc

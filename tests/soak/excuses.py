@@ -90,6 +90,14 @@ EXCUSES = [
         lambda it: it.has(Entry.OLD_GATEWAY, 429, "overloaded") and it.follows_crowd,
     ),
     Excuse(
+        "upgrading.md",
+        "A gateway of 0.3.0 also lets one broken or hung worker fail or delay a publishing call.",
+        lambda it: (
+            it.has(Entry.OLD_GATEWAY, Rule.PUBLISHING, ("LoadFailed", "CapacityExceeded", End.ANSWERED))
+            and it.is_during(*SICKNESS, Event.DISK_FULL, Event.KILL_ENGINE)
+        ),
+    ),
+    Excuse(
         "reference/gateway.md",
         "The adapter cannot be loaded. | 502",
         lambda it: it.has(SoakEvent.BROKEN_MODEL, 502) and it.seen.model == "broken",

@@ -3,8 +3,8 @@
 
 #include <utility>
 
-#include "agent/copies/wait.h"
 #include "base/document/json_fields.h"
+#include "base/wait_for.h"
 
 namespace dynamod::agent {
 

@@ -8,7 +8,7 @@
 
 #include "agent/adapter_record.h"
 #include "agent/copies/eviction.h"
-#include "agent/copies/wait.h"
+#include "base/wait_for.h"
 #include "base/with_timeout.h"
 #include "protocol/lora/discovery_slug.h"
 #include "protocol/lora/lora_id.h"
@@ -176,7 +176,9 @@ Async<> EngineSlots::load_into_engine(ResidentPtr resident) {
 Async<> EngineSlots::unload(std::string name) {
   const bool is_versioned = naming_ == Naming::kVersioned;
   if (const ResidentPtr resident = staged(name)) {
-    if (is_versioned && !resident->versions.empty()) co_return co_await release(resident);
+    const bool is_ending = resident->is_revoked && resident->leases > 0;
+    if (is_versioned && (is_ending || !resident->versions.empty()))
+      co_return co_await release(resident);
     co_return co_await drain_and_unload(resident);
   }
   if (const ResidentPtr other = table_.find(name)) {
@@ -195,9 +197,11 @@ Async<> EngineSlots::unload(std::string name) {
 Async<> EngineSlots::release(ResidentPtr resident) {
   table_.stage(resident->name, nullptr);
   if (resident->role == Role::kKept) co_return Result<>();  // a failed update: it is still serving
-  table_.apply(resident, ResidentEvent::kReleased);
+  table_.apply(resident,
+               resident->versions.empty() ? ResidentEvent::kDismissed : ResidentEvent::kReleased);
+  // The last requests of a deleted model must not hold up the next model of its name.
   const auto is_drained = [&resident] {
-    return resident->leases == 0 || resident->role == Role::kDemand;
+    return resident->leases == 0 || resident->role == Role::kDemand || resident->is_revoked;
   };
   (void)co_await wait_for(services_.clock, table_.changed(), kSlotWaitLimit, is_drained);
   co_return Result<>();

@@ -7,7 +7,7 @@
 #include "agent/adapter_record.h"
 #include "agent/copies/engine_slots.h"
 #include "agent/copies/eviction.h"
-#include "agent/copies/wait.h"
+#include "base/wait_for.h"
 
 namespace dynamod::agent {
 

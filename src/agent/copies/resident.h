@@ -32,6 +32,7 @@ struct Resident : Lifecycle {
 
   SteadyTime state_since{};
   std::uint32_t leases = 0;
+  bool is_revoked = false;      // Every model that it answered for is deleted.
   SteadyTime reserved_until{};  // for requests that bypass the agent
   SteadyTime last_used{};
   std::uint64_t use_order = 0;  // the highest was used last

@@ -86,7 +86,10 @@ void ResidentTable::set_claim(const std::string& name, Claim claim) {
 void ResidentTable::stage(const std::string& name, const ResidentPtr& resident) {
   KeptName& kept = kept_[name];
   const ResidentPtr before = std::exchange(kept.staged, resident);
-  if (resident) apply(resident, ResidentEvent::kStaged);
+  if (resident) {
+    resident->is_revoked = false;
+    apply(resident, ResidentEvent::kStaged);
+  }
   demote(before, kept);
   refresh(name);
   notify();
@@ -160,8 +163,8 @@ void ResidentTable::drop_model(const std::string& uid) {
     if (!resident) continue;
     if (copies_.path() == RequestPath::kByVersion) copies_.unbind(copy);
     const auto is_other = [&uid](const placement::Version& version) { return version.uid != uid; };
-    if (std::ranges::none_of(resident->versions, is_other))
-      apply(resident, ResidentEvent::kDismissed);
+    resident->is_revoked = std::ranges::none_of(resident->versions, is_other);
+    if (resident->is_revoked) apply(resident, ResidentEvent::kDismissed);
   }
 }
 

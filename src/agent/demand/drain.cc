@@ -1,7 +1,7 @@
 // Two containers run the hook at once, and the kubelet may cancel either call.
 #include "agent/demand/drain.h"
 
-#include "agent/copies/wait.h"
+#include "base/wait_for.h"
 
 namespace dynamod::agent {
 

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "agent/copies/wait.h"
+#include "base/wait_for.h"
 #include "base/with_timeout.h"
 
 namespace dynamod::agent {
@@ -184,6 +184,7 @@ void Leases::revoke(const std::vector<std::string>& uids) {
   for (const std::string& uid : uids) {
     revocations_.add(uid);
     table_.drop_model(uid);
+    services_.storage.note_deleted(uid);
     services_.adapters.failures().clear_model(uid);
   }
   services_.adapters.fetcher().supersede_models(

@@ -10,10 +10,10 @@
 #include <openssl/rand.h>
 
 #include "adapter/sources/server_text.h"
-#include "agent/copies/wait.h"
 #include "agent/group/group_cache.h"
 #include "agent/group/members.h"
 #include "base/text/hash.h"
+#include "base/wait_for.h"
 #include "base/with_timeout.h"
 #include "protocol/placement/agent_token.h"
 

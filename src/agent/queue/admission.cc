@@ -5,8 +5,8 @@
 #include <chrono>
 #include <utility>
 
-#include "agent/copies/wait.h"
 #include "base/seconds.h"
+#include "base/wait_for.h"
 
 namespace dynamod::agent {
 

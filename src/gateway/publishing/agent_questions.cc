@@ -9,7 +9,9 @@
 #include <fmt/format.h>
 
 #include "base/broadcast.h"
+#include "base/count_guard.h"
 #include "base/document/json_fields.h"
+#include "base/wait_for.h"
 #include "base/with_timeout.h"
 #include "gateway/publishing/keepers.h"
 #include "kinds/model/reasons.h"
@@ -20,6 +22,9 @@ namespace dynamod::gateway {
 namespace {
 
 constexpr Duration kQuestionPause = std::chrono::milliseconds(250);
+// Once one worker has read the files, another that hangs may delay the call by this much.
+constexpr Duration kSecondReaderLimit = std::chrono::seconds(5);
+constexpr std::size_t kFailedReadersMax = 8;
 
 // With usable workers and none that can publish, waiting would not help.
 bool lacks_support(const BaseWorkers& base) {
@@ -58,6 +63,7 @@ struct AgentQuestions::Round {
   std::string uri;
   std::string body;
   std::vector<Reading> readings;
+  bool has_digest = false;
   Broadcast changed;
 };
 
@@ -66,38 +72,50 @@ Task<std::expected<std::string, ApiError>> AgentQuestions::digest(const TrainerC
   Clock& clock = context_.clock;
   SteadyTime hold_end = clock.now() + shared_.options.hold_limit;
   Tolerance tolerance;
-  std::vector<WorkerPtr> silent;
+  std::vector<WorkerPtr> passed_over;
+  std::optional<LoadFailure> verdict;  // It stands unless another worker can read the files.
   std::string cause;
+  bool is_first = true;
   while (!shared_.is_cutting && clock.now() < std::min(hold_end, end) && !lacks_support(*base)) {
     std::vector<Keeper> keepers = base->keepers(nullptr);
-    std::erase_if(keepers,
-                  [&](const Keeper& one) { return std::ranges::count(silent, one.worker) > 0; });
-    const std::vector<Reading> readings =
-        co_await read_on(likely_keepers(keepers, call->name), call, end - clock.now());
-    std::string digest;
-    std::optional<LoadFailure> failure;
+    std::erase_if(keepers, [&](const Keeper& one) {
+      return std::ranges::count(passed_over, one.worker) > 0;
+    });
+    const std::vector<WorkerPtr> readers = likely_keepers(keepers, call->name);
+    if (verdict && (readers.empty() || passed_over.size() >= kFailedReadersMax)) break;
+    const std::vector<Reading> readings = co_await read_on(readers, call, end - clock.now());
+    const Reading all = combine(readings);
+    const bool has_failure = !all.failure.reason.empty();
+    const bool is_final = has_failure && tolerance.is_used_up(all.failure.reason, clock.now());
+    if (!all.digest.empty() && (!has_failure || is_final || !blames_caller(all.failure)))
+      co_return all.digest;
+    if (is_final && (!verdict || blames_caller(all.failure))) verdict = all.failure;
+    if (is_final && all.failure.reason == "SourceChanged") break;
     for (const Reading& reading : readings) {
-      if (!reading.failure.reason.empty()) {
-        failure = reading.failure;
-      } else if (reading.digest.empty()) {
-        silent.push_back(reading.worker);
-        cause = reading.failure.message;
-      } else if (!digest.empty() && digest != reading.digest) {
-        failure = {"SourceChanged", "workers see different files there: save to a new directory"};
-      } else {
-        digest = reading.digest;
-      }
+      const bool is_silent = reading.digest.empty() && reading.failure.reason.empty();
+      if (is_silent) cause = reading.failure.message;
+      if (is_silent || is_final) passed_over.push_back(reading.worker);
     }
-    if (!failure && !digest.empty()) co_return digest;
-    if (failure) {
-      if (tolerance.is_used_up(failure->reason, clock.now()))
-        co_return std::unexpected(not_published(*call, *failure));
-      hold_end = clock.now() + kQuestionPause + shared_.options.hold_limit;
-    }
-    if (readings.empty()) silent.clear();
-    co_await clock.sleep_for(kQuestionPause);
+    if (has_failure) hold_end = clock.now() + kQuestionPause + shared_.options.hold_limit;
+    if (readings.empty()) passed_over.clear();
+    if (!is_final) co_await await_worker(base, std::exchange(is_first, false));
   }
-  co_return std::unexpected(no_worker_answers(*base, cause));
+  co_return std::unexpected(verdict ? not_published(*call, *verdict)
+                                    : no_worker_answers(*base, cause));
+}
+
+AgentQuestions::Reading AgentQuestions::combine(const std::vector<Reading>& readings) {
+  Reading all{};
+  for (const Reading& one : readings) {
+    if (!one.failure.reason.empty() && !blames_caller(all.failure)) all.failure = one.failure;
+    if (one.digest.empty()) continue;
+    if (!all.digest.empty() && all.digest != one.digest)
+      return {nullptr,
+              "",
+              {"SourceChanged", "workers see different files there: save to a new directory"}};
+    all.digest = one.digest;
+  }
+  return all;
 }
 
 Task<std::vector<AgentQuestions::Reading>> AgentQuestions::read_on(std::vector<WorkerPtr> workers,
@@ -109,8 +127,10 @@ Task<std::vector<AgentQuestions::Reading>> AgentQuestions::read_on(std::vector<W
   round->body = encode_json(json::object{{"source", json::object{{"uri", call->uri}}},
                                          {"terms", lora::encode_source_terms(terms)}});
   for (const WorkerPtr& worker : workers) tasks_.spawn("read a source", read(round, worker, limit));
-  while (round->readings.size() < workers.size()) co_await round->changed.wait();
-  co_return std::move(round->readings);
+  const auto have_all_answered = [&] { return round->readings.size() == workers.size(); };
+  while (!have_all_answered() && !round->has_digest) co_await round->changed.wait();
+  (void)co_await wait_for(context_.clock, round->changed, kSecondReaderLimit, have_all_answered);
+  co_return round->readings;
 }
 
 Async<> AgentQuestions::read(std::shared_ptr<Round> round, WorkerPtr worker, Duration limit) {
@@ -125,6 +145,7 @@ Async<> AgentQuestions::read(std::shared_ptr<Round> round, WorkerPtr worker, Dur
   Reading& reading = round->readings.emplace_back(Reading{.worker = std::move(worker)});
   if (lora::is_content_digest(text_in(body, "digest"))) {
     reading.digest = text_in(body, "digest");
+    round->has_digest = true;
   } else if (const kinds::Reason& reason = kinds::find_reason(text_in(body, "reason"));
              reason.is_failure()) {
     reading.failure = {std::string(reason.word),
@@ -138,6 +159,7 @@ Async<> AgentQuestions::read(std::shared_ptr<Round> round, WorkerPtr worker, Dur
 
 Task<CallResult> AgentQuestions::settings(BasePtr base) {
   const SteadyTime end = context_.clock.now() + shared_.options.hold_limit;
+  bool is_first = true;
   std::string cause;
   while (!shared_.is_cutting && context_.clock.now() < end && !lacks_support(*base)) {
     for (const WorkerPtr& worker : likely_keepers(base->keepers(nullptr), "")) {
@@ -146,9 +168,19 @@ Task<CallResult> AgentQuestions::settings(BasePtr base) {
       if (json::object body = object_of(answer); body.contains("vllm_config")) co_return body;
       cause = cause_of(answer);
     }
-    co_await context_.clock.sleep_for(kQuestionPause);
+    co_await await_worker(base, std::exchange(is_first, false));
   }
   co_return std::unexpected(no_worker_answers(*base, cause));
+}
+
+Task<> AgentQuestions::await_worker(BasePtr base, bool is_first) {
+  if (base->usable() > 0) co_return co_await context_.clock.sleep_for(kQuestionPause);
+  BaseDemand& demand = base->demand();
+  if (is_first) ++demand.requests;
+  const CountGuard open(demand.in_flight);
+  const CountGuard held(demand.held);
+  demand.lacked_workers_at = context_.clock.now();
+  co_await context_.clock.sleep_for(kQuestionPause);
 }
 
 }  // namespace dynamod::gateway

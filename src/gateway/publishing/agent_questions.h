@@ -23,7 +23,7 @@ class AgentQuestions {
         tasks_(context.executor) {}
 
   // The workers that will probably keep the version read and check its files side by side, and
-  // must agree. `call` outlives the task.
+  // must agree. One that fails where another succeeds is at fault itself. `call` outlives the task.
   [[nodiscard]] Task<std::expected<std::string, ApiError>> digest(const TrainerCall* call,
                                                                   BasePtr base, SteadyTime end);
 
@@ -36,6 +36,10 @@ class AgentQuestions {
   struct Reading;
   struct Round;
 
+  // Returns the digest on which the workers agree, if any, and the failure that says the most.
+  [[nodiscard]] static Reading combine(const std::vector<Reading>& readings);
+  // Pauses a call. Without a usable worker it counts as demand, so that an autoscaler starts one.
+  Task<> await_worker(BasePtr base, bool is_first);
   Task<std::vector<Reading>> read_on(std::vector<WorkerPtr> workers, const TrainerCall* call,
                                      Duration limit);
   Async<> read(std::shared_ptr<Round> round, WorkerPtr worker, Duration limit);

@@ -27,6 +27,7 @@ constexpr auto kTrainerRoutes = std::to_array<TrainerRoute>({
     {"/resume", "POST", Action::kResume},
     {"/server_info", "GET", Action::kServerInfo},
     {"/version", "GET", Action::kVersion},
+    {"/metrics", "GET", Action::kMetrics},
 });
 
 std::unexpected<ApiError> bad_member(std::string_view member, std::string_view problem) {

@@ -25,7 +25,15 @@ inline constexpr std::string_view kKeylessPublisher = "(no key)";
 // Where a request has arrived.
 enum class Port : std::uint8_t { kClients, kTrainer };
 
-enum class Action : std::uint8_t { kLoad, kUnload, kPause, kResume, kServerInfo, kVersion };
+enum class Action : std::uint8_t {
+  kLoad,
+  kUnload,
+  kPause,
+  kResume,
+  kServerInfo,
+  kVersion,
+  kMetrics
+};
 
 struct TrainerRoute {
   std::string_view path;

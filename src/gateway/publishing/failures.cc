@@ -31,14 +31,15 @@ constexpr auto kFailureRules = std::to_array<FailureRule>({
     {"DigestMismatch", 409, kLateFiles},
     {"SourceUnavailable", 502, kLateFiles},
     {"InvalidAdapter", 400, kPassingFault},
-    {"LoadFailed", 400, kPassingFault},
+    // The files have passed their checks, so the engines may be what is wrong.
+    {"LoadFailed", 502, kPassingFault},
     {"FollowerFailed", 503, kPassingFault},
     {"CapacityExceeded", 503, kPassingFault},
     {"RankTooHigh", 400},
     {"NoEffect", 400},
     {"SignatureInvalid", 400},
     {kinds::reason::kInvalidSpec, 400},
-    {kinds::reason::kUpdateFailed, 400, kPassingFault},
+    {kinds::reason::kUpdateFailed, 502, kPassingFault},
     {kinds::reason::kSuspended, 409},
     {"SourceDenied", 403},
 });
@@ -52,6 +53,10 @@ FailureRule rule_for(std::string_view reason) {
 
 bool Tolerance::is_used_up(const std::string& reason, SteadyTime now) {
   return now - first_seen_.try_emplace(reason, now).first->second >= rule_for(reason).tolerance;
+}
+
+bool blames_caller(const LoadFailure& failure) {
+  return rule_for(failure.reason).status < 500;
 }
 
 std::optional<LoadFailure> failure_of(const kinds::DynamoModel& model) {
@@ -89,7 +94,13 @@ ApiError not_published(const TrainerCall& call, const LoadFailure& failure) {
 }
 
 ApiError name_taken(std::string_view name) {
-  return {409, "name_taken", fmt::format("The name {} is taken. Choose another.", in_quotes(name)),
+  const std::string_view advice =
+      name.starts_with("trl-policy")
+          ? "TRL's names are fixed, so only one publisher can use TRL at a time. Wait until the "
+            "other "
+            "has unloaded its models, or use a gateway in another namespace."
+          : "Choose another.";
+  return {409, "name_taken", fmt::format("The name {} is taken. {}", in_quotes(name), advice),
           "lora_name"};
 }
 

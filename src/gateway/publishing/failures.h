@@ -28,6 +28,8 @@ class Tolerance {
   std::map<std::string, SteadyTime> first_seen_;
 };
 
+[[nodiscard]] bool blames_caller(const LoadFailure& failure);
+
 // What keeps the version in the spec from serving, unless waiting is all that it takes.
 [[nodiscard]] std::optional<LoadFailure> failure_of(const kinds::DynamoModel& model);
 

@@ -6,6 +6,7 @@
 #include <map>
 #include <ranges>
 
+#include "kinds/model/reasons.h"
 #include "protocol/placement/rendezvous.h"
 
 namespace dynamod::gateway {
@@ -27,7 +28,34 @@ std::map<Role, RoleCounts> count_by_role(std::span<const Keeper> keepers) {
   return roles;
 }
 
+// Returns nothing for a worker that the status does not list.
+std::optional<bool> has_failed(const Keeper& keeper,
+                               std::span<const kinds::ModelEndpoint> endpoints) {
+  for (const kinds::ModelEndpoint& one : endpoints) {
+    if (one.pod_name == keeper.worker->pod.name)
+      return !one.ready && kinds::find_reason(one.reason).is_failure();
+  }
+  return std::nullopt;
+}
+
 }  // namespace
+
+bool is_hopeless(std::span<const Keeper> keepers, std::span<const kinds::ModelEndpoint> endpoints) {
+  std::map<Role, bool> have_all_failed;
+  for (const Keeper& keeper : keepers) {
+    const std::optional<bool> failed = has_failed(keeper, endpoints);
+    if (keeper.is_available && failed)
+      have_all_failed.emplace(keeper.worker->pod.role, true).first->second &= *failed;
+  }
+  return std::ranges::count(std::views::values(have_all_failed), true) > 0;
+}
+
+std::vector<Keeper> without_failed(std::vector<Keeper> keepers,
+                                   std::span<const kinds::ModelEndpoint> endpoints) {
+  for (Keeper& keeper : keepers)
+    keeper.is_available &= keeper.keeps || has_failed(keeper, endpoints) != true;
+  return keepers;
+}
 
 bool is_kept(std::span<const Keeper> keepers, std::int32_t copies) {
   return !keepers.empty() &&

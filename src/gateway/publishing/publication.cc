@@ -28,6 +28,8 @@ constexpr Duration kWritePause = std::chrono::milliseconds(50);
 constexpr Duration kWriteLimit = std::chrono::seconds(10);
 constexpr Duration kStatusPeriod = std::chrono::milliseconds(500);
 constexpr Duration kCatalogueLimit = std::chrono::seconds(5);
+// Once one worker keeps the version, a second that hangs may delay the call by this much.
+constexpr Duration kSecondCopyLimit = std::chrono::seconds(8);
 // Enough for another operator to take over the lease.
 constexpr Duration kOperatorLimit = std::chrono::seconds(30);
 
@@ -51,6 +53,21 @@ ApiError has_canary(std::string_view name) {
                       "that first, or choose another name.",
                       in_quotes(name)),
           "lora_name"};
+}
+
+std::int32_t copies_to_await(const kinds::DynamoModelSpec& spec) {
+  return spec.policy() == kinds::PlacementPolicy::kAll
+             ? kPublishedCopies
+             : std::min(kPublishedCopies, spec.placement->kept_copies());
+}
+
+ApiError keeps_no_copies(const DynamoModel& model) {
+  return {
+      409, "model_keeps_no_copies",
+      fmt::format("{} keeps no copies, so a new version could be lost with the trainer's files. "
+                  "Run `kubectl dynamo set {} --replicas {}`, or choose another name.",
+                  in_quotes(model.spec.model_name), model.metadata.name, kPublishedCopies),
+      "lora_name"};
 }
 
 ApiError cluster_too_old() {
@@ -176,6 +193,7 @@ Publication::Decision Publication::plan_write(const Found& found,
   if (found && found->spec.base_model_name != wanted.base_model_name)
     return std::unexpected(name_taken(call_.name));
   if (found && found->spec.canary) return std::unexpected(has_canary(call_.name));
+  if (found && copies_to_await(found->spec) == 0) return std::unexpected(keeps_no_copies(*found));
   written_.spec = found ? with_content(found->spec, *wanted.source) : wanted;
   const bool changes = !found || found->spec.source != written_.spec.source;
   if (changes) previous_ = found ? serving_source(*found) : std::nullopt;
@@ -220,18 +238,20 @@ kube::Labels Publication::call_annotations() const {
 Task<Publication::Step> Publication::await_copies(BasePtr base) {
   const Clock& clock = context_.clock;
   const kinds::DynamoModelSpec& spec = written_.spec;
-  const std::int32_t copies = spec.policy() == kinds::PlacementPolicy::kAll
-                                  ? kPublishedCopies
-                                  : std::min(kPublishedCopies, spec.placement->kept_copies());
+  SteadyTime lacked_copy_at = clock.now();
   const std::string source = sha256_hex(call_.uri);
   for (SteadyTime next_check = clock.now() + kStatusPeriod;;) {
     const ModelPtr model = served();
+    std::vector<Keeper> keepers;
     if (model && model->is_accepted && model->version.uid == written_.metadata.uid &&
         model->observed_generation >= written_.metadata.generation &&
         model->version.source == source && model->version.digest == spec.source->digest) {
       if (model->needs != lora::Enforcement::kWithin) co_return std::unexpected(cluster_too_old());
-      if (is_kept(base->keepers(&model->version), copies)) co_return Step();
+      keepers = without_failed(base->keepers(&model->version), endpoints_);
     }
+    if (!is_kept(keepers, 1)) lacked_copy_at = clock.now();
+    if (is_kept(keepers, copies_to_await(spec)) || clock.now() - lacked_copy_at >= kSecondCopyLimit)
+      co_return Step();
     if (shared_.is_cutting) co_return std::unexpected(not_ready("stopping"));
     if (clock.now() < next_check) {
       co_await shared_.router.held().wait(context_, call_.name,
@@ -260,14 +280,16 @@ Task<Publication::Step> Publication::check_progress(const BaseWorkers* base) {
   const std::optional<Target> owner = shared_.router.find(call_.name);
   if (owner && owner->is_accepted() && !served()) co_return std::unexpected(name_taken(call_.name));
 
-  std::optional<LoadFailure> failure = failure_of(model);
-  // The operator moves the copy of a worker that is lost.
-  const auto is_its_worker = [&](const Keeper& keeper) {
-    return keeper.is_available && keeper.worker->pod.name == failure->pod;
-  };
-  if (!failure ||
-      (!failure->pod.empty() && std::ranges::none_of(base->keepers(nullptr), is_its_worker)))
-    co_return Step();
+  if (copies_to_await(model.spec) == 0) co_return std::unexpected(keeps_no_copies(model));
+  if (model.status.observed_generation >= written_.metadata.generation)
+    endpoints_.assign(model.status.endpoints.begin(), model.status.endpoints.end());
+  const std::optional<LoadFailure> failure = failure_of(model);
+  if (!failure) co_return Step();
+  // The operator takes other workers for those that are lost or fail.
+  const bool is_of_workers =
+      !failure->pod.empty() ||
+      (failure->reason == kinds::reason::kUpdateFailed && !endpoints_.empty());
+  if (is_of_workers && !is_hopeless(base->keepers(nullptr), endpoints_)) co_return Step();
   if (tolerance_.is_used_up(failure->reason, now)) {
     if (undo_ != Undo::kNothing) undo_ = Undo::kAlways;
     co_return std::unexpected(not_published(call_, *failure));

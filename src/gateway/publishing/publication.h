@@ -6,6 +6,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "gateway/publishing/failures.h"
 #include "gateway/shared_state.h"
@@ -86,6 +87,7 @@ class Publication {
   Undo undo_ = Undo::kNothing;
   std::optional<kinds::ModelSource> previous_;  // nothing if a failure deletes the object
   SteadyTime written_at_ = {};
+  std::vector<kinds::ModelEndpoint> endpoints_;  // The status had these for the written version.
   Tolerance tolerance_;
 };
 

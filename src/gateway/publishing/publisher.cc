@@ -12,7 +12,7 @@
 #include "base/broadcast.h"
 #include "base/count_guard.h"
 #include "base/document/json_fields.h"
-#include "gateway/publishing/expiry.h"
+#include "gateway/publishing/engine_load.h"
 #include "gateway/publishing/publication.h"
 #include "gateway/requests/errors.h"
 
@@ -34,17 +34,20 @@ Publisher::Publisher(const Context& context, SharedState& shared, client::KubeCl
     : context_(context),
       shared_(shared),
       client_(client),
+      transport_(agents),
+      expiry_(context_, shared, client),
       agents_(context, shared, agents),
       tasks_(context.executor) {}
 
 void Publisher::start() {
   if (shared_.options.publish.expiry > Duration::zero())
-    tasks_.spawn("expire published models", expire_published_models(&context_, &shared_, &client_));
+    tasks_.spawn("expire published models", expiry_.run());
 }
 
 Task<> Publisher::stop() {
   co_await tasks_.stop();
   co_await agents_.stop();
+  co_await expiry_.flush();
 }
 
 Task<CallResult> Publisher::submit(Executor caller, TrainerCall call) {
@@ -114,6 +117,10 @@ Task<CallResult> Publisher::load(const TrainerCall* call, Usage* usage) {
 
 Task<CallResult> Publisher::describe(const TrainerCall* call) {
   CO_TRY(BasePtr base, choose_base(*call));
+  if (call->action == Action::kMetrics) {
+    const std::string page = co_await read_engine_load(&tasks_, &transport_, std::move(base));
+    co_return json::object{{"page", page}};
+  }
   CO_TRY(const json::object settings, co_await agents_.settings(std::move(base)));
   if (call->action == Action::kServerInfo)
     co_return json::object{{"vllm_config", object_in(settings, "vllm_config")}};

@@ -11,6 +11,7 @@
 
 #include "base/task_group.h"
 #include "gateway/publishing/agent_questions.h"
+#include "gateway/publishing/expiry.h"
 #include "kube/client/kube_client.h"
 
 namespace dynamod::gateway {
@@ -55,6 +56,8 @@ class Publisher {
   Context context_;
   SharedState& shared_;
   client::KubeClient& client_;
+  http::Transport& transport_;
+  Expiry expiry_;
   AgentQuestions agents_;
   std::map<std::string, Usage> usage_;
   TaskGroup tasks_;

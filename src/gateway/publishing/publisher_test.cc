@@ -24,9 +24,9 @@ Reply unreadable(const char* reason) {
 
 class PublisherTest : public GatewayTest {
  protected:
-  void start_fleet() {
+  void start_fleet(int workers = 2) {
     options_.publish.sources = {parse_publish_source("/run").value()};
-    for (int count = 0; count < 2; ++count) {
+    for (int count = 0; count < workers; ++count) {
       std::vector<std::string>& words = add_worker().state.capabilities;
       words.insert(words.end(), {"publish", "versioned-names"});
     }
@@ -74,6 +74,20 @@ class PublisherTest : public GatewayTest {
     const json::object ready{
         {"type", "Ready"}, {"status", "False"}, {"reason", reason}, {"message", "why"}};
     write_status({{"conditions", json::array{ready}}});
+  }
+
+  // The workers have these reasons, in their order.
+  void report_copies(const std::vector<const char*>& reasons) {
+    json::array endpoints;
+    for (const char* reason : reasons) {
+      const json::value pod = api.all("pods").at(endpoints.size());
+      endpoints.push_back(json::object{{"podName", string_at(pod, "metadata.name")},
+                                       {"address", "a"},
+                                       {"ready", false},
+                                       {"reason", reason}});
+    }
+    const json::object ready{{"type", "Ready"}, {"status", "False"}, {"reason", "LoadFailed"}};
+    write_status({{"endpoints", endpoints}, {"conditions", json::array{ready}}});
   }
 
   void load_on(std::size_t worker, bool is_kept = true) {
@@ -336,6 +350,84 @@ TEST_F(PublisherTest, AModelExpiresOnlyAfterItsLastUseOnAnyGateway) {
   loop.run_for(seconds(35));
   EXPECT_EQ(api.all("dynamomodels").size(), 1);
   EXPECT_EQ(stored("metadata.uid"), "");
+}
+
+TEST_F(PublisherTest, StoresARareUseAtOnce) {
+  options_.publish.expiry = seconds(400);
+  start_fleet();
+  publish('1');
+  loop.run_for(seconds(210));
+  const std::string used = format_time(loop.wall());
+  EXPECT_EQ(send(chat("policy")).status, 200);
+  loop.run_for(seconds(2));
+  EXPECT_THAT(encode_json(api.all("dynamomodels").at(0)), HasSubstr(used));
+}
+
+TEST_F(PublisherTest, AWorkerThatHangsInBothStepsAddsLessThan15Seconds) {
+  start_fleet();
+  agents_[1].usual.delay = kNever;
+  ClientCall& call = begin_call("load");
+  loop.run_for(seconds(5));
+  accept();
+  load_on(0);
+  EXPECT_EQ(finish(call).status, 200);
+  EXPECT_LT(call.took, seconds(15));
+}
+
+TEST_F(PublisherTest, OneWorkerThatCanReadTheFilesIsEnough) {
+  start_fleet(4);
+  for (const char* reason : {"SourceNotFound", "SourceDenied", "SourceUnavailable"}) {
+    for (std::size_t healthy = 0; healthy < agents_.size(); ++healthy) {
+      const char step = static_cast<char>('1' + healthy);
+      answer_with(unreadable(reason));
+      agents_[healthy].usual = files_of_step(step);
+      begin_call("load");
+      loop.run_for(seconds(11));
+      EXPECT_EQ(stored("spec.source.digest"), digest_of_step(step)) << reason;
+    }
+  }
+}
+
+TEST_F(PublisherTest, ALoadFailsOnlyWhenNoWorkerIsLeftAndDoesNotBlameTheCaller) {
+  start_fleet();
+  ClientCall& call = begin_call("load");
+  accept();
+  report_copies({"LoadFailed", "Loading"});
+  loop.run_for(seconds(30));
+  EXPECT_FALSE(call.is_done);
+  report_copies({"LoadFailed", "LoadFailed"});
+  EXPECT_EQ(finish(call).status, 502);
+}
+
+TEST_F(PublisherTest, RefusesANameThatKeepsNoCopiesBeforeItWrites) {
+  start_fleet();
+  publish('1');
+  api.patch("dynamomodels", "ns", object_, parsed(R"({"spec":{"placement":{"replicas":0}}})"));
+  see('2');
+  EXPECT_EQ(begin_call("load").error("code"), "model_keeps_no_copies");
+  EXPECT_EQ(stored("spec.source.digest"), digest_of_step('1'));
+}
+
+TEST_F(PublisherTest, ACallThatWaitsForAWorkerIsDemand) {
+  options_.base_models = {"base"};
+  start_fleet(0);
+  begin_call("load");
+  loop.run_for(seconds(2));
+  EXPECT_THAT(scrape(), HasSubstr("base_model_in_flight{base_model=\"base\"} 1\n"));
+  EXPECT_THAT(scrape(), HasSubstr("base_model_requests_total{base_model=\"base\"} 1\n"));
+}
+
+TEST_F(PublisherTest, ShowsATrainerTheEnginesLoadAndNoAdapters) {
+  start_fleet();
+  agents_[0].engine_metrics = [] {
+    return "vllm:lora_requests_info{running=\"other\"} 1\nvllm:kv_cache_usage_perc{engine=\"0\"} "
+           "0.5\n";
+  };
+  http::Request request{.target = "/metrics"};
+  request.peer = "127.0.0.1:1";
+  EXPECT_THAT(
+      send(std::move(request)).body,
+      ::testing::MatchesRegex(R"(vllm:kv_cache_usage_perc\{pod="[^"]+",engine="0"\} 0.5.)"));
 }
 
 }  // namespace

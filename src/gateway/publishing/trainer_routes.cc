@@ -22,6 +22,8 @@ constexpr Duration kCallUploadLimit = std::chrono::seconds(10);
 Task<CallResult> carry_out(const Context* context, SharedState* shared, const TrainerRoute* route,
                            Port port, http::Request request) {
   CO_TRY(TenantPtr tenant, identify_caller(*shared, port, request.headers));
+  if (shared->publisher == nullptr && route->action == Action::kMetrics)
+    co_return std::unexpected(unknown_path(route->path));
   if (shared->publisher == nullptr) {
     co_return std::unexpected(ApiError{
         404, "unknown_url",
@@ -78,6 +80,8 @@ Task<http::Response> answer_trainer(const Context* context, SharedState* shared,
   const CallResult result = co_await carry_out(context, shared, route, port, std::move(request));
   http::Response response = result ? http::json_response(200, encode_json(*result))
                                    : respond(inference::Api::kOpenAi, result.error());
+  if (result && route->action == Action::kMetrics)
+    response = http::text_response(200, std::string(text_in(*result, "page")));
   if (result && result->contains("digest"))
     response.headers.set(placement::kDigestHeader, std::string(text_in(*result, "digest")));
   if (response.status == 401) response.headers.add("WWW-Authenticate", "Bearer");

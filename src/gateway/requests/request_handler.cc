@@ -92,6 +92,7 @@ std::expected<void, ApiError> isolate_body(const Exchange& exchange, inference::
   if (facts.is_background && (limits.parallel_requests > 0 || limits.tokens_per_minute > 0))
     return std::unexpected(background_not_metered());
   if (facts.names_media) return std::unexpected(media_not_isolated());
+  if (facts.names_caches) return std::unexpected(path_names_caches(exchange.route->path));
   edit.drops_controls = true;
   if (!inference::runs_model(exchange.route->operation)) return {};
   const std::string_view salt = std::exchange(facts.prompt.cache_salt, {});
@@ -115,6 +116,7 @@ RequestHandler::RequestHandler(const Context& context, SharedState& shared,
 
 Async<http::Response> RequestHandler::handle_on(Port port, http::Request request) {
   if (is_health_path(request.path()) && !is_preflight(request)) co_return health(shared_, request);
+  if (!shared_.is_synced && catching_up_ < kHeldRequestsMax) co_await await_sync();
   if (const TrainerRoute* route = find_trainer_route(request.path()))
     co_return co_await answer_trainer(&services_, &shared_, route, port, std::move(request));
   auto exchange = std::make_unique<Exchange>(services_, shared_, metrics_, std::move(request));
@@ -142,6 +144,15 @@ Async<http::Response> RequestHandler::handle_on(Port port, http::Request request
     answer = Answer{respond(exchange->api(), *error)};
   if (exchange->has_sent_head()) co_await fit_to_early_head(exchange.get(), &answer);
   co_return on_answer(std::move(exchange), std::move(answer));
+}
+
+// A gateway that was killed restarts before its Service has stopped sending it requests.
+Task<> RequestHandler::await_sync() {
+  constexpr Duration kSyncLimit = std::chrono::seconds(2);
+  const CountGuard held(catching_up_);
+  Clock& clock = services_.clock;
+  for (const SteadyTime end = clock.now() + kSyncLimit; !shared_.is_synced && clock.now() < end;)
+    co_await clock.sleep_for(kSyncLimit / 40);
 }
 
 void RequestHandler::cut() {

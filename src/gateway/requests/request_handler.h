@@ -41,6 +41,7 @@ class RequestHandler final : public http::Handler {
   Task<> stop() { return background_.stop(); }
 
  private:
+  Task<> await_sync();
   // Returns nothing if the request goes on.
   [[nodiscard]] std::optional<http::Response> on_head(Exchange& exchange, Port port);
   // The facts point into `body`.

@@ -163,8 +163,23 @@ TEST_F(TenantsTest, AWaiverKeepsTheSaltAndReachesNoOtherTenantsCache) {
   EXPECT_THAT(agents_[0].seen.back().body, HasSubstr(tenant_salt("waived", "")));
   EXPECT_EQ(ask("waived", "/v1/decisions").status, 200);
   EXPECT_THAT(agents_[0].seen.back().body, Not(HasSubstr("cache_salt")));
-  for (const char* path : {"/vertex_generate", "/inference/v1/generate"})
-    EXPECT_THAT(ask("waived", path).error("message"), HasSubstr("cache entries of other tenants"));
+  EXPECT_THAT(ask("waived", "/vertex_generate").error("message"),
+              HasSubstr("cache entries of other tenants"));
+}
+
+TEST_F(TenantsTest, ARequestForTokensIsSaltedAndMayNameNoCacheEntries) {
+  run_engine(agents_[0], "vllm", "0.31");
+  const auto status_of = [&](const std::string& members) {
+    return send(as("waived",
+                   post(R"({"model":"acme-support",)" + members + "}", "/inference/v1/generate")))
+        .status;
+  };
+  EXPECT_EQ(status_of(R"("features":null,"sampling_params":{"top_k":5},"cache_salt":"v1")"), 200);
+  EXPECT_THAT(agents_[0].seen.back().body,
+              AllOf(HasSubstr(tenant_salt("waived", "v1")), HasSubstr(R"({"top_k":5})")));
+  for (const char* members :
+       {R"("features":{})", R"("content_parts":[])", R"("sampling_params":{"extra_args":{}})"})
+    EXPECT_EQ(status_of(members), 403) << members;
 }
 
 TEST_F(GatewayTest, InFrontOfDynamoANamedTenantUsesOnlyTheApisThatKeepItsSalt) {

@@ -69,8 +69,8 @@ constexpr auto make_route_rules() {
       {kVllm, {"/v2/embed"}, from_version(0, 36), kHonoured, kBilledUsage},
       {kVllm, {"/cohere/v2/chat"}, from_version(0, 27), kIgnored, kBilledUsage},
       {kVllm, {"/v1/audio/transcriptions", "/v1/audio/translations"}, {}, kNotNeeded, kSoundUsage},
-      {kVllm, {"/inference/v1/generate"}, until_version(0, 20), kClientKeys, {}},
-      {kVllm, {"/inference/v1/generate"}, from_version(0, 20), kClientKeys},
+      {kVllm, {"/inference/v1/generate"}, until_version(0, 20), kHonoured, {}},
+      {kVllm, {"/inference/v1/generate"}, from_version(0, 20)},
 
       {kSglang, kOpenAiPaths},
       {kSglang, {"/v1/responses"}, {}, kHonoured, kTokenUsage, false},

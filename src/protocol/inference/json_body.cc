@@ -148,13 +148,18 @@ class JsonScanner {
     if (!skip_string()) return syntax_error();
     const std::string key = decode_string(since(key_start), kKnownKeyBytesMax);
     if (!take_token(':')) return syntax_error();
-    // SGLang makes a native request of these parameters.
-    if (operation_ == Operation::kVertex && depth == 1 && key == "parameters" && take_token('{')) {
+    // The engines make native requests of these parameters.
+    const bool is_for_tokens = operation_ == Operation::kGenerateTokens;
+    const bool has_members = (operation_ == Operation::kVertex && key == "parameters") ||
+                             (is_for_tokens && key == "sampling_params");
+    if (has_members && depth == 1 && take_token('{')) {
       CHECK_OK(read_members(2));
     } else {
       skip_blanks();
       const std::size_t start = at_;
       if (!skip_value(depth, holds_of(key, peek()))) return syntax_error();
+      if (is_for_tokens && (key == "features" || key == "content_parts" || key == "extra_args"))
+        facts_.names_caches |= since(start) != "null";
       CHECK_OK(depth == 1 ? note_member(key, start) : refuse_selector(key, since(start)));
     }
     if (visit_ != nullptr && depth == 1) (*visit_)(key, key_start, at_);

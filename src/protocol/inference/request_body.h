@@ -77,8 +77,9 @@ struct RequestFacts {
   bool is_stream = false;
   std::string_view stream_options = {};  // the bytes of the last such member's value
   bool has_controls = false;             // see is_control_member()
-  bool names_media = false;              // by a part's `uuid`, which is a key of vLLM's cache
-  bool names_response = false;           // also if the ID is not one for `previous_response`
+  bool names_caches = false;    // A request for tokens has a member that can hold keys of caches.
+  bool names_media = false;     // by a part's `uuid`, which is a key of vLLM's cache
+  bool names_response = false;  // also if the ID is not one for `previous_response`
 };
 
 using ScanResult = std::expected<RequestFacts, ApiError>;

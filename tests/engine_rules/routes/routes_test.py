@@ -75,7 +75,7 @@ def read_by_gateway(release: Release, probes: list[dict]) -> list[dict]:
 def salt_of(sources: Sources, path: str) -> str:
     requests = sources.requests(path)
     members = {member for request in requests for member in sources.fields(request)}
-    if members & {"features", "parameters"}:  # hashes of media; any member of a native request
+    if "parameters" in members:  # They can hold any member of a native request.
         return "client keys"
     if requests and all(map(sources.passes_salt_on, requests)):
         return "honoured"

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "controllers/model/placement/substitutes.h"
 #include "controllers/model/planning/plan_parts.h"
 #include "controllers/model/state/witness.h"
 #include "kinds/model/assessment.h"
@@ -95,10 +96,9 @@ PlacementView Placer::view_of(const PlacedBase& base, const ModelWorld& world) {
       model.status.ready_endpoints + model.status.outdated_endpoints == 0)
     view.copies = std::max<std::size_t>(view.copies, 1);
   if (view.is_everywhere) view.copies = 1;
-  const bool is_published = !model.metadata.annotation(kinds::kPublisherAnnotation).empty();
   for (const auto& [group, endpoints] : base.fleet.groups()) {
     view.groups.push_back(group);
-    if (is_published && endpoints < view.copies) view.small_groups.emplace(group, endpoints);
+    if (is_published(model) && endpoints < view.copies) view.small_groups.emplace(group, endpoints);
   }
   if (model.metadata.deleting()) view.unrevoked = revoker_.unconfirmed(base.id, model.metadata.uid);
   return view;
@@ -179,11 +179,17 @@ std::vector<EndpointView> Placer::assign(ModelWorld& world, const std::vector<st
   for (const std::size_t index : own) assigned.emplace(index, false);
   // Copies stay where they are while the spec or the workers are unreliable, or no load may start.
   const bool is_frozen = world.discovery_failure || !world.problems.empty() || is_halted(world);
+  std::vector<AdapterView> published_copies;
   for (const KeptCopy& copy : base.ledger.find(model.metadata.key()).copies) {
     const auto index = base.fleet.index_of(copy.pod_uid);
     if (!index) continue;
     assigned[*index] = copy.is_assigned && is_frozen;
     if (copy.takes_slot) own.insert(*index);
+    if (!copy.is_assigned || !is_published(model)) continue;
+    EndpointView view;
+    view.worker = {base.fleet.shared(), &workers[*index]};
+    services_.pool.show(view, {world.name()});
+    published_copies.push_back(view.adapter(world.name()));
   }
   if (model.metadata.deleting()) {
     const bool is_unsent = world.applied && world.applied->unsent;
@@ -191,9 +197,12 @@ std::vector<EndpointView> Placer::assign(ModelWorld& world, const std::vector<st
       for (std::size_t i = 0; i < workers.size(); ++i) assigned.emplace(i, false);
     }
   } else if (mode_of(world) == Mode::kActive) {
+    const Substitutes substitutes =
+        plan_substitutes(published_copies, world.source.version.source, services_.clock.now());
+    world.placement->recheck_at = substitutes.recheck_at;
     const CopiesWanted wanted{.model_key = placement::rendezvous_key(model.spec.model_name),
                               .copies = world.placement->copies,
-                              .spares = spares_for(world),
+                              .spares = spares_for(world) + substitutes.count,
                               .own = {own.begin(), own.end()},
                               .needs = world.source.version.needs,
                               .avoided = failing_engines(world),

@@ -55,6 +55,8 @@ bool new_version_serves(const ModelWorld& world, const ModelPlan& plan,
     return false;
   const auto is_split = [&](const EndpointPlan& one) { return ready.is_split(one.worker.graph); };
   if (std::ranges::any_of(plan.endpoints, is_split) || plan.listing.holds_back()) return false;
+  // Broken workers may keep their old copies for good, and must not hold up a trainer.
+  if (is_published(*world.model) && is_on_demand(*world.model)) return new_copies > 0;
   // Old copies that are on their way out will never be replaced.
   if (world.placement) {
     const std::size_t wanted = world.placement->copies * world.placement->groups.size();

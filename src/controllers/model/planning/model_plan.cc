@@ -111,6 +111,7 @@ ModelPlan plan_model(const ModelWorld& world, PlanTime now, const PlanOptions& o
                        ? plan.update.listing
                        : check_listing(world, plan, plan.endpoints, now.wall);
     if (plan.listing.holds_back()) wake_at(plan.recheck_at, now.steady + kListingRecheck);
+    if (world.placement) wake_at(plan.recheck_at, world.placement->recheck_at);
     plan.is_rolled_out = is_rolled_out(world, plan);
     if (!has_finalizer) plan.finalizer = FinalizerChange::kAdd;
   } else if (plan.mode == Mode::kDeleting && has_finalizer) {

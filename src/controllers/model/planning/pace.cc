@@ -39,6 +39,14 @@ class Pacer {
     }
     if (goal_.mode != Mode::kActive) return;
     await_handovers(world_, goal_, all_, now_);
+    // Workers have read a published version already, and its load leaves the old one serving.
+    if (is_published(*world_.model) && world_.placement && world_.placement->replaces_in_place) {
+      for (EndpointPlan& one : all_) {
+        if (one.due() != Step::kNone)
+          wake_at(one.recheck_at, now_.steady + std::chrono::seconds(1));
+      }
+      return;
+    }
     if (std::ranges::count(all_, Step::kReload, &CopyPlan::due) > 0) limit_rollout();
     stagger_first_copy();
   }

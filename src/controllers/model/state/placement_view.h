@@ -7,14 +7,21 @@
 #include <string>
 #include <vector>
 
+#include "base/system/clock.h"
 #include "controllers/model/state/operation.h"
 #include "kinds/model/dynamo_model.h"
+#include "kinds/names.h"
 
 namespace dynamod::controllers::model {
 
 // Whether the operator chooses the workers: the policy is Replicas or OnDemand.
 [[nodiscard]] inline bool is_placed(const kinds::DynamoModel& model) {
   return model.spec.policy() != kinds::PlacementPolicy::kAll;
+}
+
+// A trainer waits for each version of such a model.
+[[nodiscard]] inline bool is_published(const kinds::DynamoModel& model) {
+  return !model.metadata.annotation(kinds::kPublisherAnnotation).empty();
 }
 
 [[nodiscard]] inline bool is_on_demand(const kinds::DynamoModel& model) {
@@ -49,6 +56,7 @@ struct PlacementView {
   // Of a published model, which needs no more copies than there are workers: the sizes of the
   // groups that have fewer.
   std::map<std::uint64_t, std::size_t> small_groups = {};
+  std::optional<SteadyTime> recheck_at = {};  // A load that still runs then gets a substitute.
   // Of a deleted model: set until every agent has confirmed the deletion. It names the first few
   // pods that are failing to.
   std::optional<std::vector<Text>> unrevoked = {};

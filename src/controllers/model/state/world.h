@@ -41,7 +41,7 @@ struct AdapterView {
   std::string warning;                        // about the adapter that the worker serves
   bool owed = false;  // the pod's debt names it (or its slug twin): what is there is not trusted
   std::optional<CopyTerms> amended;  // the terms that the agent has last agreed to change to
-  SteadyTime called_at{};            // when the last call began, if `amended` is set
+  SteadyTime called_at{};            // when the last call began
 
   [[nodiscard]] bool runs(Operation::Kind kind) const { return running && running->kind == kind; }
 };

@@ -259,10 +259,9 @@ void WorkerQueue::show(EndpointView& view, const std::vector<std::string>& names
     if (const auto found = state_.records.find(name); found != state_.records.end()) {
       AdapterView& adapter = view.adapters[name] = view_of(found->second, now, inherited_until_);
       adapter.warning = adapter.told ? adapter.told->warning : state_.prefix_cache.warning(name);
-      if (const auto terms = state_.amended.find(name); terms != state_.amended.end()) {
+      if (const auto terms = state_.amended.find(name); terms != state_.amended.end())
         adapter.amended = terms->second;
-        adapter.called_at = found->second.since;
-      }
+      if (adapter.amended || found->second.current) adapter.called_at = found->second.since;
     } else if (now < inherited_until_) {
       view.adapters[name] = view_of({}, now, inherited_until_);
     }

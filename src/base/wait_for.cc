@@ -1,9 +1,9 @@
 // The time limit cancels one waiter and does not wake the others.
-#include "agent/copies/wait.h"
+#include "base/wait_for.h"
 
 #include "base/with_timeout.h"
 
-namespace dynamod::agent {
+namespace dynamod::base {
 
 namespace {
 
@@ -25,4 +25,4 @@ Task<bool> wait_for(Clock& clock, Broadcast& changed, Duration limit,
   co_return true;
 }
 
-}  // namespace dynamod::agent
+}  // namespace dynamod::base

@@ -526,9 +526,24 @@ spec:
                     type: integer
                     format: int32
                     description: How many files the model has.
+                  leftOut:
+                    type: array
+                    items:
+                      type: string
+                    description: The source's other weights, which workers do not get. A set of shards is shown as one pattern.
                   message:
                     type: string
                     description: The details of the reason.
+                  missing:
+                    type: array
+                    items:
+                      type: string
+                    description: The files that an older rule has left out, and that a new object would get.
+                  names:
+                    type: array
+                    items:
+                      type: string
+                    description: The pinned files, apart from the shards that their index lists.
                   readyWorkers:
                     type: integer
                     format: int32
@@ -539,6 +554,10 @@ spec:
                   revision:
                     type: string
                     description: 'The pinned revision: the hub''s commit, the manifest''s digest, or a hash of the source''s file list.'
+                  rule:
+                    type: integer
+                    format: int32
+                    description: The version of the rule that has chosen the files. Without it, the version is 1.
                   sizeBytes:
                     type: integer
                     format: int64
@@ -550,6 +569,9 @@ spec:
                     type: integer
                     format: int32
                     description: How many pods name the model.
+                  warning:
+                    type: string
+                    description: Names a worker that has the files, and whose disk is nearly full.
                   workers:
                     type: array
                     items:

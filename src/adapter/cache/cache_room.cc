@@ -291,6 +291,8 @@ Result<> Cache::forget_sources() const {
 Result<Cache::Removed> Cache::remove_locked(std::uint64_t bytes_wanted) {
   CHECK_OK(sweep());
   TRY(auto downloads, broken_downloads());
+  // Another agent may be about to resume a base model, so only a new download displaces one.
+  if (bytes_wanted == 0 && options_.is_verified_by_caller) downloads.clear();
   TRY(auto adapters, list());
   const std::set<std::string> versions = sort_for_eviction(options_.root, adapters);
   std::uint64_t used = 0;
@@ -303,7 +305,8 @@ Result<Cache::Removed> Cache::remove_locked(std::uint64_t bytes_wanted) {
   for (const Partial& partial : downloads) broken += partial.bytes();
   const auto wanted = static_cast<std::int64_t>(bytes_wanted);
   TRY(const DiskSpace before, disk_space(options_.root));
-  const unsigned floor = before.free_bytes < free_target_of(before, options_.floor_percent) ? 0 : options_.floor_percent;
+  const bool is_below_floor = before.free_bytes < free_target_of(before, options_.floor_percent);
+  const unsigned floor = is_below_floor ? 0 : options_.floor_percent;
   Removed removed;
   for (;;) {
     TRY(const std::int64_t spare, room_left(used, options_.keep_free_percent));

@@ -23,13 +23,43 @@ constexpr auto kOtherFormats = std::to_array<const char*>(
     {"*.gguf*", "*.ggml", "*.llamafile", "*.onnx*", "*.h5", "*.keras", "*.msgpack", "*.ot", "*.pb",
      "*.pte", "*.tflite", "*.mlmodel*", "*.mlpackage/*", "*.nemo", "*.engine", "*.distcp"});
 constexpr auto kOtherCopies = std::to_array<const char*>(
-    {"original/*", "onnx/*", "openvino*", "coreml/*", "metal/*", "mlx/*", "gguf/*", "fp[0-9]*/*",
-     "bf16/*", "int[48]/*", "[48]bit/*", "awq/*", "gptq/*", "pytorch_model*", "adapter_model*",
-     "adapter_config.json", "*.bin.index.json"});
-constexpr auto kTrainingState = std::to_array<const char*>(
-    {"checkpoint[-_s]*/*", "last-checkpoint/*", "global_step*/*", "runs/*", "logs/*", "wandb/*",
-     "*optimizer.*", "*scheduler.pt", "*rng_state*", "*training_args.bin", "*trainer_state.json",
-     "*.tfevents.*", "*.log", "*__pycache__/*"});
+    {"original/*", "merged/*", "hf/*", "onnx/*", "openvino*", "coreml/*", "metal/*", "mlx/*",
+     "gguf/*", "fp[0-9]*/*", "bf16/*", "int[48]/*", "[48]bit/*", "awq/*", "gptq/*",
+     "pytorch_model*", "adapter_model*", "adapter_config.json", "*.bin.index.json"});
+constexpr auto kTrainingState = std::to_array<const char*>({"checkpoint[-_s]*/*",
+                                                            "last-checkpoint/*",
+                                                            "global_step*/*",
+                                                            "runs/*",
+                                                            "logs/*",
+                                                            "wandb/*",
+                                                            "*optimizer.pt",
+                                                            "*optimizer.bin",
+                                                            "*optimizer.safetensors",
+                                                            "checkpoint/*",
+                                                            "tmp-checkpoint*/*",
+                                                            "epoch[-_0-9]*/*",
+                                                            "step[-_0-9]*/*",
+                                                            "iter[-_0-9]*/*",
+                                                            "final/*",
+                                                            "final[-_]*/*",
+                                                            "best/*",
+                                                            "best[-_]*/*",
+                                                            "*.out",
+                                                            "*.err",
+                                                            "*.parquet",
+                                                            "*.arrow",
+                                                            "*log.jsonl",
+                                                            "logging.jsonl",
+                                                            "metrics.*",
+                                                            "eval/*",
+                                                            "evals/*",
+                                                            "*scheduler.pt",
+                                                            "*rng_state*",
+                                                            "*training_args.bin",
+                                                            "*trainer_state.json",
+                                                            "*.tfevents.*",
+                                                            "*.log",
+                                                            "*__pycache__/*"});
 // No engine reads these, and people edit them. In a pin, each edit would stop new workers.
 constexpr auto kDocuments = std::to_array<const char*>(
     {"*.md", "*.pdf", "*.html", "*.ipynb", "readme*", "*licen[cs]e*", "notice*", "*.png", "*.jpg",
@@ -80,6 +110,18 @@ SourceFiles add_further_files(const SourceFiles& listed, const SourceFiles& chos
     return std::ranges::binary_search(chosen, file.name, {}, &SourceFile::name) ||
            is_further_file(file.name);
   });
+  if (check_model_files(files)) return files;
+  // A directory of other things, such as a dataset, must not make the model too large.
+  const auto directory_of = [](const SourceFile& file) {
+    return file.name.substr(0, file.name.find('/') + 1);
+  };
+  std::set<std::string> needed{""};
+  for (const SourceFile& file : chosen) needed.insert(directory_of(file));
+  for (const SourceFile& file : files) {
+    if (is_weights_name(file.name)) needed.insert(directory_of(file));
+  }
+  std::erase_if(files,
+                [&](const SourceFile& file) { return !needed.contains(directory_of(file)); });
   return files;
 }
 
@@ -96,13 +138,15 @@ SourceFiles files_without_weights(const SourceFiles& listed) {
 Result<> check_layers(const SourceFiles& listed, const SourceFiles& chosen) {
   if (!has_file(chosen, "modules.json")) return {};
   for (const SourceFile& file : listed) {
-    if (::fnmatch("[0-9]_*", file.name.c_str(), 0) != 0 || !is_weights_name(file.name)) continue;
+    const bool is_dense = ::fnmatch("[0-9]_Dense*/config.json", file.name.c_str(), 0) == 0;
+    if (!is_dense &&
+        (::fnmatch("[0-9]_*", file.name.c_str(), 0) != 0 || !is_weights_name(file.name)))
+      continue;
     const std::string weights = file.name.substr(0, file.name.find('/')) + "/model.safetensors";
     if (std::ranges::binary_search(chosen, weights, {}, &SourceFile::name)) continue;
-    return fail(Error::Kind::kInvalid,
-                fmt::format("has a layer only as {}, and the embeddings would be wrong without it: "
-                            "store it as model.safetensors in its directory",
-                            server_text(file.name)));
+    return fail(Error::Kind::kInvalid, fmt::format("lacks {}, and the embeddings would be wrong "
+                                                   "without that layer: upload it in this format",
+                                                   server_text(weights)));
   }
   return {};
 }

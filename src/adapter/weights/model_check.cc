@@ -29,11 +29,14 @@ constexpr auto kPlainDecoders = std::to_array<std::string_view>(
      "gemma3_text", "phi3", "gpt_oss", "glm4_moe", "deepseek_v3"});
 
 // A source without ranges sends the whole file, which is cut off here.
-class StartSink final : public RangeSink {
+class PieceSink final : public RangeSink {
  public:
-  StartSink(std::uint64_t wanted, std::uint64_t sent) : wanted_(wanted), sent_(sent) {}
+  PieceSink(std::uint64_t wanted, std::uint64_t sent, std::uint64_t offset = 0)
+      : wanted_(wanted), sent_(sent), offset_(offset) {}
 
-  [[nodiscard]] ByteRange missing() const override { return {text.size(), sent_}; }
+  [[nodiscard]] ByteRange missing() const override {
+    return {offset_ + text.size(), offset_ + sent_};
+  }
 
   Result<> take(std::string_view bytes) override {
     text += bytes.substr(0, wanted_ - text.size());
@@ -48,11 +51,12 @@ class StartSink final : public RangeSink {
  private:
   std::uint64_t wanted_;
   std::uint64_t sent_;
+  std::uint64_t offset_;
 };
 
 Async<std::string> read_start(RemoteFile remote, std::uint64_t bytes) {
   bytes = std::min(bytes, remote.file.size);
-  StartSink sink(bytes, remote.has_ranges() ? bytes : remote.file.size);
+  PieceSink sink(bytes, remote.has_ranges() ? bytes : remote.file.size);
   const Result<> read = co_await read_range(&remote, &sink);
   if (!read && sink.text.size() < bytes) co_return std::unexpected(read.error());
   co_return std::move(sink.text);
@@ -83,10 +87,11 @@ class ModelCheck {
     const bool is_config =
         file.name == kModelConfigFile ||
         (file.name == kMistralConfigFile && !has_file(choice_.files, kModelConfigFile));
-    const bool may_be_pointer = is_companion_file(file.name) && file.size >= kPointerSizes.begin &&
-                                file.size < kPointerSizes.end;
+    const bool may_be_pointer = file.size >= kPointerSizes.begin && file.size < kPointerSizes.end;
     if (file.size == 0 && (file.name == "tokenizer.json" || file.name == "tokenizer.model"))
       co_return bad_model_file(file.name, "it is empty");
+    if (file.name == "tokenizer.json" && !may_be_pointer && remote.has_ranges())
+      co_return co_await check_ends(std::move(remote));
     if ((!is_config && !may_be_pointer) || file.size > kCheckedBytesMax) co_return Result<>();
     CO_TRY(const std::string text, co_await read_start(std::move(remote), file.size));
     if (text.starts_with(kPointerStart))
@@ -95,6 +100,19 @@ class ModelCheck {
     Result<json::object> config = parse_python_object(text, kCheckedBytesMax);
     if (!config) co_return bad_model_file(file.name, "it is not a complete JSON object");
     config_ = *std::move(config);
+    co_return Result<>();
+  }
+
+  // The file is too large to be parsed here.
+  static Async<> check_ends(RemoteFile remote) {
+    constexpr std::uint64_t kEndBytes = 64;
+    const std::uint64_t bytes = std::min(kEndBytes, remote.file.size);
+    PieceSink end(bytes, bytes, remote.file.size - bytes);
+    CO_CHECK(co_await read_range(&remote, &end));
+    const std::size_t last = end.text.find_last_not_of(" \t\r\n");
+    if (last == std::string::npos || end.text[last] == '}') co_return Result<>();
+    CO_TRY(const std::string start, co_await read_start(remote, 1));
+    if (start == "{") co_return bad_model_file(remote.file.name, "the file was cut");
     co_return Result<>();
   }
 

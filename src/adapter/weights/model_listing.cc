@@ -195,9 +195,6 @@ class ModelLister {
       chosen = add_further_files(choice.files, *chosen);
       if (const Result<> whole = check_layers(listed_, *chosen); !whole)
         chosen = std::unexpected(whole.error());
-      // A directory of other things, such as a dataset, must not make the model too large.
-      if (chosen && !check_model_files(*chosen))
-        co_return co_await choose(Rule::kKnownFiles, std::move(choice.files));
     } else if (takes_rest && !order_.needs.weights) {
       if (SourceFiles part = files_without_weights(choice.files); !part.empty())
         chosen = std::move(part);

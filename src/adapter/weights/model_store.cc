@@ -111,6 +111,17 @@ struct ModelStore::ModelJob {
                          : other == named;
   }
 
+  // Files that a digest of release 0.3.0 does not cover must not keep its model from starting.
+  [[nodiscard]] bool fall_back_to_old_rule(std::uint64_t room_bytes) {
+    if (!listing.other || request.order.named_digest.empty()) return false;
+    const weights::Pin other = pin_for(*listing.other);
+    if (!other.digest.empty() || other.size_bytes > room_bytes) return false;
+    listing.chosen = *listing.other;
+    found = other;
+    listed_as.clear();
+    return true;
+  }
+
   // Returns the files that are to stay of those that have arrived.
   [[nodiscard]] std::vector<FileDigest> narrow(std::vector<FileDigest> arrived) {
     if (!listing.other) return arrived;
@@ -215,7 +226,8 @@ Async<bool> ModelStore::has_model(std::string uri) {
   };
   CO_TRY(SourceJob job, co_await access_.admit(std::move(uri), lora::SourceTerms(), list));
   CO_TRY(const Snapshot tree, co_await access_.look(std::move(job)));
-  co_return (has_file(tree.files, kModelConfigFile) || has_file(tree.files, kMistralConfigFile)) &&
+  co_return (has_file(tree.files, kModelConfigFile) || has_file(tree.files, "model.safetensors") ||
+             find_index(tree.files) || has_file(tree.files, kMistralConfigFile)) &&
       !has_file(tree.files, "adapter_config.json");
 }
 
@@ -310,8 +322,14 @@ Async<> ModelStore::check_model_source(ModelJobPtr model, bool has_stand_in) {
 Async<weights::Pin> ModelStore::resolve_job(ModelJobPtr model) {
   CO_CHECK(co_await admit(model));
   Result<> listed = co_await check_model_source(model, false);
-  if (listed && !model->problem && model->request.order.pin.revision.empty())
+  if (listed && !model->problem && model->request.order.pin.revision.empty()) {
     listed = co_await check_files(model);
+    const std::uint64_t room =
+        options_.cache.bytes_max == 0 ? UINT64_MAX : options_.cache.bytes_max;
+    const bool is_unusable =
+        listed ? model->found.size_bytes > room : listed.error().kind == Error::Kind::kInvalid;
+    if (is_unusable && model->fall_back_to_old_rule(room)) listed = co_await check_files(model);
+  }
   if (!listed) co_return model->job.explain(listed.error());
   weights::Pin pin = model->found;
   if (!model->request.order.pin.revision.empty()) pin.revision = model->request.order.pin.revision;
@@ -354,6 +372,11 @@ Async<std::optional<CachedAdapter>> ModelStore::find_model(ModelJobPtr model) {
   std::optional<CachedAdapter> content;
   if (is_public) {
     CO_TRY(content, co_await take_model(model, own->digest));
+    // A pin of release 0.3.0 learns its files from the source, but does not depend on it.
+    if (content && !model->request.verified && model->request.order.pin.selection.names.empty()) {
+      (void)co_await check_model_source(model, true);
+      model->problem.reset();
+    }
     if (content) co_return content;
   }
   const std::vector<FileDigest> damaged = digests_of(std::exchange(model->files, {}));

@@ -190,5 +190,24 @@ TEST_F(ModelStoreTest, ALaterFileChangesNoPinOfEitherFormat) {
   EXPECT_THAT(pin_of_bucket().selection.missing, ElementsAre("mtp.safetensors"));
 }
 
+TEST_F(ModelStoreTest, AMissingLayerOrACutTokenizerIsNotPinned) {
+  for (const char* name : {"modules.json", "1_Pooling/config.json", "2_Dense/config.json"})
+    upload(name);
+  EXPECT_THAT(get(bucket_), HasSubstr("lacks 2_Dense/model.safetensors"));
+  upload("2_Dense/model.safetensors");
+  upload("tokenizer.json", R"({"model": {"vocab)");
+  EXPECT_THAT(get(bucket_), HasSubstr("tokenizer.json: the file was cut"));
+  upload("tokenizer.json", "{}\r\n");
+  EXPECT_THAT(get(bucket_), StartsWith("sha256:"));
+}
+
+TEST_F(ModelStoreTest, AnOldDigestDoesNotDependOnFilesThatItDoesNotCover) {
+  web.has_digests = false;
+  upload("head/model.safetensors", "cut");
+  EXPECT_THAT(get(bucket_), HasSubstr("head/model.safetensors"));
+  bucket_.terms.digest = digest();
+  EXPECT_EQ(get(bucket_), digest());
+}
+
 }  // namespace
 }  // namespace dynamod::adapter

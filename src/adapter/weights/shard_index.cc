@@ -69,8 +69,8 @@ struct ShardCollector {
     }
     std::vector<std::size_t>& keys = shards[name];
     // Tied and computed tensors are often listed without being stored.
-    const bool is_optional =
-        tensor.contains("lm_head") || tensor.contains("rotary_emb") || tensor.ends_with("_scale");
+    const bool is_optional = tensor.contains("lm_head") || tensor.contains("coder.embed_tokens") ||
+                             tensor.contains("rotary_emb") || tensor.ends_with("_scale");
     const std::size_t key = module_key(tensor);
     if (!is_optional && (keys.empty() || keys.back() != key) && ++modules <= kIndexModulesMax)
       keys.push_back(key);

@@ -7,6 +7,7 @@
 
 #include "adapter/weights/model_store.h"
 #include "base/text/size.h"
+#include "protocol/weights/layout_advice.h"
 #include "ui/check_report.h"
 
 namespace dynamod::cli {
@@ -16,9 +17,8 @@ std::vector<std::string> model_notes(const weights::Selection& selection) {
   std::vector<std::string> notes;
   if (std::string unmet = weights::unmet_need({.tokenizer = true}, selection); !unmet.empty())
     notes.push_back(std::move(unmet));
-  if (std::ranges::count(selection.left_out, weights::Layout::kMistral, weights::layout_of) > 0)
-    notes.emplace_back(
-        R"(for --load-format mistral, set spec.source.include to ["consolidated*"])");
+  if (std::string advice = weights::layout_advice(selection.left_out); !advice.empty())
+    notes.push_back(std::move(advice));
   return notes;
 }
 

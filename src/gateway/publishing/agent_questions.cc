@@ -23,7 +23,7 @@ namespace {
 
 constexpr Duration kQuestionPause = std::chrono::milliseconds(250);
 // Once one worker has read the files, another that hangs may delay the call by this much.
-constexpr Duration kSecondReaderLimit = std::chrono::seconds(5);
+constexpr Duration kSecondReaderLimit = std::chrono::seconds(4);
 constexpr std::size_t kFailedReadersMax = 8;
 
 // With usable workers and none that can publish, waiting would not help.
@@ -81,14 +81,15 @@ Task<std::expected<std::string, ApiError>> AgentQuestions::digest(const TrainerC
     std::erase_if(keepers, [&](const Keeper& one) {
       return std::ranges::count(passed_over, one.worker) > 0;
     });
-    const std::vector<WorkerPtr> readers = likely_keepers(keepers, call->name);
-    if (verdict && (readers.empty() || passed_over.size() >= kFailedReadersMax)) break;
-    const std::vector<Reading> readings = co_await read_on(readers, call, end - clock.now());
+    const std::vector<Reading> readings =
+        co_await read_on(std::move(keepers), call, end - clock.now());
+    if (verdict && readings.empty()) break;
     const Reading all = combine(readings);
     const bool has_failure = !all.failure.reason.empty();
     const bool is_final = has_failure && tolerance.is_used_up(all.failure.reason, clock.now());
     if (!all.digest.empty() && (!has_failure || is_final || !blames_caller(all.failure)))
       co_return all.digest;
+    if (is_final && !verdict) passed_over.clear();  // The silent ones get another chance.
     if (is_final && (!verdict || blames_caller(all.failure))) verdict = all.failure;
     if (is_final && all.failure.reason == "SourceChanged") break;
     for (const Reading& reading : readings) {
@@ -96,6 +97,7 @@ Task<std::expected<std::string, ApiError>> AgentQuestions::digest(const TrainerC
       if (is_silent) cause = reading.failure.message;
       if (is_silent || is_final) passed_over.push_back(reading.worker);
     }
+    if (verdict && passed_over.size() >= kFailedReadersMax) break;
     if (has_failure) hold_end = clock.now() + kQuestionPause + shared_.options.hold_limit;
     if (readings.empty()) passed_over.clear();
     if (!is_final) co_await await_worker(base, std::exchange(is_first, false));
@@ -118,7 +120,7 @@ AgentQuestions::Reading AgentQuestions::combine(const std::vector<Reading>& read
   return all;
 }
 
-Task<std::vector<AgentQuestions::Reading>> AgentQuestions::read_on(std::vector<WorkerPtr> workers,
+Task<std::vector<AgentQuestions::Reading>> AgentQuestions::read_on(std::vector<Keeper> keepers,
                                                                    const TrainerCall* call,
                                                                    Duration limit) {
   const auto round = std::make_shared<Round>();
@@ -126,10 +128,23 @@ Task<std::vector<AgentQuestions::Reading>> AgentQuestions::read_on(std::vector<W
   round->uri = call->uri;
   round->body = encode_json(json::object{{"source", json::object{{"uri", call->uri}}},
                                          {"terms", lora::encode_source_terms(terms)}});
-  for (const WorkerPtr& worker : workers) tasks_.spawn("read a source", read(round, worker, limit));
-  const auto have_all_answered = [&] { return round->readings.size() == workers.size(); };
-  while (!have_all_answered() && !round->has_digest) co_await round->changed.wait();
-  (void)co_await wait_for(context_.clock, round->changed, kSecondReaderLimit, have_all_answered);
+  const auto ask_next = [&] {
+    const std::vector<WorkerPtr> workers = likely_keepers(keepers, call->name);
+    for (const WorkerPtr& worker : workers) {
+      std::erase_if(keepers, [&](const Keeper& one) { return one.worker == worker; });
+      tasks_.spawn("read a source", read(round, worker, limit));
+    }
+    return workers.size();
+  };
+  const std::size_t wanted = ask_next();
+  const auto has_enough = [&] { return round->readings.size() >= wanted; };
+  const auto has_result = [&] { return has_enough() || round->has_digest; };
+  // The first readers may hang, or the files may be large.
+  const bool is_quick =
+      co_await wait_for(context_.clock, round->changed, kSecondReaderLimit, has_result);
+  if (!is_quick) ask_next();
+  while (!has_result()) co_await round->changed.wait();
+  (void)co_await wait_for(context_.clock, round->changed, kSecondReaderLimit, has_enough);
   co_return round->readings;
 }
 
@@ -162,7 +177,9 @@ Task<CallResult> AgentQuestions::settings(BasePtr base) {
   bool is_first = true;
   std::string cause;
   while (!shared_.is_cutting && context_.clock.now() < end && !lacks_support(*base)) {
-    for (const WorkerPtr& worker : likely_keepers(base->keepers(nullptr), "")) {
+    // Each pass ranks the workers differently.
+    const std::string pass = std::to_string((end - context_.clock.now()) / kQuestionPause);
+    for (const WorkerPtr& worker : likely_keepers(base->keepers(nullptr), pass)) {
       http::Request request{.target = std::string(placement::kEngineSettingsPath)};
       const Result<Answer> answer = co_await upstream_.call_worker(worker, std::move(request));
       if (json::object body = object_of(answer); body.contains("vllm_config")) co_return body;

@@ -40,8 +40,8 @@ class AgentQuestions {
   [[nodiscard]] static Reading combine(const std::vector<Reading>& readings);
   // Pauses a call. Without a usable worker it counts as demand, so that an autoscaler starts one.
   Task<> await_worker(BasePtr base, bool is_first);
-  Task<std::vector<Reading>> read_on(std::vector<WorkerPtr> workers, const TrainerCall* call,
-                                     Duration limit);
+  Task<std::vector<Reading>> read_on(std::vector<BaseWorkers::Keeper> keepers,
+                                     const TrainerCall* call, Duration limit);
   Async<> read(std::shared_ptr<Round> round, WorkerPtr worker, Duration limit);
 
   Context context_;

@@ -29,7 +29,7 @@ constexpr Duration kWriteLimit = std::chrono::seconds(10);
 constexpr Duration kStatusPeriod = std::chrono::milliseconds(500);
 constexpr Duration kCatalogueLimit = std::chrono::seconds(5);
 // Once one worker keeps the version, a second that hangs may delay the call by this much.
-constexpr Duration kSecondCopyLimit = std::chrono::seconds(8);
+constexpr Duration kSecondCopyLimit = std::chrono::seconds(6);
 // Enough for another operator to take over the lease.
 constexpr Duration kOperatorLimit = std::chrono::seconds(30);
 

@@ -430,5 +430,17 @@ TEST_F(PublisherTest, ShowsATrainerTheEnginesLoadAndNoAdapters) {
       ::testing::MatchesRegex(R"(vllm:kv_cache_usage_perc\{pod="[^"]+",engine="0"\} 0.5.)"));
 }
 
+TEST_F(PublisherTest, AFurtherWorkerReadsWhenTheFirstOnesHang) {
+  start_fleet(3);
+  for (std::size_t healthy = 0; healthy < agents_.size(); ++healthy) {
+    const char step = static_cast<char>('1' + healthy);
+    answer_with({.delay = kNever});
+    agents_[healthy].usual = files_of_step(step);
+    begin_call("load");
+    loop.run_for(seconds(11));
+    EXPECT_EQ(stored("spec.source.digest"), digest_of_step(step));
+  }
+}
+
 }  // namespace
 }  // namespace dynamod::gateway

@@ -16,6 +16,7 @@ Layout layout_of(std::string_view name) {
 
 // Many models have a tokenizer of their own kind, so any sign of one counts. The config does not.
 bool is_tokenizer_file(std::string_view name) {
+  if (name.contains(".safetensors")) return false;
   return (name.contains("tokeniz") && !name.ends_with("config.json")) || name.contains("vocab") ||
          name.contains("tekken") || name.contains("tiktoken") || name.ends_with(".model");
 }

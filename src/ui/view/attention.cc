@@ -277,6 +277,39 @@ void add_pods(const View& view, const Observation& observation, const Readings& 
   }
 }
 
+// Others stand in for a worker that cannot load a published version, so no model shows its fault.
+void add_failing_loaders(const Observation& observation, std::vector<Attention>& items) {
+  constexpr Duration kLateCopy = std::chrono::seconds(30);
+  std::set<std::pair<std::string, std::string>> named;
+  for (const Attention& item : items) {
+    if (item.subject == Subject::kWorker) named.emplace(item.ns, item.name);
+  }
+  for (const auto& model : observation.models) {
+    if (model->metadata.annotation(kinds::kPublisherAnnotation).empty() ||
+        model->metadata.deleting() || model->status.ready_endpoints == 0)
+      continue;
+    const std::string& ns = model->metadata.ns;
+    for (const kinds::ModelEndpoint& copy : model->status.endpoints) {
+      const bool is_late =
+          copy.reason == "Loading" && copy.since && observation.time - *copy.since > kLateCopy;
+      if (copy.ready || (!is_late && !kinds::find_reason(copy.reason).is_failure()) ||
+          !named.emplace(ns, copy.pod_name.str()).second)
+        continue;
+      items.push_back(
+          {.severity = Severity::kWarning,
+           .subject = Subject::kWorker,
+           .ns = ns,
+           .name = copy.pod_name.str(),
+           .summary =
+               fmt::format("It has not loaded {}, which other workers have.", model->metadata.name),
+           .message = message_text(copy.message.str()),
+           .command = fmt::format("kubectl logs {} --all-containers --tail=50 -n {}{}",
+                                  copy.pod_name.view(), ns, observation.commands.cluster_flags),
+           .reason = kSickWorker});
+    }
+  }
+}
+
 }  // namespace
 
 std::vector<Attention> attention_of(const View& view, const Observation& observation,
@@ -287,6 +320,7 @@ std::vector<Attention> attention_of(const View& view, const Observation& observa
   add_symptom_items(view, observation.commands, items);
   if (observation.missing_operator) items.push_back(*observation.missing_operator);
   add_pods(view, observation, readings, items);
+  add_failing_loaders(observation, items);
   add_missing_gateways(view, observation, readings, items);
   add_graph_items(view, observation, readings, items);
   const std::string& logs_command = observation.commands.logs_command;

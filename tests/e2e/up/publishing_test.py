@@ -131,6 +131,9 @@ def test_a_call_does_not_wait_for_a_holder_that_hangs(fleet):
     with fleet.hanging(holder):
         assert fleet.load("hung", fleet.run / "hung").status == 200
         assert fleet.served("hung") == digest
+        assert fleet.unload("hung").status == 200
+        assert fleet.load("hung", fleet.run / "hung").status == 200
+        assert fleet.served("hung") == digest
         assert fleet.get("pod", holder)["status"]["containerStatuses"][0]["restartCount"] == 0
 
 

@@ -8,7 +8,7 @@ namespace dynamod::controllers::model {
 
 Substitutes plan_substitutes(std::span<const AdapterView> assigned, const Text& source,
                              SteadyTime now) {
-  constexpr Duration kSlowLoad = std::chrono::seconds(4);
+  constexpr Duration kSlowLoad = std::chrono::seconds(3);
   // A checkpoint that no engine can load should not reach the whole fleet.
   constexpr std::size_t kSubstitutesMax = 6;
   Substitutes plan;

@@ -11,8 +11,8 @@ TEST(Substitutes, StandInForCopiesThatFailOrHang) {
   std::map<char, AdapterView> states;
   states['k'].listed = true;
   states['l'].running = states['h'].running = Operation{.source = "new"};
-  states['l'].called_at = now - std::chrono::seconds(3);
-  states['h'].called_at = now - std::chrono::seconds(4);
+  states['l'].called_at = now - std::chrono::seconds(2);
+  states['h'].called_at = now - std::chrono::seconds(3);
   states['f'].failed.emplace().operation.source = "new";
   states['o'].failed.emplace().operation.source = "old";
   // A copy is kept, loading, hanging, has failed, or has failed with an old version.

@@ -15,6 +15,7 @@ namespace {
 constexpr Duration kRevocationRecheck = std::chrono::seconds(10);
 
 // An answer of a frontend wakes the model, but the loss of one does not.
+constexpr Duration kPublishedGiveUp = std::chrono::seconds(5);
 constexpr Duration kListingRecheck = std::chrono::seconds(1);
 
 Goal goal_of(const ModelWorld& world) {
@@ -66,8 +67,11 @@ Deletion plan_deletion(const ModelWorld& world, PlanTime now, const PlanOptions&
   const bool is_certain = !world.discovery_failure ||
                           (world.applied && world.applied->unsent && !is_on_demand(*world.model));
   const bool is_done = deletion.debts.empty() && is_revoked && is_certain;
-  const Duration left =
-      *world.model->metadata.deletion_timestamp + options.unload_give_up - now.wall;
+  // A trainer may be waiting to publish the name again, and the debts clean up after a hung worker.
+  const Duration limit = is_published(*world.model) && is_certain
+                             ? std::min(options.unload_give_up, kPublishedGiveUp)
+                             : options.unload_give_up;
+  const Duration left = *world.model->metadata.deletion_timestamp + limit - now.wall;
   deletion.gave_up = !is_done && left <= Duration::zero();
   deletion.is_over = is_done || deletion.gave_up;
   if (!deletion.is_over) wake_at(agenda.recheck_at, now.steady + left);

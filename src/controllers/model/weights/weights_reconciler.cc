@@ -15,6 +15,7 @@
 #include "controllers/model/workers/members.h"
 #include "kube/documents.h"
 #include "kube/encode.h"
+#include "protocol/weights/layout_advice.h"
 
 namespace dynamod::controllers::model {
 
@@ -276,6 +277,9 @@ void WeightsReconciler::announce(const kinds::DynamoModel& model,
         fmt::format("Pinned to revision {}: {} files, {}", status.revision, status.files,
                     size_text(static_cast<std::uint64_t>(status.size_bytes))));
   }
+  if (const std::string advice = weights::layout_advice(status.left_out);
+      !advice.empty() && stored.left_out.empty())
+    services_.events.record(regarding, runtime::EventType::kWarning, "WeightsLeftOut", advice);
   if (!status.warning.empty() && stored.warning.empty())
     services_.events.record(regarding, runtime::EventType::kWarning, "WeightsDiskLow",
                             status.warning);

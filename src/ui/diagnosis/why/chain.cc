@@ -438,6 +438,8 @@ void follow_chain(const Scene& scene, Report& report) {
   // An older CRD prunes the endpoints' reasons, and a newer operator may have others.
   const kube::Condition* ready = scene.assessment.ready;
   if (ready == nullptr) return;
+  // Its own pods have passed, so the one that is not ready starts from other weights.
+  if (scene.is_managed && ready->reason == "NotReady") return;
   Finding finding = as_finding(scene, "status", {ready->reason, ready->message});
   // The pods are ready, and the operator has not seen that yet.
   if (ready->reason == "NoEndpoints") {

@@ -11,6 +11,7 @@
 #include "base/text/size.h"
 #include "kinds/weights_pod.h"
 #include "kube/quantity.h"
+#include "protocol/weights/layout_advice.h"
 #include "ui/diagnosis/why/pods.h"
 #include "ui/diagnosis/why/source_remedies.h"
 #include "ui/diagnosis/why/status_message.h"
@@ -271,9 +272,8 @@ std::optional<Finding> check_chosen_files(const Scene& scene) {
   if (status->left_out.empty()) return std::nullopt;
   std::string text =
       fmt::format("these weights are left out: {}", fmt::join(status->left_out, ", "));
-  if (std::ranges::count(status->left_out, weights::Layout::kMistral, weights::layout_of) > 0)
-    text +=
-        R"(; a new object with the include "consolidated*" gets Mistral's layout, which vLLM prefers)";
+  if (const std::string advice = weights::layout_advice(status->left_out); !advice.empty())
+    text += "; " + advice;
   return passed("files", std::move(text));
 }
 
@@ -413,7 +413,7 @@ std::optional<Remedy> weights_remedy(const Scene& scene, const Problem& problem)
           scene, problem,
           "The engine is offline, and finds only the spec.modelName and the pinned files of "
           "each model that its workload names. Correct its model argument, its --revision, or the "
-          "list of models.");
+          "list of models, unless the message names a file to add or a setting.");
     case kPinConflict:
       return Remedy{
           fmt::format("A pin lasts for the model's life. Undo the edit of its spec. For other "

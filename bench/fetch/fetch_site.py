@@ -93,21 +93,43 @@ class Site:
         """A list of the bucket, and the hub's two ways to tell a repository's files."""
         lists = self.folder / "lists"
         lists.mkdir(exist_ok=True)
-        contents = "".join(f"<Contents><Key>{escape(file['key'])}</Key><LastModified>2026-01-01T00:00:00.000Z</LastModified>"
-                           f"<ETag>&quot;{file['etag']}&quot;</ETag><Size>{file['size']}</Size>"
-                           "<StorageClass>STANDARD</StorageClass></Contents>" for file in files)
-        text = (f'<?xml version="1.0" encoding="UTF-8"?><ListBucketResult><Name>{BUCKET}</Name><IsTruncated>false</IsTruncated>'
-                f"<KeyCount>{len(files)}</KeyCount>{contents}</ListBucketResult>")
+        contents = "".join(
+            f"<Contents><Key>{escape(file['key'])}</Key><LastModified>2026-01-01T00:00:00.000Z</LastModified>"
+            f"<ETag>&quot;{file['etag']}&quot;</ETag><Size>{file['size']}</Size>"
+            "<StorageClass>STANDARD</StorageClass></Contents>"
+            for file in files
+        )
+        text = (
+            f'<?xml version="1.0" encoding="UTF-8"?><ListBucketResult><Name>{BUCKET}</Name><IsTruncated>false</IsTruncated>'
+            f"<KeyCount>{len(files)}</KeyCount>{contents}</ListBucketResult>"
+        )
         (lists / f"{quote(place + '/', safe='')}.xml").write_text(text)
         name = place.replace("/", "-")
         repository = self.folder / "api" / "models" / "hub" / name
         start = len(place) + 1
         paths = [(file["key"][start:], file) for file in files]
-        siblings = [{"rfilename": path, "size": file["size"], "blobId": file["sha256"][:40],
-                     "lfs": {"sha256": file["sha256"], "size": file["size"], "pointerSize": 130}} for path, file in paths]
-        tree = [{"type": "file", "path": path, "size": file["size"], "oid": file["sha256"][:40]} for path, file in paths]
-        about = {"_id": "0", "id": f"hub/{name}", "modelId": f"hub/{name}", "sha": COMMIT, "private": False, "tags": [],
-                 "downloads": 0, "siblings": siblings}
+        siblings = [
+            {
+                "rfilename": path,
+                "size": file["size"],
+                "blobId": file["sha256"][:40],
+                "lfs": {"sha256": file["sha256"], "size": file["size"], "pointerSize": 130},
+            }
+            for path, file in paths
+        ]
+        tree = [
+            {"type": "file", "path": path, "size": file["size"], "oid": file["sha256"][:40]} for path, file in paths
+        ]
+        about = {
+            "_id": "0",
+            "id": f"hub/{name}",
+            "modelId": f"hub/{name}",
+            "sha": COMMIT,
+            "private": False,
+            "tags": [],
+            "downloads": 0,
+            "siblings": siblings,
+        }
         for part, value in (("revision/main", about), (f"revision/{COMMIT}", about), (f"tree/{COMMIT}", tree)):
             path = repository / f"{part}.json"
             path.parent.mkdir(parents=True, exist_ok=True)
@@ -116,13 +138,28 @@ class Site:
     def start(self, port: int) -> None:
         run = self.folder / "run"
         run.mkdir(exist_ok=True)
-        [weights] = [file for file in json.loads((self.folder / "api/models/hub/one/revision/main.json").read_text())["siblings"]
-                     if file["rfilename"] == WEIGHTS]
-        (run / "nginx.conf").write_text(_CONFIGURATION.format(
-            run=run, root=self.folder, port=port, bucket=BUCKET, commit=COMMIT, weights=WEIGHTS, one_bytes=weights["size"],
-            sha256=weights["lfs"]["sha256"], zeros="0" * 35, zeros_less="0" * 34))
-        self._nginx = subprocess.Popen(["/usr/sbin/nginx", "-c", run / "nginx.conf", "-e", run / "error.log"],
-                                       stderr=subprocess.DEVNULL)
+        [weights] = [
+            file
+            for file in json.loads((self.folder / "api/models/hub/one/revision/main.json").read_text())["siblings"]
+            if file["rfilename"] == WEIGHTS
+        ]
+        (run / "nginx.conf").write_text(
+            _CONFIGURATION.format(
+                run=run,
+                root=self.folder,
+                port=port,
+                bucket=BUCKET,
+                commit=COMMIT,
+                weights=WEIGHTS,
+                one_bytes=weights["size"],
+                sha256=weights["lfs"]["sha256"],
+                zeros="0" * 35,
+                zeros_less="0" * 34,
+            )
+        )
+        self._nginx = subprocess.Popen(
+            ["/usr/sbin/nginx", "-c", run / "nginx.conf", "-e", run / "error.log"], stderr=subprocess.DEVNULL
+        )
         for _ in range(600):
             try:
                 urllib.request.urlopen(f"http://127.0.0.1:{port}/{BUCKET}/one/{CONFIG}").close()
@@ -160,8 +197,16 @@ def _write_adapter(bucket: Path, place: str, size_bytes: int) -> list[dict]:
     folder = bucket / place
     folder.mkdir(parents=True)
     is_small = size_bytes == SMALL_BYTES
-    config = json.dumps({"peft_type": "LORA", "r": _RANK, "lora_alpha": 16, "target_modules": ["q_proj"], "bias": "none",
-                         "base_model_name_or_path": place}).encode()
+    config = json.dumps(
+        {
+            "peft_type": "LORA",
+            "r": _RANK,
+            "lora_alpha": 16,
+            "target_modules": ["q_proj"],
+            "bias": "none",
+            "base_model_name_or_path": place,
+        }
+    ).encode()
     config = config.ljust(SMALL_BYTES if is_small else 0)
     width = 64 if is_small else 4096
     pair = 4 * _RANK * width
@@ -169,14 +214,19 @@ def _write_adapter(bucket: Path, place: str, size_bytes: int) -> list[dict]:
     for layer in range(size_bytes // pair):
         for name, shape in (("lora_A", [_RANK, width]), ("lora_B", [width, _RANK])):
             header[f"base_model.model.model.layers.{layer}.self_attn.q_proj.{name}.weight"] = {
-                "dtype": "BF16", "shape": shape, "data_offsets": [end, end + pair // 2]}
+                "dtype": "BF16",
+                "shape": shape,
+                "data_offsets": [end, end + pair // 2],
+            }
             end += pair // 2
     text = json.dumps(header).encode()
     text = text.ljust(SMALL_BYTES - end - 8 if is_small else 0)
     noise = os.urandom(min(_BLOCK, end)).translate(bytes(byte & 0xBF for byte in range(256)))  # no NaN
-    data = (noise[:min(_BLOCK, end - at)] for at in range(0, end, _BLOCK))
-    return [_write_file(bucket, f"{place}/{CONFIG}", [config]),
-            _write_file(bucket, f"{place}/{WEIGHTS}", itertools.chain([len(text).to_bytes(8, "little"), text], data))]
+    data = (noise[: min(_BLOCK, end - at)] for at in range(0, end, _BLOCK))
+    return [
+        _write_file(bucket, f"{place}/{CONFIG}", [config]),
+        _write_file(bucket, f"{place}/{WEIGHTS}", itertools.chain([len(text).to_bytes(8, "little"), text], data)),
+    ]
 
 
 def _write_base_model(bucket: Path, place: str, size_bytes: int, shards: int) -> list[dict]:
@@ -200,5 +250,9 @@ def _write_file(bucket: Path, key: str, pieces: Iterable[bytes]) -> dict:
             digest.update(piece)
             file.write(piece)
     status = (bucket / key).stat()
-    return {"key": key, "size": status.st_size, "sha256": digest.hexdigest(),
-            "etag": f"{int(status.st_mtime):x}-{status.st_size:x}"}  # as nginx says it
+    return {
+        "key": key,
+        "size": status.st_size,
+        "sha256": digest.hexdigest(),
+        "etag": f"{int(status.st_mtime):x}-{status.st_size:x}",
+    }  # as nginx says it

@@ -149,7 +149,7 @@ EXCUSES = [
         "It passes on the errors of a frontend that is stopping or lacks workers.",
         lambda it: (
             it.has(Rule.REQUEST, Entry.OLD_GATEWAY, DYNAMO, (404, 500, 503))
-            and (it.has(Event.RESTART_FRONTEND, 503) or it.is_during(Event.SCALE_TO_ZERO, after=2))
+            and (it.has((Event.RESTART_FRONTEND, Event.KILL_ENGINE), 503) or it.is_during(Event.SCALE_TO_ZERO, after=2))
         ),
     ),
     Excuse(

@@ -205,7 +205,7 @@ Async<std::vector<FileDigest>> ModelTransfer::run(Attempt attempt) {
   has_leftovers_ = false;
   source_error_ = attempt.source_error;
   disk_error_.reset();
-  auto body = [&](TaskGroup* tasks) { return steer(attempt, tasks); };
+  const auto body = [&](TaskGroup* tasks) { return steer(attempt, tasks); };
   for (;; end_attempt()) {
     note(TransferEvent::kRunStarted);
     CO_CHECK(co_await with_tasks(body));

@@ -53,7 +53,7 @@ Result<> register_pod(Cache& cache, const std::string& pod) {
   return write_small(path, pod);
 }
 
-std::vector<std::string> review_holds(Cache& cache, const std::vector<std::string>& ended) {
+std::vector<std::string> review_holds(const Cache& cache, const std::vector<std::string>& ended) {
   std::vector<std::string> silent;
   for (const Cache::Holder& holder : cache.other_holders()) {
     const std::string pod = holder.is_silent ? pod_of(holder) : "";

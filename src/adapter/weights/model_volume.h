@@ -17,7 +17,7 @@ namespace dynamod::adapter {
 
 // Ends the holds of the `ended` pods. Returns some of the other pods whose agents seem dead: their
 // engines may still run, which only the operator can tell.
-[[nodiscard]] std::vector<std::string> review_holds(Cache& cache,
+[[nodiscard]] std::vector<std::string> review_holds(const Cache& cache,
                                                     const std::vector<std::string>& ended);
 
 // Returns the error kTooLarge, with the limit that applies and the pods that take up the room.

@@ -59,7 +59,7 @@ struct ShardCollector {
   }
 
   bool on_string(Text last, std::size_t /*size*/, Code& code) {
-    std::string name = std::exchange(text, {}).append(last);
+    const std::string name = std::exchange(text, {}).append(last);
     if (!is_in_map || depth != 2) return on_other(code);
     if (!shards.contains(name) && (!is_model_file_name(name) || !name.ends_with(".safetensors"))) {
       return refuse(

@@ -69,7 +69,7 @@ struct AgentQuestions::Round {
 
 Task<std::expected<std::string, ApiError>> AgentQuestions::digest(const TrainerCall* call,
                                                                   BasePtr base, SteadyTime end) {
-  Clock& clock = context_.clock;
+  const Clock& clock = context_.clock;
   SteadyTime hold_end = clock.now() + shared_.options.hold_limit;
   Tolerance tolerance;
   std::vector<WorkerPtr> passed_over;

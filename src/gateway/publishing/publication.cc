@@ -118,7 +118,7 @@ Task<CallResult> Publication::load(BasePtr base, std::string digest) {
 }
 
 Task<CallResult> Publication::unload() {
-  auto edit = [this, has_tried = false](const Found& model) mutable -> Decision {
+  const auto edit = [this, has_tried = false](const Found& model) mutable -> Decision {
     // Another graph's gateway may have a publisher of the same name.
     const bool is_there = model && is_own(*model) && !model->metadata.deleting() &&
                           (shared_.options.base_models.empty() ||
@@ -258,12 +258,12 @@ Task<Publication::Step> Publication::await_copies(BasePtr base) {
                                           std::min(kWritePause, next_check - clock.now()));
       continue;
     }
-    CO_CHECK(co_await check_progress(base.get()));
+    CO_CHECK(co_await check_progress(base.get(), is_kept(keepers, 1)));
     next_check = clock.now() + kStatusPeriod;
   }
 }
 
-Task<Publication::Step> Publication::check_progress(const BaseWorkers* base) {
+Task<Publication::Step> Publication::check_progress(const BaseWorkers* base, bool has_copy) {
   const Result<std::optional<DynamoModel>> found = co_await read();
   const SteadyTime now = context_.clock.now();
   if (found && !is_written(*found)) co_return std::unexpected(replaced_meanwhile(call_.name));
@@ -284,7 +284,7 @@ Task<Publication::Step> Publication::check_progress(const BaseWorkers* base) {
   if (model.status.observed_generation >= written_.metadata.generation)
     endpoints_.assign(model.status.endpoints.begin(), model.status.endpoints.end());
   const std::optional<LoadFailure> failure = failure_of(model);
-  if (!failure) co_return Step();
+  if (!failure || has_copy) co_return Step();
   // The operator takes other workers for those that are lost or fail.
   const bool is_of_workers =
       !failure->pod.empty() ||

@@ -56,7 +56,7 @@ class Publication {
   Async<kinds::DynamoModel> patch(kinds::DynamoModel model, kinds::DynamoModelSpec spec);
   [[nodiscard]] kube::Labels call_annotations() const;
   Task<Step> await_copies(BasePtr base);
-  Task<Step> check_progress(const BaseWorkers* base);
+  Task<Step> check_progress(const BaseWorkers* base, bool has_copy);
   // Returns false if the failed version may still be served.
   Task<bool> restore();
   // Waits until this gateway has the status of that generation, or no such model. Returns whether

@@ -86,7 +86,7 @@ class PublisherTest : public GatewayTest {
                                        {"ready", false},
                                        {"reason", reason}});
     }
-    const json::object ready{{"type", "Ready"}, {"status", "False"}, {"reason", "LoadFailed"}};
+    const json::object ready{{"type", "Ready"}, {"status", "False"}, {"reason", "NotReady"}};
     write_status({{"endpoints", endpoints}, {"conditions", json::array{ready}}});
   }
 
@@ -397,6 +397,15 @@ TEST_F(PublisherTest, ALoadFailsOnlyWhenNoWorkerIsLeftAndDoesNotBlameTheCaller) 
   EXPECT_FALSE(call.is_done);
   report_copies({"LoadFailed", "LoadFailed"});
   EXPECT_EQ(finish(call).status, 502);
+}
+
+TEST_F(PublisherTest, OneCopyIsEnoughIfTheOtherWorkersAreFull) {
+  start_fleet();
+  ClientCall& call = begin_call("load");
+  accept();
+  load_on(0);
+  report_failure("CapacityExceeded");
+  EXPECT_EQ(finish(call).status, 200);
 }
 
 TEST_F(PublisherTest, RefusesANameThatKeepsNoCopiesBeforeItWrites) {

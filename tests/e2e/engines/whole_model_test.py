@@ -35,7 +35,9 @@ def answer(model, options, run):
 
 
 def from_whole(directory):
-    return answer(directory, {}, lambda *words: subprocess.run(["env", *words], capture_output=True, text=True, check=False))
+    return answer(
+        directory, {}, lambda *words: subprocess.run(["env", *words], capture_output=True, text=True, check=False)
+    )
 
 
 def from_cache(folder, uri, options, **source):
@@ -66,4 +68,7 @@ def test_both_layouts_of_mistral(tmp_path):
     expected = pytest.approx(from_whole(model), abs=1e-3)
     assert from_cache(tmp_path / "a", model.as_uri(), {}) == (expected, ["consolidated.safetensors"])
     card = {"load_format": "mistral", "config_format": "mistral"}
-    assert from_cache(tmp_path / "b", model.as_uri(), card, include=["consolidated*"]) == (expected, ["model.safetensors"])
+    assert from_cache(tmp_path / "b", model.as_uri(), card, include=["consolidated*"]) == (
+        expected,
+        ["model.safetensors"],
+    )

@@ -11,14 +11,27 @@ from transformers import MistralConfig, MistralForCausalLM
 HEAD = 32
 # Each setting has Transformers' name, Mistral's name and a value.
 SETTINGS = [
-    ("hidden_size", "dim", 128), ("intermediate_size", "hidden_dim", 256), ("num_hidden_layers", "n_layers", 2),
-    ("num_attention_heads", "n_heads", 4), ("num_key_value_heads", "n_kv_heads", 2), ("head_dim", "head_dim", HEAD),
-    ("rms_norm_eps", "norm_eps", 1e-5), ("vocab_size", "vocab_size", 512), ("rope_theta", "rope_theta", 1e4),
+    ("hidden_size", "dim", 128),
+    ("intermediate_size", "hidden_dim", 256),
+    ("num_hidden_layers", "n_layers", 2),
+    ("num_attention_heads", "n_heads", 4),
+    ("num_key_value_heads", "n_kv_heads", 2),
+    ("head_dim", "head_dim", HEAD),
+    ("rms_norm_eps", "norm_eps", 1e-5),
+    ("vocab_size", "vocab_size", 512),
+    ("rope_theta", "rope_theta", 1e4),
     ("max_position_embeddings", "max_position_embeddings", 512),
 ]
 NAMES = {
-    "embed_tokens": "tok_embeddings", "lm_head": "output", "self_attn": "attention", "mlp": "feed_forward",
-    "input_layernorm": "attention_norm", "post_attention_layernorm": "ffn_norm", "gate_proj": "w1", "down_proj": "w2", "up_proj": "w3",
+    "embed_tokens": "tok_embeddings",
+    "lm_head": "output",
+    "self_attn": "attention",
+    "mlp": "feed_forward",
+    "input_layernorm": "attention_norm",
+    "post_attention_layernorm": "ffn_norm",
+    "gate_proj": "w1",
+    "down_proj": "w2",
+    "up_proj": "w3",
 } | {f"{letter}_proj": f"w{letter}" for letter in "qkvo"}
 
 directory = Path(sys.argv[1])

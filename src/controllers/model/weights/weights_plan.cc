@@ -231,7 +231,8 @@ std::optional<WeightsState> find_mismatch(const WeightsWorkerView& worker,
                     "in spec.source.uri",
                     lora::worker_text(request.engine_revision)));
   }
-  if (std::string unmet = weights::unmet_need(order.needs, order.pin.selection); !unmet.empty())
+  if (const std::string unmet = weights::unmet_need(order.needs, order.pin.selection);
+      !unmet.empty())
     return mismatch(unmet + "; this model is pinned, so other files need a new DynamoModel");
   const auto reference =
       std::ranges::find(request.references, order.name, &weights::Reference::name);

@@ -521,10 +521,11 @@ def test_a_follower_gets_the_weights_too(team, namespace):
     check_network_policies(team, namespace)
 
 
-def test_eight_gigabytes_arrive_within_the_agents_memory_limit(team):
+def test_eight_gigabytes_arrive_within_the_agents_memory_limit(team, tmp_path):
+    """This kubelet's emptyDirs are in memory, so the files go to a claim on the disk."""
     large = sharded_model(3, shards=32, shard_bytes=250_000_000)
     team.source.publish("first", large)
-    graph = team.graph(size="8Gi")
+    graph = team.graph(claim=team.claim(tmp_path))
     resources = {"limits": {"memory": "1Gi"}, "requests": {"memory": "64Mi"}}
     graph["spec"]["components"][0]["podTemplate"]["spec"]["containers"][0]["resources"] = resources
     team.create(in_bucket(), graph)

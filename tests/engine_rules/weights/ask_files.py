@@ -21,7 +21,7 @@ else:
 
 def opened(directory, load_format):
     prepare = loaders.DefaultModelLoader(LoadConfig(load_format=load_format))._prepare_weights
-    _, *others = inspect.signature(prepare).parameters
+    _, *others = (one.name for one in inspect.signature(prepare).parameters.values() if one.default is one.empty)
     return sorted(str(Path(path).relative_to(directory)) for path in prepare(directory, **dict.fromkeys(others))[1])
 
 

@@ -23,7 +23,7 @@ inline constexpr Rule kNewestRule = Rule::kAllButCopies;
   return number > 1 ? kNewestRule : Rule::kKnownFiles;
 }
 
-// A pin must fit into an annotation. With longer names it has none, and its rule is applied anew.
+// A pin must fit into an annotation. Above this size it omits the names, and its rule finds them.
 inline constexpr std::size_t kNamesBytesMax = std::size_t{64} << 10;
 inline constexpr std::size_t kLeftOutMax = 16;
 

@@ -38,6 +38,17 @@ TEST_F(AwaitedModelsTest, HealthNeedsAWorkerAndTheAwaitedAdapters) {
   EXPECT_EQ(send(chat("typo")).status, 404);
 }
 
+TEST_F(AwaitedModelsTest, ARequestWaitsBrieflyForAGatewayThatHasJustStarted) {
+  add_worker();
+  start();
+  gateway_->shared().is_synced = false;
+  EXPECT_EQ(send(chat("base")).error("code"), "gateway_not_ready");
+  ClientCall& held = begin(chat("base"));
+  propagate();
+  gateway_->shared().is_synced = true;
+  EXPECT_EQ(finish(held).status, 200);
+}
+
 TEST_F(AwaitedModelsTest, ALaterAdapterIsHeldAndLeavesHealthAlone) {
   add_worker();
   declare("a", parsed(R"({"status":null})"));

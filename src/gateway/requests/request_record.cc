@@ -151,10 +151,11 @@ RequestRecord::~RequestRecord() {
   if (outcome_ != Outcome::kLimited) count_version(outcome_, usage, now);
   if (route_ != nullptr) {
     Outcome seen = outcome_ == Outcome::kCancelled && !has_given_up ? Outcome::kOk : outcome_;
+    static const std::string kNoName;
     // The client has made no mistake: the model exists.
     if (seen == Outcome::kNotFound && is_unaccepted_) seen = Outcome::kUnavailable;
-    shared_.activity.end(activity_, {labels_.model, labels_.tenant}, seen, now,
-                         context_.clock.wall());
+    shared_.activity.end(activity_, {is_hidden_ ? kNoName : labels_.model, labels_.tenant}, seen,
+                         now, context_.clock.wall());
   }
   describe(usage, now);
 }
@@ -311,6 +312,7 @@ void RequestRecord::name_model(std::string_view name, const Target* target) {
     adapter_ = shared_.usage.begin(model.name, model.canary ? Versions::kTwo : Versions::kOne);
   }
   labels_.model = name;
+  is_hidden_ = target == nullptr && shared_.router.find(name);
   if (target == nullptr) return;
   shared_.activity.begin(activity_, *target, context_.clock.now(), context_.clock.wall());
   is_unaccepted_ = !target->is_accepted();

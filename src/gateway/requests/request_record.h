@@ -161,6 +161,7 @@ class RequestRecord {
   Outcome outcome_ = Outcome::kCancelled;
   bool is_adapter_ = false;
   bool is_unaccepted_ = false;
+  bool is_hidden_ = false;  // The key may not use the model, so the 404 is not the model's fault.
   placement::Stage stage_ = placement::Stage::kHeld;
   bool has_begun_well_ = false;
   std::optional<std::uint64_t> prompt_bytes_;  // set if the request runs the model

@@ -104,6 +104,11 @@ Result<std::set<std::string>> parse_index(std::string_view text) {
   return shards;
 }
 
+TEST(ShardIndex, AQuantizedWeightStandsInForTheListedOneAndABiasDoesNot) {
+  EXPECT_EQ(module_key("q_proj.weight"), module_key("q_proj.qweight"));
+  EXPECT_NE(module_key("q_proj.weight"), module_key("q_proj.bias"));
+}
+
 TEST(ShardIndex, NamesEachShardOnce) {
   EXPECT_THAT(
       *parse_index(

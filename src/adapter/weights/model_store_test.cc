@@ -135,6 +135,19 @@ TEST_F(ModelStoreTest, TakesAllButSecondCopiesAndNamesTheWeightsThatItLeavesOut)
   EXPECT_EQ(unmet_need({}, chosen), "");
 }
 
+TEST_F(ModelStoreTest, NothingIsPinnedIfVllmWouldChooseAnotherTokenizer) {
+  bucket_.needs.tokenizer_follows_layout = true;
+  upload("consolidated.safetensors");
+  EXPECT_THAT(get(bucket_), StartsWith("sha256:"));
+  upload("tekken.json");
+  EXPECT_THAT(get(bucket_), HasSubstr("--tokenizer-mode mistral"));
+  bucket_.include = {"consolidated*"};
+  EXPECT_THAT(get(bucket_), StartsWith("sha256:"));
+  bucket_.include.clear();
+  bucket_.rule = weights::Rule::kKnownFiles;
+  EXPECT_THAT(get(bucket_), StartsWith("sha256:"));
+}
+
 TEST_F(ModelStoreTest, MistralsLayoutReplacesTheOther) {
   web.files.clear();
   for (const char* name :

@@ -124,7 +124,9 @@ std::size_t module_key(std::string_view tensor) {
   const std::size_t dot = tensor.rfind('.');
   const bool is_numbered =
       tensor.find_first_not_of("0123456789", dot + 1) == std::string_view::npos;
-  return std::hash<std::string_view>()(is_numbered ? tensor : tensor.substr(0, dot));
+  // A bias is never renamed, and must not stand in for its module's weight.
+  const bool is_whole = is_numbered || tensor.ends_with(".bias");
+  return std::hash<std::string_view>()(is_whole ? tensor : tensor.substr(0, dot));
 }
 
 struct IndexReader::Parser : boost::json::basic_parser<ShardCollector> {

@@ -30,8 +30,8 @@ bool is_on_nodes_disk(const WeightsFlags& flags) {
 adapter::CacheOptions weights_cache(const WeightsFlags& flags, unsigned keep_free_percent,
                                     std::string name) {
   // The operator sets the flag only if the adapters are on the node's disk too.
-  constexpr unsigned kNodeFreePercent = 20;
-  if (keep_free_percent == 0 && is_on_nodes_disk(flags)) keep_free_percent = kNodeFreePercent;
+  if (keep_free_percent == 0 && is_on_nodes_disk(flags))
+    keep_free_percent = weights::kNodeFreePercent;
   adapter::follow_cache_permissions(flags.files_dir);
   return {.root = weights_cache_root(flags),
           .bytes_max = flags.volume_bytes == 0 ? 0 : weights::room_in_volume(flags.volume_bytes),

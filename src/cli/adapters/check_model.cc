@@ -15,9 +15,11 @@ namespace {
 
 std::vector<std::string> model_notes(const weights::Selection& selection) {
   std::vector<std::string> notes;
-  if (std::string unmet = weights::unmet_need({.tokenizer = true}, selection); !unmet.empty())
+  if (std::string unmet =
+          weights::unmet_need({.tokenizer = true, .tokenizer_follows_layout = true}, selection);
+      !unmet.empty())
     notes.push_back(std::move(unmet));
-  if (std::string advice = weights::layout_advice(selection.left_out); !advice.empty())
+  if (std::string advice = weights::layout_advice(selection); !advice.empty())
     notes.push_back(std::move(advice));
   return notes;
 }

@@ -139,6 +139,7 @@ std::string encode_order(const Order& order) {
                       {"rule", std::to_underlying(order.rule)},
                       {"mayLackWeights", !order.needs.weights},
                       {"needsTokenizer", order.needs.tokenizer},
+                      {"tokenizerFollowsLayout", order.needs.tokenizer_follows_layout},
                       {"layout", std::to_underlying(order.needs.layout)},
                       {"namedDigest", order.named_digest},
                       {"resolveAfterSeconds", order.resolve_after_seconds},
@@ -178,6 +179,7 @@ Result<Order> parse_order(std::string_view text) {
   if (const auto layout = count_in(object, "layout");
       layout <= std::to_underlying(Layout::kMistral))
     order.needs.layout = static_cast<Layout>(layout);
+  order.needs.tokenizer_follows_layout = true_in(object, "tokenizerFollowsLayout");
   order.named_digest = member("namedDigest");
   order.resolve_after_seconds = static_cast<std::uint32_t>(count_in(object, "resolveAfterSeconds"));
   order.pod = member("pod");

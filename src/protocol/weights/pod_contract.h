@@ -55,6 +55,10 @@ struct Reference {
 // Whether engines can look a model up under this name in a hub cache: NAME or ORGANISATION/NAME.
 [[nodiscard]] bool is_repository_name(std::string_view name);
 
+// A cache on the node's disk keeps this share free, which is above the kubelet's eviction
+// thresholds.
+inline constexpr unsigned kNodeFreePercent = 20;
+
 // The bytes of weights that fit into a volume of that size. The rest is for the cache's records
 // and for partly used blocks.
 [[nodiscard]] std::uint64_t room_in_volume(std::uint64_t volume_bytes);

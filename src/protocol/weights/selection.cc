@@ -40,6 +40,17 @@ std::string unmet_need(const Needs& needs, const Selection& selection) {
     if (is_there)
       return R"(its engine needs the weights of Transformers: remove "consolidated*" from spec.source.include)";
   }
+  const auto is_mistrals = [](const std::string& name) {
+    return name == "tekken.json" || name.starts_with("tokenizer.model.v");
+  };
+  // Engines have started from the older rule's files, so those get only advice.
+  if (needs.tokenizer_follows_layout && selection.rule != Rule::kKnownFiles &&
+      std::ranges::any_of(names, is_mistrals) &&
+      std::ranges::count(names, Layout::kMistral, layout_of) == 0 &&
+      std::ranges::count(selection.left_out, Layout::kMistral, layout_of) > 0) {
+    return "without Mistral's consolidated weights, vLLM would choose another tokenizer: give it "
+           R"(--tokenizer-mode mistral, or set spec.source.include to ["consolidated*"])";
+  }
   if (needs.tokenizer && std::ranges::none_of(names, is_tokenizer_file)) {
     return "its engine needs a tokenizer, and the model has none: upload the tokenizer's files, or "
            "give the engine --tokenizer or --skip-tokenizer-init";

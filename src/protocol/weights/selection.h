@@ -49,6 +49,8 @@ struct Needs {
   bool weights = true;  // This is false for an object that may be only a tokenizer or a config.
   bool tokenizer = false;
   Layout layout = Layout::kAny;
+  // vLLM uses Mistral's tokenizer only if it finds Mistral's weights, unless a flag decides.
+  bool tokenizer_follows_layout = false;
 
   friend bool operator==(const Needs&, const Needs&) = default;
 };

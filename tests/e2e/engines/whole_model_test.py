@@ -66,9 +66,8 @@ def test_both_layouts_of_mistral(tmp_path):
     command = [environment.ensure() / "python", Path(__file__).with_name("write_mistral.py"), model]
     subprocess.run(command, env=os.environ | environment.CPU, check=True)
     expected = pytest.approx(from_whole(model), abs=1e-3)
-    assert from_cache(tmp_path / "a", model.as_uri(), {}) == (expected, ["consolidated.safetensors"])
-    card = {"load_format": "mistral", "config_format": "mistral"}
-    assert from_cache(tmp_path / "b", model.as_uri(), card, include=["consolidated*"]) == (
-        expected,
-        ["model.safetensors"],
-    )
+    uri = model.as_uri()
+    # The operator refuses this for a vLLM worker, and names the two settings that follow.
+    assert from_cache(tmp_path / "plain", uri, {})[0] != expected
+    assert from_cache(tmp_path / "flag", uri, {"tokenizer_mode": "mistral"}) == (expected, ["consolidated.safetensors"])
+    assert from_cache(tmp_path / "include", uri, {}, include=["consolidated*"]) == (expected, ["model.safetensors"])

@@ -1,9 +1,11 @@
 """write_mistral.py DIRECTORY: replaces a tiny model's config and weights with a Mistral in both of its layouts."""
 
 import json
+import shutil
 import sys
 from pathlib import Path
 
+import mistral_common
 import torch
 from safetensors.torch import save_file
 from transformers import MistralConfig, MistralForCausalLM
@@ -18,7 +20,7 @@ SETTINGS = [
     ("num_key_value_heads", "n_kv_heads", 2),
     ("head_dim", "head_dim", HEAD),
     ("rms_norm_eps", "norm_eps", 1e-5),
-    ("vocab_size", "vocab_size", 512),
+    ("vocab_size", "vocab_size", 32768),
     ("rope_theta", "rope_theta", 1e4),
     ("max_position_embeddings", "max_position_embeddings", 512),
 ]
@@ -48,3 +50,5 @@ for name, tensor in model.state_dict().items():
     tensors[".".join(parts)] = ordered.reshape(tensor.shape).contiguous()
 save_file(tensors, directory / "consolidated.safetensors")
 (directory / "params.json").write_text(json.dumps({name: value for _, name, value in SETTINGS}))
+tokenizer = Path(mistral_common.__file__).with_name("data") / "mistral_instruct_tokenizer_240323.model.v3"
+shutil.copy(tokenizer, directory / "tokenizer.model.v3")

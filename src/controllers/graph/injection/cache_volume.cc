@@ -26,8 +26,6 @@ namespace {
 constexpr std::string_view kCacheSizeVariable = "DYNAMOD_CACHE_SIZE";
 constexpr std::string_view kStorageLimitVariable = "DYNAMOD_CACHE_STORAGE_LIMIT";
 constexpr std::string_view kStorageLimitPath = "resources.limits.ephemeral-storage";
-// By default the kubelet evicts pods at 10 % free, and at 15 % on the images' disk.
-constexpr std::string_view kNodeFreePercent = "20";
 // The scheduler reserves the agent's storage, so its default must not make pods unschedulable.
 constexpr std::int64_t kDefaultStorageBytesMax = std::int64_t{10} << 30;
 constexpr std::int64_t kUnlimited = std::numeric_limits<std::int64_t>::max();
@@ -206,7 +204,7 @@ void limit_cache(const json::object& pod_spec, json::object& agent) {
   const bool is_empty_dir = volume.contains("emptyDir") || volume.size() == 1;
   const bool is_in_memory = text_at(volume, "emptyDir.medium") == "Memory";
   if (volume.contains("hostPath") || (is_empty_dir && !is_in_memory))
-    default_variable(agent, "DYNAMOD_CACHE_KEEP_FREE", kNodeFreePercent);
+    default_variable(agent, "DYNAMOD_CACHE_KEEP_FREE", std::to_string(weights::kNodeFreePercent));
   if (!is_empty_dir || has_cache_size(agent)) return;
   std::int64_t limit = positive_quantity(volume, "emptyDir.sizeLimit").value_or(kUnlimited);
   if (is_in_memory) {

@@ -328,7 +328,8 @@ weights::Needs needs_of(const kube::PodSpec& pod, const std::string& model) {
     const engines::FileNeeds needs = engines::file_needs(kinds::container_fields(container), model);
     using enum weights::Layout;
     return {.tokenizer = needs.tokenizer,
-            .layout = needs.consolidated ? kMistral : (needs.transformers ? kTransformers : kAny)};
+            .layout = needs.consolidated ? kMistral : (needs.transformers ? kTransformers : kAny),
+            .tokenizer_follows_layout = needs.tokenizer_follows_layout};
   }
   return {};
 }

@@ -13,6 +13,7 @@
 #include "base/text/timestamp.h"
 #include "controllers/model/state/pod_conditions.h"
 #include "controllers/model/workers/members.h"
+#include "kinds/model/weights_pin.h"
 #include "kube/documents.h"
 #include "kube/encode.h"
 #include "protocol/weights/layout_advice.h"
@@ -277,7 +278,7 @@ void WeightsReconciler::announce(const kinds::DynamoModel& model,
         fmt::format("Pinned to revision {}: {} files, {}", status.revision, status.files,
                     size_text(static_cast<std::uint64_t>(status.size_bytes))));
   }
-  if (const std::string advice = weights::layout_advice(status.left_out);
+  if (const std::string advice = weights::layout_advice(kinds::pin_of(status).selection);
       !advice.empty() && stored.left_out.empty())
     services_.events.record(regarding, runtime::EventType::kWarning, "WeightsLeftOut", advice);
   if (!status.warning.empty() && stored.warning.empty())

@@ -130,12 +130,19 @@ FileNeeds file_needs(const json::object& container, const std::string& model) {
   // SGLang chooses the format by this name.
   const bool is_native = line.engine == EngineKind::kSglang && format.empty() &&
                          lower(model).starts_with("mistralai/mistral-small-4");
+  const bool has_tokenizer =
+      line.is_complete() && !names_other("--tokenizer") && !names_other("--tokenizer-path") &&
+      !flags.contains("--skip-tokenizer-init") && !flags.contains("--tokens-only");
+  // Dynamo's frontend tokenizes for its workers.
+  const bool vllm_tokenizes =
+      has_tokenizer && line.engine == EngineKind::kVllm &&
+      (line.launcher != Launcher::kDynamo || flags.contains("--use-vllm-tokenizer"));
+  const std::string mode = flags["--tokenizer-mode"];
   return {
-      .tokenizer = line.is_complete() && !names_other("--tokenizer") &&
-                   !names_other("--tokenizer-path") && !flags.contains("--skip-tokenizer-init") &&
-                   !flags.contains("--tokens-only"),
+      .tokenizer = has_tokenizer,
       .consolidated = format == "mistral" || is_native,
-      .transformers = format == "hf" || (format != "mistral" && flags["--config-format"] == "hf")};
+      .transformers = format == "hf" || (format != "mistral" && flags["--config-format"] == "hf"),
+      .tokenizer_follows_layout = vllm_tokenizes && (mode.empty() || mode == "auto")};
 }
 
 }  // namespace dynamod::engines

@@ -42,6 +42,7 @@ struct FileNeeds {
   bool tokenizer = false;
   bool consolidated = false;  // These two are the layouts of Mistral's repositories.
   bool transformers = false;
+  bool tokenizer_follows_layout = false;
 };
 
 // `model` is the engine's model argument. If that is unknown, the command line is not trusted.

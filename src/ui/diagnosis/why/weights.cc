@@ -9,6 +9,7 @@
 #include <fmt/ranges.h>
 
 #include "base/text/size.h"
+#include "kinds/model/weights_pin.h"
 #include "kinds/weights_pod.h"
 #include "kube/quantity.h"
 #include "protocol/weights/layout_advice.h"
@@ -272,7 +273,8 @@ std::optional<Finding> check_chosen_files(const Scene& scene) {
   if (status->left_out.empty()) return std::nullopt;
   std::string text =
       fmt::format("these weights are left out: {}", fmt::join(status->left_out, ", "));
-  if (const std::string advice = weights::layout_advice(status->left_out); !advice.empty())
+  if (const std::string advice = weights::layout_advice(kinds::pin_of(*status).selection);
+      !advice.empty())
     text += "; " + advice;
   return passed("files", std::move(text));
 }

@@ -249,7 +249,8 @@ class Machine {
   // An adapter stays when its source cannot be read, but bad new content at the source is reported.
   void on_fetch_error(const Error& error) {
     const Reason reason = adapter::source_reason(error.kind);
-    Refusal refusal{reason, "Failed to download LoRA: Download failed: " + error.message};
+    Refusal refusal{reason, "Failed to download LoRA: Download failed: " + error.message,
+                    adapter::source_cause(error)};
     if (error.kind == Error::Kind::kCancelled) {  // no failure of the adapter, so it is not listed
       change_.refusal = {Reason::kLoadFailed,
                          fmt::format("Failed to add LoRA '{}': {}", name_, error.message)};

@@ -106,6 +106,7 @@ Reply refused(const Refusal& refusal, const std::optional<std::string>& name) {
   json::object body{{"status", "error"}, {"message", refusal.message}};
   if (name) body["lora_name"] = *name;
   body["reason"] = to_string(refusal.reason);
+  if (refusal.cause != lora::Cause::kUnknown) body["cause"] = lora::word_of(refusal.cause);
   return {500, encode_json(body)};
 }
 

@@ -36,6 +36,7 @@ struct Reply {
 struct Refusal {
   lora::EndpointReason reason = lora::EndpointReason::kLoadFailed;
   std::string message;
+  lora::Cause cause = lora::Cause::kUnknown;
 };
 
 // Without a name: the request itself was wrong. "reason" is the agent's own field.

@@ -40,9 +40,22 @@ struct Error {
     kPeerFailed,      // another process of the same group failed, so the call was not made
   };
 
+  // Tells refusals of one kind apart where a user has to do different things about them.
+  enum class Cause : std::uint8_t {
+    kUnknown,
+    kRule,           // An administrator's rule forbids it.
+    kCredentials,    // The other side has refused the credentials.
+    kSecretLabel,    // The Secret is missing, or lacks the label that offers it.
+    kSecretAccess,   // The Secret may not be read.
+    kSecretContent,  // Its keys or its prefixes do not fit.
+    kDiskFull,
+    kSlots,
+  };
+
   Kind kind = Kind::kInternal;
   std::string message;
   std::optional<Duration> retry_after = std::nullopt;
+  Cause cause = Cause::kUnknown;
 
   // Whether a limit of ours passed, with or without a connection.
   [[nodiscard]] bool is_timeout() const {
@@ -66,6 +79,10 @@ using Result = std::expected<T, Error>;
 
 [[nodiscard]] inline std::unexpected<Error> fail(Error::Kind kind, std::string message) {
   return std::unexpected(Error{kind, std::move(message)});
+}
+
+[[nodiscard]] inline std::unexpected<Error> fail_forbidden(Error::Cause cause, std::string message) {
+  return std::unexpected(Error{Error::Kind::kForbidden, std::move(message), std::nullopt, cause});
 }
 
 // States what must be true of our own code, in release too. Never on input.

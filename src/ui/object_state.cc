@@ -128,7 +128,7 @@ ObjectState of_model(const json::object& object) {
   const kinds::DynamoModelStatus& status = model.status;
   if (found.condition == kinds::kStalledCondition)
     return {.progress = Progress::kFailed, .text = std::string(found.message), .has_failed = true};
-  if (found.reason == kinds::reason::kCheckpointRefused)
+  if (found.reason == kinds::Reason::kCheckpointRefused)
     return {.progress = Progress::kWaiting, .text = fmt::format("its latest checkpoint was refused: {}", found.message), .has_failed = true};
   if (found.is_ready() && status.total_endpoints == 0) return {.text = "loaded on demand"};
   if (found.is_ready()) {

@@ -42,9 +42,10 @@ Result<> check_outside_private_cache(const std::string& root,
   for (const std::string& path : paths) {
     TRY(const bool is_inside, leads_into_cache(root, path));
     if (!is_inside) continue;
-    return fail(Error::Kind::kForbidden,
-                "file:// may not lead into the agent's cache, which holds adapters that were read "
-                "with a Secret: name the adapter's own source");
+    return fail_forbidden(
+        Error::Cause::kRule,
+        "file:// may not lead into the agent's cache, which holds adapters that were read "
+        "with a Secret: name the adapter's own source");
   }
   return {};
 }

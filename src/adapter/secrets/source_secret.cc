@@ -71,7 +71,7 @@ constexpr auto kSecretKeys = std::to_array<SecretKey>({
 });
 
 std::unexpected<Error> unusable_secret(const std::string& name, std::string_view cause) {
-  return fail(Error::Kind::kForbidden, fmt::format("Secret {} {}", name, cause));
+  return fail_forbidden(Error::Cause::kSecretContent, fmt::format("Secret {} {}", name, cause));
 }
 
 std::string_view without_blank_ends(std::string_view text) {
@@ -201,7 +201,8 @@ Error secret_not_offered(const std::string& name) {
   return {Error::Kind::kForbidden,
           fmt::format("Secret {} does not exist, or lacks the label {} with the value true: "
                       "create it in the model's namespace, or ask its owner to add the label",
-                      name, kSecretLabel)};
+                      name, kSecretLabel),
+          std::nullopt, Error::Cause::kSecretLabel};
 }
 
 Error secret_not_granted(const std::string& name_space, const std::string& name,
@@ -224,7 +225,8 @@ Error secret_not_granted(const std::string& name_space, const std::string& name,
                       "kubectl -n {0} create role read-{1} --verb=get --resource=secrets "
                       "--resource-name={1}; kubectl -n {0} create rolebinding read-{1}-{2} "
                       "--role=read-{1} --serviceaccount={3}",
-                      name_space, name, account.substr(account.find(':') + 1), account)};
+                      name_space, name, account.substr(account.find(':') + 1), account),
+          std::nullopt, Error::Cause::kSecretAccess};
 }
 
 }  // namespace dynamod::adapter

@@ -81,6 +81,13 @@ lora::EndpointReason source_reason(Error::Kind kind) {
   }
 }
 
+lora::Cause source_cause(const Error& error) {
+  if (error.cause != lora::Cause::kUnknown) return error.cause;
+  if (error.kind == Error::Kind::kTooLarge) return lora::Cause::kDiskFull;
+  const bool is_denied = source_reason(error.kind) == lora::Reason::kSourceDenied;
+  return is_denied ? lora::Cause::kCredentials : lora::Cause::kUnknown;
+}
+
 std::string names_text(const std::vector<std::string>& names) {
   if (names.empty()) return "nothing";
   std::string text;

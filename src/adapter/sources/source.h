@@ -85,6 +85,7 @@ struct OpenRange {
 
 // The word for an error of a source, or of what it gave.
 [[nodiscard]] lora::EndpointReason source_reason(Error::Kind kind);
+[[nodiscard]] lora::Cause source_cause(const Error& error);
 
 // Whether the same call may work a little later.
 [[nodiscard]] bool is_worth_a_try(const Error& error);

@@ -42,7 +42,7 @@ class SourceGuard::GuardedTransport final : public http::Transport {
     if (response) {
       remember_redirect(peer, response->headers.get("Location"));
     } else if (response.error().kind == Error::Kind::kForbidden) {
-      response.error().message = kAddressRefusal;
+      response = fail_forbidden(Error::Cause::kRule, std::string(kAddressRefusal));
     }
     co_return response;
   }
@@ -82,9 +82,10 @@ class SourceGuard::GuardedTransport final : public http::Transport {
 };
 
 std::unexpected<Error> SourceGuard::AllowList::refuse() const {
-  return fail(Error::Kind::kForbidden,
-              fmt::format("{} {}: use an allowed source, or ask an administrator to add a prefix",
-                          rule, lora::allowed_prefixes_text(prefixes)));
+  return fail_forbidden(
+      Error::Cause::kRule,
+      fmt::format("{} {}: use an allowed source, or ask an administrator to add a prefix", rule,
+                  lora::allowed_prefixes_text(prefixes)));
 }
 
 SourceGuard::SourceGuard(const SourceRestrictions& agent, const lora::SourceTerms& terms)

@@ -40,7 +40,7 @@ bool is_volume_error(const Error& error) {
 }
 
 ModelFailure model_failure(const Error& error) {
-  return {model_reason(error), explain_fetch_error(error, "").message};
+  return {model_reason(error), explain_fetch_error(error, "").message, source_cause(error)};
 }
 
 }  // namespace dynamod::adapter

@@ -11,6 +11,7 @@ namespace dynamod::adapter {
 struct ModelFailure {
   weights::Reason reason;
   std::string message;
+  lora::Cause cause = lora::Cause::kUnknown;
 };
 
 template <class T>

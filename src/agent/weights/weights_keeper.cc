@@ -353,8 +353,9 @@ weights::Report WeightsKeeper::report() {
 
 // A failure shows until a retry has brought more bytes.
 void WeightsKeeper::explain(weights::Report& report) const {
-  const auto say = [&report](Reason reason, std::string message) {
+  const auto say = [&report](Reason reason, std::string message, lora::Cause cause = {}) {
     report.reason = reason;
+    report.cause = cause;
     report.message = std::move(message);
   };
   const bool is_past_failure =
@@ -362,9 +363,10 @@ void WeightsKeeper::explain(weights::Report& report) const {
       (phase_ == Phase::kFetching && failure_ && report.done_bytes > bytes_at_failure_);
   if (failure_ && (exposed_ ? failure_->reason == Reason::kPinConflict || !order_->is_pinned
                             : !is_past_failure))
-    return say(failure_->reason, failure_->message);
+    return say(failure_->reason, failure_->message, failure_->cause);
   if (exposed_) return say(Reason::kVerified, "");
-  if (const Outcome failure = transfer().failure()) return say(failure->reason, failure->message);
+  if (const Outcome failure = transfer().failure())
+    return say(failure->reason, failure->message, failure->cause);
   if (phase_ == Phase::kRestoring || transfer().is_verifying())
     return say(Reason::kVerifying, "it reads the files on its volume");
   if (phase_ == Phase::kConfirming)

@@ -9,6 +9,7 @@
 #include "cli/plugin/observe.h"
 #include "cli/plugin/source_argument.h"
 #include "kinds/model/dynamo_model_validation.h"
+#include "kinds/model/reasons.h"
 #include "kinds/weights_pod.h"
 #include "protocol/lora/source_uri.h"
 #include "ui/overview/add_progress.h"
@@ -48,7 +49,7 @@ class ModelFollower {
     while (true) {
       const auto view = co_await views->next();
       const view::Model* model = view->find_model(model_.metadata.ns, name_);
-      if (!declared_bases_ && model != nullptr && model->reason == kinds::reason::kNoEndpoints)
+      if (!declared_bases_ && model != nullptr && model->reason == kinds::Reason::kNoEndpoints)
         declared_bases_ = co_await ui::declared_base_models(session_.client(), session_.ns());
       CO_TRY(const bool is_ready, take(*view));
       if (is_ready) co_return Result<>();
@@ -73,10 +74,11 @@ class ModelFollower {
                               name_, view.connection.message));
     }
     const view::Model* model = view.find_model(model_.metadata.ns, name_);
-    if (model == nullptr || model->uid != model_.metadata.uid || model->reason == "Deleting")
+    if (model == nullptr || model->uid != model_.metadata.uid ||
+        model->reason == kinds::Reason::kDeleting)
       return fail(Error::Kind::kNotFound, fmt::format("dynamomodel/{} was deleted", name_));
     state_ = model->summary + (model->message.empty() ? "" : "\n  " + model->message);
-    if (model->reason == kinds::reason::kNoEndpoints && !model->weights) {
+    if (model->reason == kinds::Reason::kNoEndpoints && !model->weights) {
       const bool is_known =
           !view.workers.empty() || declared_bases_->contains(model_.spec.base_model_name);
       state_ += is_known ? "\n  The model becomes ready when a worker of its base model runs."

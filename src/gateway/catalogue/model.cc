@@ -162,7 +162,7 @@ std::optional<Model> read_model(const json::object& object, TextPool& texts) {
   }
   const json::object& annotations = object_in(metadata, "annotations");
   if (!model.is_accepted && annotations.contains(kinds::kRefusedCheckpointAnnotation))
-    model.failure = texts.get(kinds::reason::kCheckpointRefused);
+    model.failure = texts.get(to_string(kinds::Reason::kCheckpointRefused));
   if (text_in(annotations, kinds::kAwaitedAnnotation) == "true" &&
       integer_in(metadata, "generation") <= 1)
     model.startup = startup_of(model);

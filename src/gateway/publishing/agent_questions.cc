@@ -91,7 +91,7 @@ Task<std::expected<std::string, ApiError>> AgentQuestions::digest(const TrainerC
       co_return all.digest;
     if (is_final && !verdict) passed_over.clear();  // The silent ones get another chance.
     if (is_final && (!verdict || blames_caller(all.failure))) verdict = all.failure;
-    if (is_final && all.failure.reason == "SourceChanged") break;
+    if (is_final && all.failure.reason == kinds::Reason::kSourceChanged) break;
     for (const Reading& reading : readings) {
       const bool is_silent = reading.digest.empty() && reading.failure.reason.empty();
       if (is_silent) cause = reading.failure.message;
@@ -114,7 +114,8 @@ AgentQuestions::Reading AgentQuestions::combine(const std::vector<Reading>& read
     if (!all.digest.empty() && all.digest != one.digest)
       return {nullptr,
               "",
-              {"SourceChanged", "workers see different files there: save to a new directory"}};
+              {word_of(kinds::Reason::kSourceChanged),
+               "workers see different files there: save to a new directory"}};
     all.digest = one.digest;
   }
   return all;
@@ -161,7 +162,7 @@ Async<> AgentQuestions::read(std::shared_ptr<Round> round, WorkerPtr worker, Dur
   if (lora::is_content_digest(text_in(body, "digest"))) {
     reading.digest = text_in(body, "digest");
     round->has_digest = true;
-  } else if (const kinds::Reason& reason = kinds::find_reason(text_in(body, "reason"));
+  } else if (const kinds::ReasonTraits& reason = kinds::find_reason(text_in(body, "reason"));
              reason.is_failure()) {
     reading.failure = {std::string(reason.word),
                        lora::worker_text(text_in(body, "message"), round->uri)};

@@ -26,22 +26,22 @@ constexpr Duration kLateFiles = std::chrono::seconds(10);
 constexpr Duration kPassingFault = std::chrono::seconds(3);
 
 constexpr auto kFailureRules = std::to_array<FailureRule>({
-    {"SourceNotFound", 400, kLateFiles},
-    {"SourceChanged", 409, kLateFiles},
-    {"DigestMismatch", 409, kLateFiles},
-    {"SourceUnavailable", 502, kLateFiles},
-    {"InvalidAdapter", 400, kPassingFault},
+    {kinds::Reason::kSourceNotFound, 400, kLateFiles},
+    {kinds::Reason::kSourceChanged, 409, kLateFiles},
+    {kinds::Reason::kDigestMismatch, 409, kLateFiles},
+    {kinds::Reason::kSourceUnavailable, 502, kLateFiles},
+    {kinds::Reason::kInvalidAdapter, 400, kPassingFault},
     // The files have passed their checks, so the engines may be what is wrong.
-    {"LoadFailed", 502, kPassingFault},
-    {"FollowerFailed", 503, kPassingFault},
-    {"CapacityExceeded", 503, kPassingFault},
-    {"RankTooHigh", 400},
-    {"NoEffect", 400},
-    {"SignatureInvalid", 400},
-    {kinds::reason::kInvalidSpec, 400},
-    {kinds::reason::kUpdateFailed, 502, kPassingFault},
-    {kinds::reason::kSuspended, 409},
-    {"SourceDenied", 403},
+    {kinds::Reason::kLoadFailed, 502, kPassingFault},
+    {kinds::Reason::kFollowerFailed, 503, kPassingFault},
+    {kinds::Reason::kCapacityExceeded, 503, kPassingFault},
+    {kinds::Reason::kRankTooHigh, 400},
+    {kinds::Reason::kNoEffect, 400},
+    {kinds::Reason::kSignatureInvalid, 400},
+    {to_string(kinds::Reason::kInvalidSpec), 400},
+    {to_string(kinds::Reason::kUpdateFailed), 502, kPassingFault},
+    {to_string(kinds::Reason::kSuspended), 409},
+    {kinds::Reason::kSourceDenied, 403},
 });
 
 FailureRule rule_for(std::string_view reason) {
@@ -60,14 +60,14 @@ bool blames_caller(const LoadFailure& failure) {
 }
 
 std::optional<LoadFailure> failure_of(const kinds::DynamoModel& model) {
-  namespace reason = kinds::reason;
   if (model.spec.suspend)
-    return LoadFailure{std::string(reason::kSuspended), "remove its spec.suspend"};
+    return LoadFailure{word_of(kinds::Reason::kSuspended), "remove its spec.suspend"};
   if (model.status.observed_generation < model.metadata.generation) return std::nullopt;
   const kinds::Assessment found = kinds::assess(model);
   // These are about the version that has served so far.
-  constexpr std::array kOfRequests{reason::kSomeLoadsFailing, reason::kLoadsFailing,
-                                   reason::kRequestsFailing};
+  constexpr std::array kOfRequests{to_string(kinds::Reason::kSomeLoadsFailing),
+                                   to_string(kinds::Reason::kLoadsFailing),
+                                   to_string(kinds::Reason::kRequestsFailing)};
   if (!kinds::find_reason(found.reason).is_failure() ||
       std::ranges::count(kOfRequests, found.reason) > 0 ||
       found.condition == kinds::kCanaryReadyCondition)
@@ -81,7 +81,7 @@ bool is_worth_repeating(const Error& error) {
 }
 
 ApiError not_published(const TrainerCall& call, const LoadFailure& failure) {
-  if (failure.reason == kinds::reason::kNameConflict) return name_taken(call.name);
+  if (failure.reason == kinds::Reason::kNameConflict) return name_taken(call.name);
   const int status = rule_for(failure.reason).status;
   std::string cause = failure.message;
   if (status == 403) {

@@ -102,7 +102,7 @@ Task<CallResult> Publication::load(BasePtr base, std::string digest) {
                                     .replicas = kPublishedCopies}};
   if (const kube::Verdict verdict = kinds::validate_spec(wanted); !verdict.ok()) {
     co_return std::unexpected(not_published(
-        call_, {std::string(kinds::reason::kInvalidSpec), kube::problems_text(verdict.problems)}));
+        call_, {word_of(kinds::Reason::kInvalidSpec), kube::problems_text(verdict.problems)}));
   }
   Step step = co_await write(std::move(wanted));
   if (step) step = co_await await_copies(std::move(base));
@@ -288,7 +288,7 @@ Task<Publication::Step> Publication::check_progress(const BaseWorkers* base, boo
   // The operator takes other workers for those that are lost or fail.
   const bool is_of_workers =
       !failure->pod.empty() ||
-      (failure->reason == kinds::reason::kUpdateFailed && !endpoints_.empty());
+      (failure->reason == kinds::Reason::kUpdateFailed && !endpoints_.empty());
   if (is_of_workers && !is_hopeless(base->keepers(nullptr), endpoints_)) co_return Step();
   if (tolerance_.is_used_up(failure->reason, now)) {
     if (undo_ != Undo::kNothing) undo_ = Undo::kAlways;

@@ -159,7 +159,7 @@ ApiError unknown_model(std::string_view name, const std::optional<std::string>& 
 
 ApiError unusable_model(const Model& model) {
   const std::string see = fmt::format("See `{} {}`.",
-                                      model.failure.view() == kinds::reason::kCheckpointRefused
+                                      model.failure.view() == kinds::Reason::kCheckpointRefused
                                           ? "dynamod kubectl why"
                                           : "kubectl describe dynamomodel",
                                       model.object.view());

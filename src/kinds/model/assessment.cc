@@ -42,11 +42,11 @@ Outlook endpoint_outlook(const ModelEndpoint& endpoint) {
 // The cause of a Ready that is False.
 void take_unready_cause(const DynamoModelStatus& status, Assessment& found) {
   take_cause(*found.ready, found);
-  if (found.reason != reason::kNotReady && found.reason != reason::kNoReadyEndpoints) return;
+  if (found.reason != Reason::kNotReady && found.reason != Reason::kNoReadyEndpoints) return;
   const auto worst = std::ranges::max_element(status.endpoints, {}, endpoint_outlook);
   if (worst == status.endpoints.end() || endpoint_outlook(*worst) == Outlook::kGood) return;
-  found.reason =
-      endpoint_outlook(*worst) == Outlook::kAwaitsPods ? "PodNotReady" : worst->reason.view();
+  found.reason = endpoint_outlook(*worst) == Outlook::kAwaitsPods ? word_of(Reason::kPodNotReady)
+                                                                  : worst->reason.view();
   found.message = worst->message;
   found.pod = worst->pod_name;
   found.condition = {};
@@ -63,7 +63,7 @@ bool loads_for_requests(const DynamoModel& model, const DynamoModelStatus& statu
                         const Assessment& found) {
   if (found.outlook() == Outlook::kAwaitsPods) return false;
   // Without kept copies, the slot that is missing is the one for requests.
-  if (found.condition == kReadyCondition && found.reason == "CapacityExceeded")
+  if (found.condition == kReadyCondition && found.reason == Reason::kCapacityExceeded)
     return !model.spec.placement || model.spec.placement->kept_copies() > 0 ||
            true_condition(status, kDegradedCondition) != nullptr;
   // While the policy changes, the operator's check tells whether loads on demand fail.
@@ -76,8 +76,8 @@ bool loads_for_requests(const DynamoModel& model, const DynamoModelStatus& statu
   // workers that have the files.
   const kube::Condition* degraded = true_condition(status, kDegradedCondition);
   return accepts_other_source(model, status) ||
-         (degraded != nullptr && (degraded->reason == reason::kUpdateFailed ||
-                                  degraded->reason == reason::kSomeLoadsFailing));
+         (degraded != nullptr && (degraded->reason == Reason::kUpdateFailed ||
+                                  degraded->reason == Reason::kSomeLoadsFailing));
 }
 
 bool answers_requests(const DynamoModel& model, const DynamoModelStatus& status,
@@ -126,10 +126,10 @@ Health assess_ready(const DynamoModel& model, const DynamoModelStatus& status, A
       return Health::kDegraded;
     }
   }
-  found.reason = model.spec.suspend ? reason::kSuspended : reason::kReady;
+  found.reason = model.spec.suspend ? to_string(Reason::kSuspended) : to_string(Reason::kReady);
   if (model.spec.suspend) return Health::kSuspended;
   if (accepts_other_secret(model, status)) {
-    found.reason = reason::kResolving;
+    found.reason = to_string(Reason::kResolving);
     return Health::kProgressing;
   }
   const kube::Condition* canary =
@@ -137,7 +137,7 @@ Health assess_ready(const DynamoModel& model, const DynamoModelStatus& status, A
   if (canary == nullptr) return Health::kReady;
   take_cause(*canary, found);
   const bool is_loading =
-      found.outlook() == Outlook::kProgress || found.reason == reason::kNoReadyEndpoints;
+      found.outlook() == Outlook::kProgress || found.reason == Reason::kNoReadyEndpoints;
   return is_loading ? Health::kProgressing : Health::kDegraded;
 }
 
@@ -149,7 +149,7 @@ void take_refused_checkpoint(const DynamoModel& model, Assessment& found) {
   if (!refusal.starts_with(generation)) return;
   found = {.health = broken_health(found),
            .serves = found.serves,
-           .reason = reason::kCheckpointRefused,
+           .reason = to_string(Reason::kCheckpointRefused),
            .message = refusal.substr(generation.size()),
            .ready = found.ready};
 }
@@ -160,7 +160,8 @@ Assessment assess(const DynamoModel& model, const DynamoModelStatus& status) {
   Assessment found{.ready = kube::find_condition(status.conditions, kReadyCondition)};
   if (found.ready == nullptr)
     found.ready = kube::find_condition(status.conditions, kEndpointsReadyCondition);
-  if (model.metadata.deleting()) return {.reason = reason::kDeleting, .ready = found.ready};
+  if (model.metadata.deleting())
+    return {.reason = to_string(Reason::kDeleting), .ready = found.ready};
   if (found.ready != nullptr && !found.is_ready()) take_unready_cause(status, found);
   found.serves = answers_requests(model, status, found);
 
@@ -169,7 +170,7 @@ Assessment assess(const DynamoModel& model, const DynamoModelStatus& status) {
   if (found.ready != nullptr && found.ready->status == kube::ConditionStatus::kUnknown) {
     found.health = Health::kDegraded;
   } else if (has_unseen_change(model, status) || (found.ready == nullptr && stalled == nullptr)) {
-    return {.serves = found.serves, .reason = reason::kPending, .ready = found.ready};
+    return {.serves = found.serves, .reason = to_string(Reason::kPending), .ready = found.ready};
   } else if (stalled != nullptr) {
     take_cause(*stalled, found);
     found.health = broken_health(found);
@@ -192,11 +193,11 @@ bool accepts_other_source(const DynamoModel& model, const DynamoModelStatus& sta
 }
 
 bool is_outage(std::string_view word) {
-  return word == reason::kLoadsFailing || word == reason::kRequestsFailing;
+  return word == Reason::kLoadsFailing || word == Reason::kRequestsFailing;
 }
 
 bool is_storage_fault(std::string_view word) {
-  return word == "CapacityExceeded" || word == "FollowerFailed";
+  return word == Reason::kCapacityExceeded || word == Reason::kFollowerFailed;
 }
 
 std::string_view to_string(Health health) {

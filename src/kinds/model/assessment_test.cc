@@ -167,7 +167,7 @@ std::string repository_file(const std::string& path) {
 
 TEST(Reasons, CoverTheEndpointsAndAgreeOnWhatIsAFailure) {
   for (const lora::EndpointReason endpoint : lora::all_endpoint_reasons()) {
-    const Reason& known = find_reason(to_string(endpoint));
+    const ReasonTraits& known = find_reason(to_string(endpoint));
     EXPECT_EQ(known.word, to_string(endpoint));
     EXPECT_EQ(known.is_failure() || known.outlook == Outlook::kIntended,
               lora::is_load_failure(known.word))
@@ -177,14 +177,14 @@ TEST(Reasons, CoverTheEndpointsAndAgreeOnWhatIsAFailure) {
   }
 }
 
-bool is_in_statuses(const Reason& known) {
-  return known.word != reason::kReady && known.word != reason::kPending &&
-         known.word != reason::kDeleting;
+bool is_in_statuses(const ReasonTraits& known) {
+  return known.word != Reason::kReady && known.word != Reason::kPending &&
+         known.word != Reason::kDeleting;
 }
 
 TEST(Reasons, AreDocumented) {
   const std::string page = repository_file("docs/reference/reasons.md");
-  for (const Reason& known : all_reasons()) {
+  for (const ReasonTraits& known : all_reasons()) {
     EXPECT_EQ(&find_reason(known.word), &known) << known.word << " is listed twice";
     EXPECT_TRUE(!is_in_statuses(known) || page.contains(fmt::format("`{}`", known.word)))
         << known.word;
@@ -196,7 +196,7 @@ TEST(Reasons, AreTransientForArgoCdIfTheyPassWithoutHelp) {
   const std::size_t start = script.find("local transient = {");
   const std::string list = script.substr(start, script.find('}', start) - start);
   std::size_t expected = 0;
-  for (const Reason& known : all_reasons()) {
+  for (const ReasonTraits& known : all_reasons()) {
     const bool passes = known.outlook <= Outlook::kProgress && known.outlook != Outlook::kIntended;
     const bool is_listed = list.contains(fmt::format(" {} = true,", known.word));
     EXPECT_EQ(is_listed, passes && is_in_statuses(known)) << known.word;

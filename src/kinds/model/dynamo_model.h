@@ -90,6 +90,7 @@ struct ModelEndpoint {
   Text pod_uid = {};
   Text container_id = {};
   std::optional<WallTime> since = {};
+  Text cause = {};
 
   static constexpr void fields(auto&& field) {
     field("address", &ModelEndpoint::address, kube::kRequired,
@@ -100,8 +101,10 @@ struct ModelEndpoint {
           "source.");
     field("reason", &ModelEndpoint::reason, kube::kOptional,
           "Why it is or is not ready, in one word.");
+    field("cause", &ModelEndpoint::cause, kube::kOptional,
+          "What is behind a reason that has several remedies, such as Rule, Credentials or DiskFull.");
     field("message", &ModelEndpoint::message, kube::kOptional,
-          "The same for people: the worker's own words, cut and redacted.");
+          "The details of the reason, in the worker's own words, shortened and redacted.");
     field("source", &ModelEndpoint::source, kube::kOptional,
           "The source that is loaded there, redacted.");
     field("revision", &ModelEndpoint::revision, kube::kOptional,
@@ -135,6 +138,7 @@ struct DynamoModelStatus {
   std::string last_handled_reconcile_at = {};
   std::optional<CanaryStatus> canary = {};
   std::optional<WeightsStatus> weights = {};
+  Text source_cause = {};
 
   static constexpr void fields(auto&& field) {
     field("accepted", &DynamoModelStatus::accepted, kube::kOptional,
@@ -163,6 +167,9 @@ struct DynamoModelStatus {
     field("selector", &DynamoModelStatus::selector, kube::kOptional,
           "For the scale subresource. It selects no pod, because autoscalers that select the same "
           "pods disable each other.");
+    field("sourceCause", &DynamoModelStatus::source_cause, kube::kOptional,
+          "Why the check of the source, or else of the canary's, has failed. The values are those "
+          "of an endpoint's cause.");
     field("totalEndpoints", &DynamoModelStatus::total_endpoints, kube::kRequired,
           "How many endpoints there are.");
     field("weights", &DynamoModelStatus::weights, kube::kOptional,

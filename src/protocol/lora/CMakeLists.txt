@@ -1,6 +1,6 @@
 dynamod_layer(protocol/lora
   USES base
-  SOURCES trust_bundle.cc
+  SOURCES reason.cc trust_bundle.cc
     base_model.cc blake3.cc discovery_slug.cc endpoint_reason.cc lora_id.cc source_spelling.cc source_uri.cc
     worker_text.cc log_excerpt.cc source_terms.cc store_uri.cc
     source_prefix.cc

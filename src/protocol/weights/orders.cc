@@ -14,14 +14,14 @@ namespace dynamod::weights {
 
 namespace {
 
-constexpr auto kReasonWords = std::to_array<std::string_view>(
-    {"Verified",      "WorkerStarting", "Resolving",       "Downloading",
-     "Verifying",     "SourceNotFound", "SourceDenied",    "SourceUnavailable",
-     "SourceChanged", "DownloadFailed", "DigestMismatch",  "SignatureInvalid",
-     "InvalidModel",  "NoSpace",        "VolumeFailed",    "Unreachable",
-     "AgentDenied",   "AgentRequired",  "WeightsNotFound", "WeightsMismatch",
-     "PinConflict"});
-static_assert(kReasonWords.size() == std::to_underlying(Reason::kPinConflict) + 1);
+constexpr std::array kWeightsReasons{
+    Reason::kVerified,        Reason::kWorkerStarting,    Reason::kResolving,
+    Reason::kDownloading,     Reason::kVerifying,         Reason::kSourceNotFound,
+    Reason::kSourceDenied,    Reason::kSourceUnavailable, Reason::kSourceChanged,
+    Reason::kDownloadFailed,  Reason::kDigestMismatch,    Reason::kSignatureInvalid,
+    Reason::kInvalidModel,    Reason::kNoSpace,           Reason::kVolumeFailed,
+    Reason::kUnreachable,     Reason::kAgentDenied,       Reason::kAgentRequired,
+    Reason::kWeightsNotFound, Reason::kWeightsMismatch,   Reason::kPinConflict};
 
 constexpr std::size_t kRevisionBytesMax = 128;
 
@@ -74,18 +74,12 @@ Result<Origins> parse_origins(const json::object& object) {
 
 }  // namespace
 
-std::span<const std::string_view> all_reason_words() {
-  return kReasonWords;
-}
-
-std::string_view to_string(Reason reason) {
-  return kReasonWords.at(std::to_underlying(reason));
+std::span<const Reason> all_reasons() {
+  return kWeightsReasons;
 }
 
 std::optional<Reason> parse_reason(std::string_view word) {
-  const auto* const found = std::ranges::find(kReasonWords, word);
-  if (found == kReasonWords.end()) return std::nullopt;
-  return static_cast<Reason>(found - kReasonWords.begin());
+  return lora::parse_reason(word, kWeightsReasons);
 }
 
 json::object encode_pin(const Pin& pin) {
@@ -204,7 +198,8 @@ std::string encode_report(const Report& report) {
                       {"sourceBytes", report.source_bytes},
                       {"peerBytes", report.peer_bytes},
                       {"rule", std::to_underlying(report.rule)},
-                      {"warning", report.warning}};
+                      {"warning", report.warning},
+                      {"cause", lora::word_of(report.cause)}};
   object["silentPods"] = array_of(report.silent_pods);
   object["found"] = encode_pin(report.found);
   json::array& bad_peers = make_array(object, "badPeers");
@@ -230,7 +225,8 @@ Result<Report> parse_report(std::string_view text) {
                 .peer_bytes = count_in(object, "peerBytes"),
                 .rule = rule_of(integer_in(object, "rule")),
                 .silent_pods = texts_in(object, "silentPods"),
-                .warning = lora::worker_text(text_in(object, "warning"))};
+                .warning = lora::worker_text(text_in(object, "warning")),
+                .cause = lora::parse_cause(text_in(object, "cause"))};
   TRY(report.found, parse_pin(object_in(object, "found")));
   if (!report.held.empty() && !lora::is_content_digest(report.held))
     return malformed("what it holds is no digest");

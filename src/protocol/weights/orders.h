@@ -5,6 +5,8 @@
 // An order states all that is wanted, so it can be repeated, and either side can restart.
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -15,6 +17,7 @@
 
 #include "base/document/json.h"
 #include "base/result.h"
+#include "protocol/lora/reason.h"
 #include "protocol/lora/source_terms.h"
 #include "protocol/weights/selection.h"
 
@@ -31,39 +34,18 @@ inline constexpr std::uint64_t kModelBytesMax = 2'000'000'000'000;
 inline constexpr std::size_t kIncludesMax = 32;
 inline constexpr std::size_t kFileNameBytesMax = 240;
 
-// Where one worker stands with one base model. The words are an API.
-enum class Reason : std::uint8_t {
-  kVerified,        // the files are in the pod's hub cache
-  kWorkerStarting,  // its agent has not answered yet
-  kResolving,       // it lists the source, or waits for the pin
-  kDownloading,
-  kVerifying,  // it reads files that it has found on its volume, or waits for the digest's pin
-  // Failures, which an agent reports:
-  kSourceNotFound,
-  kSourceDenied,
-  kSourceUnavailable,
-  kSourceChanged,
-  kDownloadFailed,  // a file is damaged, or no data arrives
-  kDigestMismatch,
-  kSignatureInvalid,
-  kInvalidModel,
-  kNoSpace,
-  kVolumeFailed,
-  // Failures, which the operator finds:
-  kUnreachable,
-  kAgentDenied,
-  kAgentRequired,
-  kWeightsNotFound,  // the pod names no base DynamoModel with a source
-  kWeightsMismatch,  // its engine asks for a model or a revision that its hub cache would lack
-  kPinConflict,      // the spec or running workers differ from the pin
-};
+using lora::Reason;
 
-[[nodiscard]] std::span<const std::string_view> all_reason_words();
-[[nodiscard]] std::string_view to_string(Reason reason);
+// Returns the reasons that say where a worker stands with a base model.
+[[nodiscard]] std::span<const Reason> all_reasons();
 [[nodiscard]] std::optional<Reason> parse_reason(std::string_view word);
 
+// A worker goes through these steps, and ends with kVerified. Any other reason is a failure.
+inline constexpr std::array kSteps{Reason::kWorkerStarting, Reason::kResolving,
+                                   Reason::kDownloading, Reason::kVerifying};
+
 [[nodiscard]] constexpr bool is_failure(Reason reason) {
-  return reason >= Reason::kSourceNotFound;
+  return reason != Reason::kVerified && std::ranges::count(kSteps, reason) == 0;
 }
 
 // Identifies the content of a base model.
@@ -157,6 +139,7 @@ struct Report {
   // These other pods hold files on its volume, and their agents show no sign of life.
   std::vector<std::string> silent_pods = {};
   std::string warning = {};
+  lora::Cause cause = lora::Cause::kUnknown;
 
   friend bool operator==(const Report&, const Report&) = default;
 };

@@ -173,6 +173,7 @@ Result<LoraAnswer> parse_lora_answer(std::string_view body) {
                     .lora_name = text_of(object, "lora_name"),
                     .lora_id = number_of(object, "lora_id"),
                     .reason = text_of(object, "reason"),
+                    .cause = text_of(object, "cause"),
                     .names = names_of(object),
                     .adapters = read_adapters(object),
                     .engine = text_of(object, "engine"),

@@ -89,6 +89,7 @@ struct LoraAnswer {
   std::string lora_name;
   std::optional<std::uint64_t> lora_id;
   std::string reason;  // of an error of our agent: a word of protocol/lora/endpoint_reason.h
+  std::string cause = {};  // This is a word of lora::Cause, or empty.
   // Of a list: the names, sorted, each once. Stock workers send an object of name to id; arrays of
   // names, or of objects with "name" or "lora_name", are taken too. Nothing when there is no list
   // of one of these forms.

@@ -114,12 +114,16 @@ Outcome meaning_of_text(const Question& question, const Answer& answer, const Lo
     return no_worker(Kind::kFailed, question, answer, "the list of adapters is missing");
   }
   if (const auto reason = lora::parse_endpoint_reason(said.reason); reason && !success) {
-    return {Kind::kFailed, *reason, say(question, said.message, "")};  // our agent knows best
+    // our agent knows best
+    return {Kind::kFailed, *reason, say(question, said.message, ""), lora::parse_cause(said.cause)};
   }
   const std::string_view text = std::string_view(said.message).substr(0, kComparedTextMax);
   const TextRow& row =
       find_text_row(success ? Said::kSuccess : Said::kError, question.call, text, question.name);
   Outcome outcome{row.kind, row.reason, say(question, said.message, row.advice)};
+  // A stock worker has neither rules nor a limit on its cache.
+  if (row.reason == Reason::kSourceDenied) outcome.cause = lora::Cause::kCredentials;
+  if (row.reason == Reason::kCapacityExceeded) outcome.cause = lora::Cause::kSlots;
   if (outcome.message.empty() && !outcome.ok()) {
     outcome.message = fmt::format("HTTP {} without a message", answer.status);
   }

@@ -32,6 +32,7 @@ struct Outcome {
   lora::EndpointReason reason = lora::EndpointReason::kLoadFailed;
   std::string message;  // fit for status (protocol/lora/worker_text.h): what the worker said, and
                         // what to do when that is known
+  lora::Cause cause = lora::Cause::kUnknown;
 
   [[nodiscard]] bool ok() const { return kind != Kind::kFailed && kind != Kind::kUnknown; }
 

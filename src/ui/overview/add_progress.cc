@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "kinds/model/reasons.h"
 #include "ui/console.h"
 #include "ui/overview/weights_text.h"
 #include "ui/plugin/output_text.h"
@@ -31,16 +32,16 @@ constexpr std::size_t kLoggedParts = 10;
 std::optional<Duration> patience_for(const view::View& view, const view::Model& model) {
   const std::string& reason = model.reason;
   if (model.health == view::Health::kProgressing) return std::nullopt;
-  if (reason == kinds::reason::kNoGateway) {
+  if (reason == kinds::Reason::kNoGateway) {
     if (!std::ranges::all_of(view.gateways, &view::Gateway::is_ready)) return std::nullopt;
     return view.gateways.empty() ? kPodsAppearLimit : kOneRetryLimit;
   }
-  if (reason == kinds::reason::kNoEndpoints || reason == kinds::reason::kNotEnoughWorkers ||
-      reason == "CapacityExceeded") {
+  if (reason == kinds::Reason::kNoEndpoints || reason == kinds::Reason::kNotEnoughWorkers ||
+      reason == kinds::Reason::kCapacityExceeded) {
     if (!std::ranges::all_of(view.workers, &view::Worker::is_ready)) return std::nullopt;
     return kPodsAppearLimit;
   }
-  const kinds::Reason& known = kinds::find_reason(reason);
+  const kinds::ReasonTraits& known = kinds::find_reason(reason);
   if (known.outlook == kinds::Outlook::kRetried) return kOneRetryLimit;
   // The view's own reasons, such as NoStatus, are not in the table.
   const bool lasts =
@@ -118,7 +119,8 @@ int interest_rank(const view::Copy* copy) {
 AddOutcome AddJudge::judge(const view::View& view, const view::Model& model, SteadyTime now) {
   // The engines' start is not the model's, and other workers of its base model may be ready.
   if (model.weights && model.weights->reason.empty()) return AddOutcome::kWaiting;
-  if (model.weights ? model.weights->reason == "Verified" : model.health == view::Health::kReady)
+  if (model.weights ? model.weights->reason == kinds::Reason::kVerified
+                    : model.health == view::Health::kReady)
     return AddOutcome::kReady;
   const std::optional<Duration> patience = patience_for(view, model);
   if (!patience) {

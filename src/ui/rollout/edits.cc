@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "kinds/model/assessment.h"
+#include "kinds/model/reasons.h"
 #include "protocol/lora/source_prefix.h"
 #include "protocol/lora/source_uri.h"
 #include "ui/rollout/history.h"
@@ -188,10 +189,11 @@ bool needs_pin(const kinds::DynamoModel& model, const kinds::PastSource& past) {
   if (past.digest.empty() || !current.source.digest.empty()) return false;
   if (current.served) return !current.digest.empty() && current.digest != past.digest;
   const kinds::Assessment found = kinds::assess(model);
-  const kinds::Reason& cause = kinds::find_reason(found.reason);
+  const kinds::ReasonTraits& cause = kinds::find_reason(found.reason);
   // No cache serves a model whose credentials are refused.
-  return cause.is_failure() && cause.link >= kinds::Link::kSource && cause.word != "SourceDenied" &&
-         !found.message.starts_with("SourceDenied");
+  return cause.is_failure() && cause.link >= kinds::Link::kSource &&
+         cause.word != kinds::Reason::kSourceDenied &&
+         !found.message.starts_with(word_of(kinds::Reason::kSourceDenied));
 }
 
 }  // namespace dynamod::rollout

@@ -16,8 +16,8 @@ std::string text_of(const kube::Condition& condition) {
 
 bool ends_the_wait(std::string_view reason) {
   // Nothing that a user runs here adds a gateway.
-  return kinds::find_reason(reason).is_failure() || reason == kinds::reason::kSuspended ||
-         reason == kinds::reason::kGatewayRequired;
+  return kinds::find_reason(reason).is_failure() || reason == kinds::Reason::kSuspended ||
+         reason == kinds::Reason::kGatewayRequired;
 }
 
 Progress failed_progress(const kinds::Assessment& found) {
@@ -37,7 +37,7 @@ Progress unready_progress(const kinds::DynamoModel& model, const kinds::Assessme
 }
 
 bool reports_zero_replicas(const kinds::DynamoModel& model) {
-  return kinds::assess(model).reason == kinds::reason::kScaledToZero;
+  return kinds::assess(model).reason == kinds::Reason::kScaledToZero;
 }
 
 }  // namespace
@@ -62,7 +62,7 @@ Progress source_progress(const kinds::DynamoModel& model) {
   if (found.ready == nullptr) return {Stage::kWaiting, "the status has no Ready condition"};
   if (reports_zero_replicas(model)) return {Stage::kDone, found.ready->message};
   if (!found.is_ready()) return unready_progress(model, found);
-  if (found.reason == kinds::reason::kUpdateFailed) return failed_progress(found);
+  if (found.reason == kinds::Reason::kUpdateFailed) return failed_progress(found);
   // Gateways switch to a new source some time after the first worker has loaded it.
   if (kinds::accepts_other_source(model, model.status))
     return {Stage::kWaiting, "gateways still serve the previous source"};

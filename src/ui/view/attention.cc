@@ -10,6 +10,7 @@
 
 #include <fmt/format.h>
 
+#include "kinds/model/reasons.h"
 #include "ui/view/graph_items.h"
 #include "ui/view/model_health.h"
 #include "ui/view/pod_start.h"
@@ -39,7 +40,7 @@ constexpr auto kSicknesses = std::to_array<std::pair<std::string_view, std::stri
 });
 
 bool lacks_only_workers(const Model& model) {
-  const kinds::Reason& reason = kinds::find_reason(model.reason);
+  const kinds::ReasonTraits& reason = kinds::find_reason(model.reason);
   return model.health == Health::kFailed && reason.outlook == kinds::Outlook::kAwaitsPods &&
          reason.link != kinds::Link::kPlacement;
 }
@@ -64,7 +65,7 @@ bool needs_attention(const Model& model) {
   // A user who scales a model to zero expects no answers; one who suspends it does.
   return model.health <= Health::kDegraded ||
          (model.health == Health::kSuspended && !model.serves &&
-          model.reason != kinds::reason::kScaledToZero);
+          model.reason != kinds::Reason::kScaledToZero);
 }
 
 void add_models(const View& view, const CommandStyle& style, std::vector<Attention>& items) {
@@ -222,8 +223,10 @@ void add_missing_gateways(const View& view, const Observation& observation,
 // A download needs no attention, and a failure is an item of its model. An agent that has not
 // answered may have any trouble with its pod.
 bool is_reported_with_weights(const View& view, const Worker& worker) {
-  if (worker.weights_reason.empty() || worker.weights_reason == "WorkerStarting") return false;
-  if (!worker.weights_failed || worker.weights_reason == "WeightsNotFound") return true;
+  if (worker.weights_reason.empty() || worker.weights_reason == kinds::Reason::kWorkerStarting)
+    return false;
+  if (!worker.weights_failed || worker.weights_reason == kinds::Reason::kWeightsNotFound)
+    return true;
   return std::ranges::any_of(view.models, [&worker](const Model& model) {
     return model.weights && model.ns == worker.ns && model.reason == worker.weights_reason;
   });
@@ -290,8 +293,8 @@ void add_failing_loaders(const Observation& observation, std::vector<Attention>&
       continue;
     const std::string& ns = model->metadata.ns;
     for (const kinds::ModelEndpoint& copy : model->status.endpoints) {
-      const bool is_late =
-          copy.reason == "Loading" && copy.since && observation.time - *copy.since > kLateCopy;
+      const bool is_late = copy.reason == kinds::Reason::kLoading && copy.since &&
+                           observation.time - *copy.since > kLateCopy;
       if (copy.ready || (!is_late && !kinds::find_reason(copy.reason).is_failure()) ||
           !named.emplace(ns, copy.pod_name.str()).second)
         continue;

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "kinds/model/reasons.h"
 #include "kinds/names.h"
 #include "protocol/lora/worker_text.h"
 
@@ -28,8 +29,8 @@ std::string sentence_of(std::string_view reason) {
 std::string summary_of(const kinds::DynamoModel& model, const kinds::Assessment& found) {
   const std::int32_t count = model.status.ready_endpoints;
   if (found.health == Health::kReady) {
-    if (count == 0 && model.status.weights) return sentence_of("Verified");
-    return count == 0 ? sentence_of(kinds::reason::kOnDemand)
+    if (count == 0 && model.status.weights) return sentence_of(word_of(kinds::Reason::kVerified));
+    return count == 0 ? sentence_of(to_string(kinds::Reason::kOnDemand))
                       : fmt::format("It is ready on {} worker{}.", count, count == 1 ? "" : "s");
   }
   if (found.health == Health::kSuspended && model.spec.suspend) {
@@ -57,12 +58,12 @@ void describe_health(const kinds::DynamoModel& model, WallTime now, Model& row) 
     row.health = Health::kDegraded;
     row.reason = "DeletionStuck";
     row.summary = "A finalizer has held up its deletion for minutes.";
-  } else if (found.reason == kinds::reason::kPending && found.ready == nullptr &&
+  } else if (found.reason == kinds::Reason::kPending && found.ready == nullptr &&
              now - model.metadata.creation_timestamp.value_or(now) > kFirstStatusLimit) {
     row.health = Health::kFailed;
     row.reason = "NoStatus";
     row.summary = "No operator has reported on it; is one running?";
-  } else if (found.reason == kinds::reason::kNoEndpoints && row.weights &&
+  } else if (found.reason == kinds::Reason::kNoEndpoints && row.weights &&
              row.weights->reason.empty()) {
     row.summary = "No pod names it in dynamod.dev/weights, and no worker serves its base model.";
   }
@@ -71,9 +72,11 @@ void describe_health(const kinds::DynamoModel& model, WallTime now, Model& row) 
 CopyState copy_state_of(const kinds::ModelEndpoint& endpoint) {
   const std::string_view reason = endpoint.reason;
   if (endpoint.ready) return CopyState::kLoaded;
-  if (reason == "Loading" || reason == "Reloading") return CopyState::kLoading;
-  if (reason == "Unloading") return CopyState::kUnloading;
-  if (reason == "WorkerStarting" || reason == "Suspended") return CopyState::kWaiting;
+  if (reason == kinds::Reason::kLoading || reason == kinds::Reason::kReloading)
+    return CopyState::kLoading;
+  if (reason == kinds::Reason::kUnloading) return CopyState::kUnloading;
+  if (reason == kinds::Reason::kWorkerStarting || reason == kinds::Reason::kSuspended)
+    return CopyState::kWaiting;
   return kinds::find_reason(reason).is_failure() ? CopyState::kFailed : CopyState::kUnavailable;
 }
 

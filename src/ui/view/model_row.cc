@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "kinds/model/reasons.h"
 #include "protocol/lora/source_uri.h"
 #include "ui/view/model_health.h"
 
@@ -45,7 +46,8 @@ Copy kept_copy(const kinds::DynamoModel& model, const kinds::ModelEndpoint& endp
   const ListedCopy* listed = copy.state == CopyState::kLoading ? find_kept(list, model) : nullptr;
   if (listed == nullptr || listed->state == CopyState::kFailed) return copy;
   // During an update, a loaded copy may still be the old version.
-  if (listed->state == CopyState::kLoaded && endpoint.reason != "Loading") return copy;
+  if (listed->state == CopyState::kLoaded && endpoint.reason != kinds::Reason::kLoading)
+    return copy;
   take_progress(*listed, copy);
   copy.message = {};
   return copy;

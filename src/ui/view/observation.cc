@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include "kinds/group_pod.h"
+#include "kinds/model/reasons.h"
 #include "kinds/weights_pod.h"
 #include "ui/view/attention.h"
 #include "ui/view/fleet_activity.h"
@@ -112,7 +113,7 @@ std::vector<Worker> workers_of_statuses(const Observation& observation) {
       if (endpoint.pod_name.empty()) continue;
       const auto [entry, is_new] = found.try_emplace({model->metadata.ns, endpoint.pod_name});
       if (!is_new) continue;
-      const bool is_ready = endpoint.reason != "PodNotReady";
+      const bool is_ready = endpoint.reason != kinds::Reason::kPodNotReady;
       entry->second = {.ns = model->metadata.ns,
                        .name = endpoint.pod_name.str(),
                        .base = model->spec.base_model_name,
@@ -126,7 +127,7 @@ std::vector<Worker> workers_of_statuses(const Observation& observation) {
 }
 
 void note_overdue_change(const Observation& observation, WallTime now, Model& model) {
-  if (model.reason != kinds::reason::kPending) return;
+  if (model.reason != kinds::Reason::kPending) return;
   const auto since = observation.unseen_since.find({model.ns, model.name});
   if (since == observation.unseen_since.end() || now - since->second <= kUnseenChangeLimit) return;
   model.health = Health::kDegraded;
@@ -163,7 +164,7 @@ void note_outdated_statuses(const Observation& observation, std::vector<Model>& 
     if (served.contains({model.ns, hash->second})) continue;
     model.health = Health::kFailed;
     model.serves = false;
-    model.reason = kinds::reason::kNoReadyEndpoints;
+    model.reason = to_string(kinds::Reason::kNoReadyEndpoints);
     model.summary = "No worker is ready.";
     model.message = "The status still says Ready; is an operator running?";
     model.ready_endpoints = 0;
@@ -177,7 +178,7 @@ void note_lost_copies(Model& model) {
     return;
   model.health = Health::kFailed;
   model.serves = false;
-  model.reason = kinds::reason::kNoReadyEndpoints;
+  model.reason = to_string(kinds::Reason::kNoReadyEndpoints);
   model.summary = "The workers that held it are gone.";
   model.message = "The status still says Ready, because no operator is running.";
   model.ready_endpoints = 0;

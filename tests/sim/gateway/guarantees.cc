@@ -89,7 +89,7 @@ void GuaranteesTest::note_kill(WorkerPod& pod) {
 void GuaranteesTest::check_silence_at_zero(const std::string& name, const Probe& probe) {
   const kinds::DynamoModel model = models.get(name);
   const kinds::Assessment found = kinds::assess(model);
-  if (found.reason != kinds::reason::kScaledToZero || found.serves) return;
+  if (found.reason != kinds::Reason::kScaledToZero || found.serves) return;
   Record& known = record(name);
   if (std::exchange(known.zero_generation, model.metadata.generation) != model.metadata.generation)
     known.zero_reported = now();

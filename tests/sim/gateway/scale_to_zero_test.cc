@@ -24,7 +24,7 @@ class ScaleToZeroSim : public VersionTest {
     const auto is_reported = [&] {
       const kinds::DynamoModel model = models.get(name);
       const kinds::Assessment found = kinds::assess(model);
-      return found.reason == kinds::reason::kScaledToZero && !found.serves;
+      return found.reason == kinds::Reason::kScaledToZero && !found.serves;
     };
     EXPECT_TRUE(eventually(is_reported, kReportLimit)) << name;
     run_for(1s);
@@ -91,7 +91,7 @@ TEST_P(ScaleToZeroSim, AChangeOfPolicyUnderSuspendIsNotReady) {
   });
   run_for(15s);
   const kinds::DynamoModel model = models.get("m");
-  EXPECT_EQ(kinds::assess(model).reason, kinds::reason::kSuspended);
+  EXPECT_EQ(kinds::assess(model).reason, to_string(kinds::Reason::kSuspended));
   EXPECT_FALSE(kinds::assess(model).serves);
 }
 

@@ -265,9 +265,11 @@ void Resolver::record_failure(Job& job, const worker::Outcome& outcome) {
   std::optional<Failure>& failure = job.resolution.failure;
   // Messages differ in addresses and request IDs, which are not worth a status write. A request
   // causes one anyway, and its sender needs the current message.
-  if (failure && failure->reason == outcome.reason && job.resolution.asked_request.empty()) return;
+  if (failure && failure->reason == outcome.reason && failure->cause == outcome.cause &&
+      job.resolution.asked_request.empty())
+    return;
   if (!is_agents || (!failure && job.failures > kQuietAgentFailures))
-    failure = Failure{outcome.reason, outcome.message};
+    failure = Failure{outcome.reason, outcome.message, {}, outcome.cause};
 }
 
 }  // namespace dynamod::controllers::model

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "controllers/model/placement/generation_copies.h"
+#include "kinds/model/reasons.h"
 
 namespace dynamod::controllers::model {
 
@@ -28,7 +29,7 @@ bool lacks_agent(const WorkerView& worker, lora::Enforcement needs) {
 Obstacle capacity_exceeded(const Occupancy& occupancy, const WorkerView& full, std::size_t placed,
                            std::size_t wanted) {
   const SlotShares shares = occupancy.shares(full);
-  return {"CapacityExceeded",
+  return {word_of(kinds::Reason::kCapacityExceeded),
           fmt::format("{} of {} copies are placed, because the other workers are full. Of a "
                       "worker's {} host slots, All models take {}, {} are reserved for OnDemand "
                       "models, and {} are for kept copies: add workers, raise their host slots, or "
@@ -41,7 +42,7 @@ std::optional<Obstacle> find_shortage(const Occupancy& occupancy, const Assignme
   const std::vector<WorkerView>& workers = occupancy.fleet.workers();
   for (const std::size_t index : assignment.full) {
     if (!workers[index].needs_every_copy || !workers[index].is_prefill) continue;
-    return Obstacle{"CapacityExceeded",
+    return Obstacle{word_of(kinds::Reason::kCapacityExceeded),
                     fmt::format("Every prefill worker needs a copy, and {} is full: raise its host "
                                 "slots, use the router mode kv, or add a gateway",
                                 workers[index].pod_name.view())};
@@ -57,7 +58,7 @@ std::optional<Obstacle> find_shortage(const Occupancy& occupancy, const Assignme
     if (accepts_fewer) continue;
     const bool is_alone = occupancy.fleet.groups().size() == 1;
     return Obstacle{
-        "NotEnoughWorkers",
+        word_of(kinds::Reason::kNotEnoughWorkers),
         fmt::format("{} copies are wanted, but {} has {} worker(s): add workers, or "
                     "lower spec.placement.replicas",
                     wanted, is_alone ? "the base model" : "a graph or a role", endpoints)};

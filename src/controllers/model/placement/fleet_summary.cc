@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "kinds/model/reasons.h"
 #include "kinds/worker/dynamo_pod.h"
 
 namespace dynamod::controllers::model {
@@ -23,9 +24,10 @@ bool has_trait(const Fleet& fleet, bool worker::WorkerTraits::* trait) {
 }
 
 Obstacle no_gateway(std::string_view need) {
-  return {"NoGateway", fmt::format("{}: add the annotation {}: \"true\" to the graph, or run "
-                                   "`dynamod gateway` in front of workers with agents",
-                                   need, kinds::kGatewayAnnotation)};
+  return {word_of(kinds::Reason::kNoGateway),
+          fmt::format("{}: add the annotation {}: \"true\" to the graph, or run "
+                      "`dynamod gateway` in front of workers with agents",
+                      need, kinds::kGatewayAnnotation)};
 }
 
 std::optional<Obstacle> demand_obstacle(const Occupancy& occupancy, bool has_answer) {
@@ -38,7 +40,7 @@ std::optional<Obstacle> demand_obstacle(const Occupancy& occupancy, bool has_ans
     return one.traits.loads_on_demand && one.is_usable() && one.pod_ready;
   };
   if (!any_answering(fleet, can_load)) {
-    return Obstacle{"NoReadyEndpoints",
+    return Obstacle{word_of(kinds::Reason::kNoReadyEndpoints),
                     "No worker of the base model is ready to load the adapter: check their pods"};
   }
   const auto has_free_slot = [&](const WorkerView& one) {
@@ -47,7 +49,7 @@ std::optional<Obstacle> demand_obstacle(const Occupancy& occupancy, bool has_ans
     return can_load(one) && (one.host_slots == 0 || taken < one.host_slots);
   };
   if (any_answering(fleet, has_free_slot)) return std::nullopt;
-  return Obstacle{"CapacityExceeded",
+  return Obstacle{word_of(kinds::Reason::kCapacityExceeded),
                   "All models and kept copies take every host slot of every worker: add workers, "
                   "raise their host slots, or keep fewer copies"};
 }
@@ -89,7 +91,7 @@ FleetSummary summarize_fleet(const Occupancy& occupancy,
     if (fault == kinds::FrontendFault::kNone || !summary.has_dynamo || summary.replicas_obstacle)
       continue;
     summary.replicas_obstacle = {
-        "FrontendMisconfigured",
+        word_of(kinds::Reason::kFrontendMisconfigured),
         fmt::format("A frontend of graph {} {}", *graph, kinds::frontend_fault_text(fault))};
   }
   if (!summary.has_dynamo && !has_gateway && !has_good_frontend) {

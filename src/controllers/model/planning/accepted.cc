@@ -146,7 +146,7 @@ PlacementPolicy stored_policy(const kinds::DynamoModel& model) {
   if (status.accepted->policy) return *status.accepted->policy;
   if (status.selector.empty()) return PlacementPolicy::kAll;
   const kube::Condition* ready = kube::find_condition(status.conditions, kinds::kReadyCondition);
-  const bool is_on_demand = ready != nullptr && ready->reason == kinds::reason::kOnDemand;
+  const bool is_on_demand = ready != nullptr && ready->reason == kinds::Reason::kOnDemand;
   return is_on_demand ? PlacementPolicy::kOnDemand : model.spec.policy();
 }
 

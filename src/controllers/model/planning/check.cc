@@ -21,7 +21,7 @@ constexpr std::size_t kSuspectsMax = 3;
 bool is_reported(const kinds::DynamoModelStatus& status) {
   const kube::Condition* stored =
       kube::find_condition(status.conditions, kinds::kDegradedCondition);
-  return stored != nullptr && stored->reason != kinds::reason::kUpdateFailed;
+  return stored != nullptr && stored->reason != kinds::Reason::kUpdateFailed;
 }
 
 // A worker that cannot read or store its kept copy, if requests therefore depend on loads on

@@ -85,10 +85,10 @@ CanaryView describe_canary(const kinds::SourcePolicy& policy, const kinds::Dynam
   kube::Verdict verdict;
   kinds::check_canary(model.spec, verdict);
   if (!verdict.ok())
-    return rejected(kinds::reason::kInvalidSpec, kube::problems_text(verdict.problems));
+    return rejected(to_string(kinds::Reason::kInvalidSpec), kube::problems_text(verdict.problems));
   const kinds::ModelSource& source = model.spec.canary->source;
   if (model.spec.source && kinds::is_same_source(*model.spec.source, source)) {
-    return rejected(kinds::reason::kSameSource,
+    return rejected(to_string(kinds::Reason::kSameSource),
                     "spec.canary.source is the same as spec.source: remove spec.canary, use "
                     "another URI, or pin both to different digests");
   }

@@ -87,6 +87,7 @@ struct Failure {
   lora::EndpointReason reason = lora::EndpointReason::kLoadFailed;
   std::string message;
   Text pod = {};  // set where a failure on one worker is reported for the model
+  lora::Cause cause = lora::Cause::kUnknown;
 
   friend bool operator==(const Failure&, const Failure&) = default;
 };

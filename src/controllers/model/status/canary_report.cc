@@ -3,6 +3,7 @@
 
 #include "controllers/model/status/status_parts.h"
 #include "kinds/model/canary_validation.h"
+#include "kinds/model/reasons.h"
 
 namespace dynamod::controllers::model {
 
@@ -11,9 +12,10 @@ namespace {
 Obstacle explain_progress(const CanaryResult& canary) {
   const kinds::CanaryStatus& status = canary.status;
   if (canary.state == CanaryState::kPromoting) {
-    return {"Promoting", fmt::format("Keeps {} % of the requests until spec.source is rolled out: "
-                                     "see the condition Ready",
-                                     status.weight)};
+    return {word_of(kinds::Reason::kPromoting),
+            fmt::format("Keeps {} % of the requests until spec.source is rolled out: "
+                        "see the condition Ready",
+                        status.weight)};
   }
   if (canary.state == CanaryState::kFailed) {
     const Failure& failure =
@@ -22,14 +24,14 @@ Obstacle explain_progress(const CanaryResult& canary) {
             "Takes no traffic: " + kinds::with_canary_paths(message_with_pod(failure))};
   }
   if (canary.state != CanaryState::kServing)
-    return {"Loading", "Takes no traffic until a worker has loaded it"};
+    return {word_of(kinds::Reason::kLoading), "Takes no traffic until a worker has loaded it"};
   std::string message = fmt::format("Gets {} % of the requests; loaded on {} of {} worker(s)",
                                     status.weight, status.ready_endpoints, status.total_endpoints);
   if (const auto& failure = canary.load_failure)
     message += fmt::format("; {} on {}", to_string(failure->reason), message_with_pod(*failure));
   if (const auto& failure = canary.resolve_failure)
     message += "; the source could not be resolved again: " + failure->message;
-  return {"Loaded", message};
+  return {word_of(kinds::Reason::kLoaded), message};
 }
 
 }  // namespace
@@ -42,32 +44,37 @@ Obstacle canary_condition(const ModelWorld& world, const CanaryResult& canary) {
     case CanaryCause::kSpec:
       return *world.canary.rejection;
     case CanaryCause::kNoGateway:
-      return {"GatewayRequired",
+      return {word_of(kinds::Reason::kGatewayRequired),
               fmt::format("A canary needs a gateway, and none is connected to the workers: add the "
                           "annotation {}: \"true\" to the graph, or run `dynamod gateway` in front "
                           "of workers with agents",
                           kinds::kGatewayAnnotation)};
     case CanaryCause::kOneVersionPerName:
-      return {"CanaryUnsupported",
+      return {word_of(kinds::Reason::kCanaryUnsupported),
               pod +
                   " cannot hold two versions of a name: start its agent with --versioned-names, "
                   "or give a Dynamo graph dynamod.dev/gateway and dynamod.dev/versioned-names"};
     case CanaryCause::kOldAgent:
-      return {"AgentRequired", pod + " needs a newer dynamod agent for this source"};
+      return {word_of(kinds::Reason::kAgentRequired),
+              pod + " needs a newer dynamod agent for this source"};
     case CanaryCause::kNoStableVersion:
-      return {"Waiting", "The canary waits for the stable version: see the condition Ready"};
+      return {word_of(kinds::Reason::kWaiting),
+              "The canary waits for the stable version: see the condition Ready"};
     case CanaryCause::kScaledToZero:
-      return {"Waiting", "The canary takes no traffic while spec.placement.replicas is 0"};
+      return {word_of(kinds::Reason::kWaiting),
+              "The canary takes no traffic while spec.placement.replicas is 0"};
     case CanaryCause::kSuspended:
-      return {"Suspended", "The canary is loaded when spec.suspend is removed"};
+      return {word_of(kinds::Reason::kSuspended),
+              "The canary is loaded when spec.suspend is removed"};
     case CanaryCause::kModelIdle:
-      return {"Waiting", "The canary waits for the model: see the condition Ready"};
+      return {word_of(kinds::Reason::kWaiting),
+              "The canary waits for the model: see the condition Ready"};
     case CanaryCause::kNoWorker:
-      return {"NoReadyEndpoints", "No worker is ready to load the canary"};
+      return {word_of(kinds::Reason::kNoReadyEndpoints), "No worker is ready to load the canary"};
     case CanaryCause::kStoredFailure:
       return *stored_cause(world, kinds::kCanaryReadyCondition);
     case CanaryCause::kPredecessor:
-      return {"Waiting",
+      return {word_of(kinds::Reason::kWaiting),
               "The canary waits until its promoted predecessor is rolled out: see the "
               "condition Ready"};
   }

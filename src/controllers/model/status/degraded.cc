@@ -53,15 +53,15 @@ std::optional<Obstacle> check_finding(const ModelWorld& world, const CheckResult
       break;
     case State::kUnknown: {
       std::optional<Obstacle> stored = stored_cause(world, kinds::kDegradedCondition);
-      return stored && stored->reason != kinds::reason::kUpdateFailed ? stored : std::nullopt;
+      return stored && stored->reason != kinds::Reason::kUpdateFailed ? stored : std::nullopt;
     }
     case State::kSomeLoadsFailing:
-      return explain(kinds::reason::kSomeLoadsFailing, check.failure,
+      return explain(to_string(kinds::Reason::kSomeLoadsFailing), check.failure,
                      fmt::format("only workers that have the files serve it; {}", cure));
     case State::kLoadsFailing:
-      return explain(kinds::reason::kLoadsFailing, check.failure, cure);
+      return explain(to_string(kinds::Reason::kLoadsFailing), check.failure, cure);
     case State::kRequestsFailing:
-      return explain(kinds::reason::kRequestsFailing, check.failure,
+      return explain(to_string(kinds::Reason::kRequestsFailing), check.failure,
                      "see the engine's log, or run `kubectl dynamo rollout undo`");
   }
   return std::nullopt;
@@ -78,7 +78,7 @@ std::optional<Obstacle> sick_holders(const ModelWorld& world, const ModelPlan& p
   }
   if (sick == nullptr) return std::nullopt;
   return explain(
-      kinds::reason::kRequestsFailing,
+      to_string(kinds::Reason::kRequestsFailing),
       {EndpointReason::kTimeout, "every engine that holds it is stalled or paused", sick->pod_name},
       "resume or restart them");
 }
@@ -100,7 +100,7 @@ std::optional<Obstacle> failed_update(const ModelWorld& world, const ModelPlan& 
   const kinds::DynamoModel& model = *world.model;
   if (plan.mode != Mode::kActive) return std::nullopt;
   if (plan.listing.state == Listing::State::kOverdue) {
-    return explain(kinds::reason::kUpdateFailed,
+    return explain(to_string(kinds::Reason::kUpdateFailed),
                    {EndpointReason::kTimeout, "the frontend does not list the new version",
                     plan.listing.frontends.front()},
                    "the previous version serves; see the logs of the frontend and the workers, or "
@@ -122,11 +122,11 @@ std::optional<Obstacle> failed_update(const ModelWorld& world, const ModelPlan& 
                  ? "the previous Secret stays in use until the source answers to the new one"
                  : "the previous Secret stays in use; correct spec.source.secretRef or its Secret";
     }
-    return explain(kinds::reason::kUpdateFailed, *failure, cure);
+    return explain(to_string(kinds::Reason::kUpdateFailed), *failure, cure);
   }
   // A restart forgets failures. The update has not succeeded since, or nothing older would serve.
   std::optional<Obstacle> stored = current_cause(world, kinds::kDegradedCondition);
-  const bool holds = stored && stored->reason == kinds::reason::kUpdateFailed &&
+  const bool holds = stored && stored->reason == kinds::Reason::kUpdateFailed &&
                      !has_unreported_request(model) &&
                      status.ready_endpoints <= model.status.ready_endpoints;
   return holds ? stored : std::nullopt;
@@ -168,7 +168,7 @@ std::optional<Obstacle> lost_copies(const ModelWorld& world, const ModelPlan& pl
   if (has_copy && world.model->spec.suspend)
     failure = {EndpointReason::kSuspended, "no worker holds the accepted version"};
   if (!failure) return std::nullopt;
-  return explain(kinds::reason::kLoadsFailing, *failure, cure_for(failure->reason));
+  return explain(to_string(kinds::Reason::kLoadsFailing), *failure, cure_for(failure->reason));
 }
 
 // A request needs the same version on both roles. After the source was overwritten, every copy can
@@ -193,7 +193,7 @@ std::optional<Obstacle> unpaired_roles(const ModelWorld& world, const ModelPlan&
       std::ranges::find_first_of(prefill, decode) != prefill.end())
     return std::nullopt;
   return explain(
-      kinds::reason::kLoadsFailing,
+      to_string(kinds::Reason::kLoadsFailing),
       {EndpointReason::kSourceChanged, "prefill and decode workers hold different files"},
       "give the annotation dynamod.dev/reconcile a new value");
 }

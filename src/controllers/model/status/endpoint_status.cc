@@ -151,7 +151,9 @@ Explanation explain_blocker(const ModelWorld& world, const EndpointPlan& one, Ex
     case Blocker::kHalted:
       return world.source.denial
                  ? Explanation{kSourceDenied,
-                               "the source policy forbids the load: see the condition Stalled"}
+                               "the source policy forbids the load: see the condition Stalled",
+                               {},
+                               lora::Cause::kRule}
                  : Explanation{kSuspended, "the load waits until spec.suspend is removed"};
     case Blocker::kUnresolved:
       if (!world.source.resolution.failure || is_on_demand(*world.model))
@@ -250,6 +252,7 @@ kinds::ModelEndpoint report_endpoint(const ModelWorld& world, const ModelPlan& p
   endpoint.reason = has_same_reason ? seen->reason : Text(to_string(text.reason));
   endpoint.message =
       seen != nullptr && seen->message == text.message ? seen->message : Text(text.message);
+  if (text.cause != lora::Cause::kUnknown) endpoint.cause = Text(lora::word_of(text.cause));
   endpoint.since =
       has_same_reason && seen->ready == endpoint.ready ? seen->since.value_or(now) : now;
   if (one.remaining() == Loaded::kNo) return endpoint;

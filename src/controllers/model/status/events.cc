@@ -136,12 +136,13 @@ class Announcer {
       if (on_demand && ready_.scope != Scope::kEndpoints) return announced_.endpoints.clear();
       announce_ready();
     } else if (ready_.scope == Scope::kModel) {
-      once("NotReady", true);
+      once(word_of(kinds::Reason::kNotReady), true);
     } else if (ready_.scope != Scope::kEndpoints) {
-      if (ready_.scope == Scope::kBase && !on_demand) announce_lasting("NotReady");
+      if (ready_.scope == Scope::kBase && !on_demand)
+        announce_lasting(word_of(kinds::Reason::kNotReady));
     } else if (world_.discovery_failure) {
-      once("EndpointDiscoveryFailed", true);
-    } else if (ready_.cause.reason == kinds::reason::kNoEndpoints) {
+      once(word_of(kinds::Reason::kEndpointDiscoveryFailed), true);
+    } else if (ready_.cause.reason == kinds::Reason::kNoEndpoints) {
       announce_lasting("NoEndpointsFound");
     } else if (!stall(world_)) {
       announce_unready();
@@ -225,7 +226,7 @@ class Announcer {
       announced_.partial_failure = true;
     }
     if (has_passed(first_warning(report_.status.endpoints, now_.wall) - now_.wall))
-      once("NotReady", true);
+      once(word_of(kinds::Reason::kNotReady), true);
   }
 
   const ModelWorld& world_;
@@ -249,14 +250,14 @@ Announced Announced::from_status(const kinds::DynamoModel& model, WallTime now) 
   if (ready == nullptr) return announced;
   if (ready->status == ConditionStatus::kTrue) {
     announced.endpoints = "EndpointsReady";
-  } else if (ready->reason == kinds::reason::kNoEndpoints) {
+  } else if (ready->reason == kinds::Reason::kNoEndpoints) {
     announced.endpoints = "NoEndpointsFound";
-  } else if (ready->reason == kinds::reason::kEndpointDiscoveryFailed) {
+  } else if (ready->reason == kinds::Reason::kEndpointDiscoveryFailed) {
     announced.endpoints = ready->reason;
   } else {
     announced.partial_failure = std::ranges::any_of(model.status.endpoints, shows_failed_load);
     if (first_warning(model.status.endpoints, now) > now) return announced;
-    announced.endpoints = "NotReady";
+    announced.endpoints = word_of(kinds::Reason::kNotReady);
   }
   announced.generation = ready->observed_generation;
   announced.message = ready->message;

@@ -38,7 +38,7 @@ CanaryHealth canary_health(const kinds::DynamoModel& model,
 
 // The table's own word, which outlives the status. "" for progress.
 std::string_view problem_word(std::string_view reason) {
-  const kinds::Reason& known = kinds::find_reason(reason);
+  const kinds::ReasonTraits& known = kinds::find_reason(reason);
   return known.outlook == kinds::Outlook::kProgress ? "" : known.word;
 }
 

@@ -10,6 +10,7 @@
 #include "controllers/model/status/status_pacing.h"
 #include "controllers/model/status/status_size.h"
 #include "kinds/model/assessment.h"
+#include "kinds/model/reasons.h"
 
 namespace dynamod::controllers::model {
 
@@ -96,11 +97,11 @@ void put_conditions(const ModelWorld& world, const ModelPlan& plan, const Readin
   const bool is_observed = !world.discovery_failure;
   put(kinds::kEndpointsReadyCondition, endpoints.cause, endpoints.status);
   if (is_observed && world.services > 0) {
-    put(kinds::kServicesFoundCondition,
-        {{"ServicesFound", fmt::format("Found {} service(s)", world.services)}});
+    put(kinds::kServicesFoundCondition, {{word_of(kinds::Reason::kServicesFound),
+                                          fmt::format("Found {} service(s)", world.services)}});
   } else if (is_observed) {
     put(kinds::kServicesFoundCondition,
-        {{"NoServicesFound",
+        {{word_of(kinds::Reason::kNoServicesFound),
           "No endpoint slices found for base model " + world.model->spec.base_model_name}},
         ConditionStatus::kFalse);
   }
@@ -134,7 +135,8 @@ void put_conditions(const ModelWorld& world, const ModelPlan& plan, const Readin
 // progress, and so is a canary's change without an event.
 bool has_turned(const kinds::DynamoModelStatus& before, const kinds::DynamoModelStatus& now) {
   const auto kind = [](std::string_view reason) {
-    return reason == kinds::reason::kNoReadyEndpoints ? kinds::reason::kNotReady : reason;
+    return reason == kinds::Reason::kNoReadyEndpoints ? to_string(kinds::Reason::kNotReady)
+                                                      : reason;
   };
   const auto differs_in = [&](const kinds::DynamoModelStatus& other) {
     return [&](const kube::Condition& one) {
@@ -200,6 +202,9 @@ ModelReport report_model(const ModelWorld& world, const ModelPlan& plan, PlanTim
   kinds::DynamoModelStatus& status = report.status = status_fields(world, plan, second);
   const Readiness ready = readiness(world, plan, status);
   put_conditions(world, plan, ready, second, status);
+  for (const Resolution* check : {&world.canary.resolution, &world.source.resolution}) {
+    if (check->failure) status.source_cause = lora::word_of(check->failure->cause);
+  }
 
   const bool is_first = stored.conditions.empty();
   report.just_began = is_first && !plan.awaits_witness && only_loads_are_missing(status);
@@ -221,7 +226,7 @@ ModelReport report_model(const ModelWorld& world, const ModelPlan& plan, PlanTim
   // Events have the whole message, and so has an invalid spec, whose problems the user must read.
   const auto& rejection = world.canary.rejection;
   const bool is_valid =
-      world.problems.empty() && !(rejection && rejection->reason == kinds::reason::kInvalidSpec);
+      world.problems.empty() && !(rejection && rejection->reason == kinds::Reason::kInvalidSpec);
   if (is_on_demand(*world.model) && is_valid) fit_on_demand_status(status);
   return report;
 }

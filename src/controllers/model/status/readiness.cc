@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "controllers/model/status/status_parts.h"
+#include "kinds/model/reasons.h"
 #include "kinds/model/serving.h"
 #include "protocol/weights/orders.h"
 
@@ -67,21 +68,22 @@ bool has_pending_change(const ModelWorld& world, const ModelPlan& plan) {
 
 Readiness unresolved(const SourceView& source) {
   if (source.version.needs != lora::Enforcement::kNone && !source.has_resolver) {
-    return {
-        {"AgentRequired", "This source needs a newer dynamod agent: upgrade the workers' agents"},
-        Scope::kModel};
+    return {{word_of(kinds::Reason::kAgentRequired),
+             "This source needs a newer dynamod agent: upgrade the workers' agents"},
+            Scope::kModel};
   }
-  if (!source.resolution.failure) return {{"Resolving", "An agent is checking the source"}};
+  if (!source.resolution.failure)
+    return {{word_of(kinds::Reason::kResolving), "An agent is checking the source"}};
   return failed(*source.resolution.failure, "The source cannot be used");
 }
 
 Readiness placed_and_ready(const ModelWorld& world) {
   const PlacementView& view = *world.placement;
-  Obstacle cause{"EndpointsDiscovered",
+  Obstacle cause{word_of(kinds::Reason::kEndpointsDiscovered),
                  fmt::format("Loaded on {} worker(s) of base model {}", view.copies,
                              world.model->spec.base_model_name)};
   if (is_on_demand(*world.model)) {
-    cause = {"OnDemand", "Loaded when a request needs it"};
+    cause = {word_of(kinds::Reason::kOnDemand), "Loaded when a request needs it"};
     if (view.copies > 0) {
       cause.message += fmt::format(", and kept on {}{} worker(s)",
                                    view.small_groups.empty() ? "" : "up to ", view.copies);
@@ -107,17 +109,17 @@ std::optional<Readiness> of_placement(const ModelWorld& world, const ModelPlan& 
   const PlacementView& view = *world.placement;
   if (view.unrevoked && plan.deletion.debts.empty()) {
     const std::string pods = unrevoked_text(world);
-    return {{{"NoReadyEndpoints",
+    return {{{word_of(kinds::Reason::kNoReadyEndpoints),
               "Waiting for agents to confirm the deletion" + (pods.empty() ? "" : ": " + pods)}}};
   }
   if (view.groups.empty()) return std::nullopt;
   if (plan.mode == Mode::kDeleting || stall(world)) {
     if (std::ranges::any_of(world.endpoints, &EndpointView::is_endpoint)) return std::nullopt;
-    return {{{"NoReadyEndpoints", "No copy is kept"}}};
+    return {{{word_of(kinds::Reason::kNoReadyEndpoints), "No copy is kept"}}};
   }
   if (view.obstacle) return {{*view.obstacle, Scope::kBase}};
   if (world.model->spec.suspend && has_pending_change(world, plan)) {
-    return {{{"Suspended",
+    return {{{word_of(kinds::Reason::kSuspended),
               "The copies are not as the spec says, and stay as they are until spec.suspend is "
               "removed"}}};
   }
@@ -125,12 +127,12 @@ std::optional<Readiness> of_placement(const ModelWorld& world, const ModelPlan& 
   if (plan.update.holds_back() && !is_unattended(world)) {
     if (plan.update.state == UpdateTrial::State::kFailed)
       return failed(trial_failure(plan.update), "The new version cannot be loaded");
-    return {
-        {{"Loading", "A worker loads the new version, and the previous one serves until then"}}};
+    return {{{word_of(kinds::Reason::kLoading),
+              "A worker loads the new version, and the previous one serves until then"}}};
   }
   if (view.shortage) return {{*view.shortage, Scope::kModel}};
   if (kinds::wants_no_copies(world.model->spec))
-    return {{{"ScaledToZero", "spec.placement.replicas is 0"}}};
+    return {{{word_of(kinds::Reason::kScaledToZero), "spec.placement.replicas is 0"}}};
   return has_all_copies(world, plan) ? std::optional(placed_and_ready(world)) : std::nullopt;
 }
 
@@ -160,10 +162,10 @@ Readiness of_endpoints(const ModelWorld& world, const ModelPlan& plan,
   if (status.total_endpoints == 0 || (world.placement && world.placement->groups.empty())) {
     std::string message = "No endpoint slices found for base model " + base;
     if (world.served) message += "; " + explain_no_endpoints(base, *world.served);
-    return {{"NoEndpoints", std::move(message)}, Scope::kEndpoints};
+    return {{word_of(kinds::Reason::kNoEndpoints), std::move(message)}, Scope::kEndpoints};
   }
   if (ready > 0 && ready + status.lora_fallback_covered_endpoints == status.total_endpoints) {
-    return {{"EndpointsDiscovered",
+    return {{word_of(kinds::Reason::kEndpointsDiscovered),
              fmt::format("Discovered {} ready endpoints for base model {}", ready, base)},
             Scope::kEndpoints,
             ConditionStatus::kTrue};
@@ -177,8 +179,10 @@ Readiness of_endpoints(const ModelWorld& world, const ModelPlan& plan,
     if (one.ready || one.lora_fallback_covered || unready.size() == kPodsInMessage) continue;
     unready.push_back({*lora::parse_endpoint_reason(one.reason), one.message.str(), one.pod_name});
   }
-  return {{ready == 0 ? "NoReadyEndpoints" : "NotReady", message + failures_text(unready)},
-          Scope::kEndpoints};
+  return {
+      {ready == 0 ? word_of(kinds::Reason::kNoReadyEndpoints) : word_of(kinds::Reason::kNotReady),
+       message + failures_text(unready)},
+      Scope::kEndpoints};
 }
 
 }  // namespace
@@ -186,12 +190,13 @@ Readiness of_endpoints(const ModelWorld& world, const ModelPlan& plan,
 Readiness readiness(const ModelWorld& world, const ModelPlan& plan,
                     const kinds::DynamoModelStatus& status) {
   if (world.discovery_failure) {
-    return {{"EndpointDiscoveryFailed", world.discovery_failure->message},
+    return {{word_of(kinds::Reason::kEndpointDiscoveryFailed), world.discovery_failure->message},
             Scope::kEndpoints,
             ConditionStatus::kUnknown};
   }
   if (plan.listing.holds_back() && status.ready_endpoints == status.total_endpoints)
-    return {{"Loading", "The previous version serves until Dynamo's frontend lists the new one"}};
+    return {{word_of(kinds::Reason::kLoading),
+             "The previous version serves until Dynamo's frontend lists the new one"}};
   std::optional<Readiness> placed = world.placement ? of_placement(world, plan) : std::nullopt;
   return placed ? *std::move(placed) : of_endpoints(world, plan, status);
 }
@@ -207,26 +212,28 @@ std::optional<Readiness> weights_readiness(const kinds::DynamoModelStatus& statu
 
 std::optional<Obstacle> stall(const ModelWorld& world) {
   if (world.model->metadata.deleting()) return std::nullopt;
-  if (!world.problems.empty()) return {{"InvalidSpec", kube::problems_text(world.problems)}};
+  if (!world.problems.empty())
+    return {{word_of(kinds::Reason::kInvalidSpec), kube::problems_text(world.problems)}};
   if (const auto& weights = world.status().weights;
       weights && weights->reason == to_string(weights::Reason::kPinConflict))
     return {{weights->reason, weights->message}};
   if (world.conflict_name) {
-    return {{"NameConflict",
+    return {{word_of(kinds::Reason::kNameConflict),
              fmt::format("modelName \"{}\" has the same lora_id as \"{}\" of DynamoModel {}, so "
                          "Dynamo's workers would answer both with one adapter: choose another "
                          "modelName",
                          world.name(), *world.conflict_name, *world.conflict_owner)}};
   }
   if (world.conflict_owner) {
-    return {{"NameConflict",
+    return {{word_of(kinds::Reason::kNameConflict),
              fmt::format("modelName \"{0}\" on base model {1} belongs to DynamoModel {2} (Dynamo's "
                          "workers also confuse names that differ only in case, punctuation or "
                          "non-ASCII letters): choose another modelName or delete {2}",
                          world.name(), world.model->spec.base_model_name, *world.conflict_owner)}};
   }
   if (!world.source.denial) return std::nullopt;
-  return {{"SourceDenied", "spec.source is denied: " + *world.source.denial}};
+  return {
+      {word_of(kinds::Reason::kSourceDenied), "spec.source is denied: " + *world.source.denial}};
 }
 
 Failure trial_failure(const UpdateTrial& trial) {

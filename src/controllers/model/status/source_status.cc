@@ -9,6 +9,7 @@
 
 #include "base/text/utf8.h"
 #include "controllers/model/status/status_parts.h"
+#include "kinds/model/reasons.h"
 #include "protocol/lora/worker_text.h"
 
 namespace dynamod::controllers::model {
@@ -61,7 +62,7 @@ std::optional<Obstacle> content_difference(const ModelPlan& plan) {
     parts.push_back(fmt::format("{} on {}{}", lora::worker_text(digest), fmt::join(shown, ", "),
                                 others == 0 ? "" : fmt::format(" and {} more", others)));
   }
-  return Obstacle{"DigestsDiffer",
+  return Obstacle{word_of(kinds::Reason::kDigestsDiffer),
                   fmt::format("Workers hold {} versions of the source: {}. To load the current one "
                               "everywhere, give the annotation dynamod.dev/reconcile a new value; "
                               "to prevent this, set spec.source.digest or spec.source.interval",

@@ -20,7 +20,8 @@ constexpr int kLargeChangeDivisor = 4;       // a quarter of the endpoints
 
 // The reasons between which a model that serves requests alternates while single pods restart.
 bool is_serving(std::string_view reason) {
-  return reason == "EndpointsDiscovered" || reason == "OnDemand" || reason == "NotReady";
+  return reason == kinds::Reason::kEndpointsDiscovered || reason == kinds::Reason::kOnDemand ||
+         reason == kinds::Reason::kNotReady;
 }
 
 bool keeps_conditions(const kinds::DynamoModelStatus& stored,

@@ -7,6 +7,7 @@
 #include "controllers/model/state/applied.h"
 #include "controllers/model/state/placement_view.h"
 #include "kinds/group_pod.h"
+#include "kinds/model/reasons.h"
 #include "kinds/worker/dynamo_pod.h"
 #include "protocol/engines/dynamo_namespace.h"
 #include "protocol/lora/base_model.h"
@@ -35,7 +36,7 @@ bool found_no_worker(const kinds::DynamoModel& model) {
   if (!is_placed(model)) return model.status.total_endpoints == 0;
   const kube::Condition* ready =
       kube::find_condition(model.status.conditions, kinds::kEndpointsReadyCondition);
-  return ready != nullptr && ready->reason == "NoEndpoints";
+  return ready != nullptr && ready->reason == kinds::Reason::kNoEndpoints;
 }
 
 bool has_closed_gate(const kube::Pod& pod) {

@@ -296,10 +296,13 @@ void summarize(const WeightsWorld& world, const WeightsGoal& goal, WeightsPlan& 
                                      message,
                                      static_cast<std::int64_t>(report.done_bytes),
                                      static_cast<std::int64_t>(report.source_bytes),
-                                     static_cast<std::int64_t>(report.peer_bytes)};
+                                     static_cast<std::int64_t>(report.peer_bytes),
+                                     reason == report.reason ? lora::word_of(report.cause) : ""};
     (weights::is_failure(reason) ? status.workers : starting).push_back(entry);
     if (step != WeightsReason::kDownloading)
-      step = reason == WeightsReason::kDownloading ? reason : std::max(step, reason);
+      step = reason == WeightsReason::kDownloading || step == WeightsReason::kVerified
+                 ? reason
+                 : std::max(step, reason);
   }
   if (world.workers.empty() && !goal.stall) return;
   if (const std::optional<WeightsState>& common = goal.stall ? goal.stall : goal.refusal) {

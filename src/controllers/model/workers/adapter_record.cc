@@ -103,7 +103,8 @@ void on(Transition& next, const event::Returned& returned, const RecordTimes& ti
   }
   // The unload may have happened, so the next list and the annotation decide what is there.
   if (operation.kind != Operation::Kind::kLoad) record.source = {};
-  record_failure(next, {returned.outcome.reason, returned.outcome.message}, times);
+  record_failure(
+      next, {returned.outcome.reason, returned.outcome.message, {}, returned.outcome.cause}, times);
 }
 
 void confirm(Transition& next, const RecordTimes& times) {

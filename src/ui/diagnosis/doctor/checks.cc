@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
+#include "kinds/model/reasons.h"
 #include "kube/documents.h"
 #include "ui/diagnosis/doctor/webhooks.h"
 #include "ui/diagnosis/redactor.h"
@@ -177,11 +178,12 @@ Finding check_health(const std::string& check, const PodsHealth& health, const s
   Finding worst =
       passed(check, fmt::format("{} {}, ready and {}", health.pods.size(), where, answering));
   for (const PodHealth& pod : health.pods) {
-    Finding finding{check, Verdict::kWarning, "PodNotReady", pod.unready};
+    Finding finding{check, Verdict::kWarning, word_of(kinds::Reason::kPodNotReady), pod.unready};
     if (!pod.answer && pod.answer.error().kind == Error::Kind::kForbidden) {
       finding = {check, Verdict::kUnknown, "NotChecked", "you may not port-forward to it"};
     } else if (!pod.answer) {
-      finding = {check, Verdict::kBroken, "Unreachable", pod.answer.error().message};
+      finding = {check, Verdict::kBroken, word_of(kinds::Reason::kUnreachable),
+                 pod.answer.error().message};
     }
     if (finding.message.empty() || finding.verdict <= worst.verdict) continue;
     worst = std::move(finding);
@@ -204,7 +206,7 @@ Finding check_workers(const InstallationFacts& facts, const ui::ShellCommands& c
   return {
       "workers",
       Verdict::kBroken,
-      "Unreachable",
+      word_of(kinds::Reason::kUnreachable),
       "the operator cannot reach " + short_list(names),
       {.advice = fmt::format("Network policies must admit namespace {} to the workers' port.{}",
                              facts.installation.options.ns,

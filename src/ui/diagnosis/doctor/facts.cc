@@ -8,6 +8,7 @@
 #include "base/text/ascii.h"
 #include "kinds/gateway_pod.h"
 #include "kinds/model/dynamo_model.h"
+#include "kinds/model/reasons.h"
 #include "kinds/names.h"
 #include "kinds/worker/worker_port.h"
 #include "kube/documents.h"
@@ -181,8 +182,8 @@ Task<> check_reachability(ClusterReader& reader, InstallationFacts* facts) {
     for (const json::value& endpoint : array_at(model, "status.endpoints")) {
       const std::string_view reason = text_in(members_of(endpoint), "reason");
       const kube::ObjectKey pod{key_of(model).ns, string_at(endpoint, "podName")};
-      if (reason == "Unreachable") facts->unreachable.insert(pod);
-      if (reason == "AgentDenied") facts->platform.denying.insert(pod);
+      if (reason == kinds::Reason::kUnreachable) facts->unreachable.insert(pod);
+      if (reason == kinds::Reason::kAgentDenied) facts->platform.denying.insert(pod);
     }
   };
   // If the user may not list models, the review of their permissions reports it.

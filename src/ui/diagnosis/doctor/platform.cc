@@ -9,6 +9,7 @@
 
 #include "base/document/json_fields.h"
 #include "install/install_names.h"
+#include "kinds/model/reasons.h"
 #include "kinds/names.h"
 #include "protocol/engines/command_line.h"
 #include "protocol/engines/engine_environment.h"
@@ -124,7 +125,7 @@ Finding denial_finding(const PlatformFacts& facts, const ui::ShellCommands& comm
   const bool lacks_keys = !facts.key_set && facts.key_set.error().kind == Error::Kind::kNotFound;
   return {"agent tokens",
           Verdict::kBroken,
-          "AgentDenied",
+          word_of(kinds::Reason::kAgentDenied),
           fmt::format("the operator is refused by {}{}", pod_names(facts.denying),
                       lacks_keys ? ", and the API server publishes no token keys" : ""),
           {.advice = "The agent's log has the cause. If it gets no keys from the API server or "

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/text/ascii.h"
+#include "kinds/model/reasons.h"
 #include "kube/validation.h"
 #include "protocol/lora/base_model.h"
 #include "ui/plugin/model_lookup.h"
@@ -207,7 +208,8 @@ Finding explain_absence(const Scene& scene) {
 
 Finding check_base_model(const Scene& scene) {
   const kube::Condition* ready = scene.condition(kinds::kEndpointsReadyCondition);
-  const bool operator_sees_workers = ready != nullptr && ready->reason != "NoEndpoints";
+  const bool operator_sees_workers =
+      ready != nullptr && ready->reason != kinds::Reason::kNoEndpoints;
   if (scene.workers.empty() && !(scene.facts.workers.error && operator_sees_workers))
     return explain_absence(scene);
   std::set<std::string> titles;

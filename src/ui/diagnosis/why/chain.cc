@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "kinds/model/reasons.h"
 #include "protocol/lora/source_uri.h"
 #include "ui/diagnosis/redactor.h"
 #include "ui/diagnosis/why/base_model.h"
@@ -37,7 +38,7 @@ Finding as_finding(const Scene& scene, std::string check, const Problem& problem
 }
 
 // Whether it usually ends without help.
-bool is_transient(const kinds::Reason& reason) {
+bool is_transient(const kinds::ReasonTraits& reason) {
   return reason.outlook == kinds::Outlook::kProgress || reason.link == Link::kPods;
 }
 
@@ -88,7 +89,7 @@ Step reported_problem(const Scene& scene, Link link, std::string check) {
   const Problem* first = nullptr;
   bool may_pass = true;
   for (const Problem& problem : problems) {
-    const kinds::Reason& known = kinds::find_reason(problem.reason);
+    const kinds::ReasonTraits& known = kinds::find_reason(problem.reason);
     if (known.link != link || (first != nullptr && (is_transient(known) || !may_pass))) continue;
     first = &problem;
     may_pass = is_transient(known);
@@ -101,7 +102,7 @@ Step reported_problem(const Scene& scene, Link link, std::string check) {
   });
   if (alike > 1) finding.message += fmt::format(" (and on {} more)", alike - 1);
   if (may_pass) allow_time(scene, last_progress(scene), kinds::kReadyCondition, finding);
-  if (scene.assessment.is_ready() && first->reason != kinds::reason::kUpdateFailed)
+  if (scene.assessment.is_ready() && first->reason != kinds::Reason::kUpdateFailed)
     finding.verdict = Verdict::kWarning;
   return finding;
 }
@@ -112,7 +113,7 @@ bool has_passed(const Scene& scene, Link link) {
   if (link == Link::kSource && scene.condition(kinds::kDegradedCondition) != nullptr) return false;
   return scene.assessment.is_ready() || scene.model.status.ready_endpoints > 0 ||
          std::ranges::any_of(problems_of(scene), [&](const Problem& problem) {
-           const kinds::Reason& known = kinds::find_reason(problem.reason);
+           const kinds::ReasonTraits& known = kinds::find_reason(problem.reason);
            return known.link > link && (link != Link::kSource || !is_transient(known));
          });
 }
@@ -138,7 +139,7 @@ Step operator_link(const Scene& scene) {
                       .inspect = {scene.commands.plugin({"doctor"}),
                                   operator_log_command(facts.installation, scene.commands)}};
   const kube::Condition* ready = scene.condition(kinds::kEndpointsReadyCondition);
-  if (ready != nullptr && ready->reason == "EndpointDiscoveryFailed")
+  if (ready != nullptr && ready->reason == kinds::Reason::kEndpointDiscoveryFailed)
     return Finding{"operator", Verdict::kBroken, ready->reason, ready->message, remedy};
   const std::int64_t generation = scene.model.metadata.generation;
   if (is_observed(scene.model))
@@ -160,7 +161,7 @@ Step deletion_link(const Scene& scene) {
     pods.push_back(endpoint.pod_name.str());
   Finding finding{"deletion",
                   Verdict::kWaiting,
-                  "Deleting",
+                  word_of(kinds::Reason::kDeleting),
                   fmt::format("began {} ago, and waits for the finalizer {}", age_text(age),
                               short_list(metadata.finalizers)),
                   {.advice = "The object goes when its adapter is unloaded, or after 5 minutes.",
@@ -188,7 +189,7 @@ Step deletion_link(const Scene& scene) {
 Step checkpoint_link(const Scene& scene) {
   const kinds::Assessment& found = scene.assessment;
   const auto& source = scene.model.spec.source;
-  if (found.reason != kinds::reason::kCheckpointRefused || !source) return std::nullopt;
+  if (found.reason != kinds::Reason::kCheckpointRefused || !source) return std::nullopt;
   return Finding{
       "checkpoint",
       found.serves ? Verdict::kWarning : Verdict::kBroken,
@@ -204,7 +205,8 @@ Step spec_link(const Scene& scene) {
     return as_finding(scene, "spec", {stalled->reason, stalled->message});
   if (Step problem = reported_problem(scene, Link::kSpec, "spec")) return problem;
   if (!scene.model.spec.suspend) return passed("spec", "valid, and its name is not taken");
-  Finding finding = as_finding(scene, "spec", {"Suspended", "what is loaded keeps serving"});
+  Finding finding = as_finding(
+      scene, "spec", {word_of(kinds::Reason::kSuspended), "what is loaded keeps serving"});
   finding.verdict = Verdict::kWarning;
   return finding;
 }
@@ -216,7 +218,7 @@ Step base_model_link(const Scene& scene) {
 // The pod of an engine that has hung or died looks like one that starts.
 Step examine_pod_and_engine(const Scene& scene, const kube::Pod& pod) {
   Step finding = examine_pod(scene, pod);
-  if (!finding || finding->reason != "PodNotReady") return finding;
+  if (!finding || finding->reason != kinds::Reason::kPodNotReady) return finding;
   std::vector<view::Attention> items = scene.facts.attention;
   std::erase_if(items,
                 [&pod](const view::Attention& item) { return item.name != pod.metadata.name; });
@@ -247,7 +249,8 @@ Step pods_link(const Scene& scene) {
   finding->message = count + "; " + finding->message;
   // A pod without an address, or one that is to hold no copy, does not keep the model from serving.
   const bool is_needed = std::ranges::any_of(problems_of(scene), [](const Problem& problem) {
-    return problem.reason == "PodNotReady" || problem.reason == "NotEnoughWorkers";
+    return problem.reason == kinds::Reason::kPodNotReady ||
+           problem.reason == kinds::Reason::kNotEnoughWorkers;
   });
   if (ready > 0 && !is_needed && (scene.assessment.is_ready() || finding->reason != "OutOfMemory"))
     finding->verdict = Verdict::kWarning;
@@ -362,7 +365,9 @@ Step canary_link(const Scene& scene) {
     return passed("canary", fmt::format("takes {} % of the requests", status.weight));
   }
   // The earlier links have found the workers' problem, if it lasts.
-  const std::string reason = ready->reason == "NoReadyEndpoints" ? "Waiting" : ready->reason;
+  const std::string reason = ready->reason == kinds::Reason::kNoReadyEndpoints
+                                 ? word_of(kinds::Reason::kWaiting)
+                                 : ready->reason;
   Finding finding = as_finding(scene, "canary", {reason, ready->message, "", Version::kCanary});
   if (is_transient(kinds::find_reason(reason)))
     allow_time(scene, ready->last_transition_time, kinds::kCanaryReadyCondition, finding);
@@ -398,7 +403,7 @@ Step weights_pods_link(const Scene& scene) {
   Step finding = worst_pod(scene, scene.workers, "pods");
   if (!finding) return passed("pods", count);
   // The link before has reported the downloads.
-  if (finding->verdict == Verdict::kWaiting && finding->reason != "PodNotReady" &&
+  if (finding->verdict == Verdict::kWaiting && finding->reason != kinds::Reason::kPodNotReady &&
       scene.model.status.weights && !scene.model.status.weights->workers.empty())
     return std::nullopt;
   finding->message = count + "; " + finding->message;
@@ -439,10 +444,10 @@ void follow_chain(const Scene& scene, Report& report) {
   const kube::Condition* ready = scene.assessment.ready;
   if (ready == nullptr) return;
   // Its own pods have passed, so the one that is not ready starts from other weights.
-  if (scene.is_managed && ready->reason == "NotReady") return;
+  if (scene.is_managed && ready->reason == kinds::Reason::kNotReady) return;
   Finding finding = as_finding(scene, "status", {ready->reason, ready->message});
   // The pods are ready, and the operator has not seen that yet.
-  if (ready->reason == "NoEndpoints") {
+  if (ready->reason == kinds::Reason::kNoEndpoints) {
     WallTime newest = ready->last_transition_time;
     for (const kube::Pod& pod : scene.workers)
       newest = std::max(newest, pod.metadata.creation_timestamp.value_or(newest));

@@ -603,8 +603,9 @@ TEST(Why, ExplainsBaseWeights) {
 }
 
 TEST(Why, AdvisesOnEveryFailureOfBaseWeightsWithoutSpeakingOfAdapters) {
-  for (const std::string_view word : weights::all_reason_words()) {
-    if (!weights::is_failure(*weights::parse_reason(word))) continue;
+  for (const lora::Reason reason : weights::all_reasons()) {
+    const std::string_view word = to_string(reason);
+    if (!weights::is_failure(reason)) continue;
     World world;
     manage_weights(world, std::string(word));
     const Report report = world.report();

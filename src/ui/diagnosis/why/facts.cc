@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "kinds/gateway_pod.h"
+#include "kinds/model/reasons.h"
 #include "kube/selector.h"
 #include "protocol/weights/pod_contract.h"
 #include "protocol/worker/lora_api.h"
@@ -86,7 +87,7 @@ Async<WorkerProbe> probe_worker(ClusterReader& reader, kube::Pod pod, std::strin
 // Only the first unreachable worker is reported, so only that one is probed.
 Task<> probe_unreachable(ClusterReader& reader, ModelFacts* facts, std::vector<kube::Pod> pods) {
   for (const kinds::ModelEndpoint& endpoint : facts->model->status.endpoints) {
-    if (endpoint.reason != "Unreachable") continue;
+    if (endpoint.reason != kinds::Reason::kUnreachable) continue;
     const std::string name = endpoint.pod_name.str();
     const auto pod = std::ranges::find(pods, name, [](const auto& p) { return p.metadata.name; });
     if (pod == pods.end()) co_return;

@@ -8,6 +8,7 @@
 
 #include "base/text/ascii.h"
 #include "base/text/timestamp.h"
+#include "kinds/model/reasons.h"
 #include "kube/quantity.h"
 #include "kube/selector.h"
 #include "protocol/lora/log_excerpt.h"
@@ -138,7 +139,7 @@ Finding starting(const Scene& scene, const kube::Pod& pod) {
                          : pod.metadata.creation_timestamp;
   const Duration age = scene.facts.now - since.value_or(scene.facts.now);
   Finding finding = pod_broken(
-      pod, "PodNotReady",
+      pod, word_of(kinds::Reason::kPodNotReady),
       fmt::format("not ready for {}: {}{}", age_text(age), kube::unready_text(pod),
                   last_warning(scene, pod)),
       {.advice = "A large model may take this long to start, if its log shows progress. Otherwise "

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "base/text/ascii.h"
+#include "kinds/model/reasons.h"
 #include "kube/quantity.h"
 #include "protocol/engines/dynamo_runtime.h"
 #include "protocol/engines/engine_slots.h"
@@ -189,7 +190,8 @@ Remedy no_gateway(const Scene& scene, const Problem& problem) {
   if (const Workload* graph = graph_without_gateway(scene, problem)) {
     if (problem.version == Version::kCanary &&
         engine_command_line(graph->engine()).launcher == engines::Launcher::kDynamo)
-      return remedy_for(scene, {.reason = "CanaryUnsupported", .version = Version::kCanary});
+      return remedy_for(scene, {.reason = word_of(kinds::Reason::kCanaryUnsupported),
+                                .version = Version::kCanary});
     return {.advice =
                 "Requests must reach a worker that holds the adapter. Give the graph a "
                 "gateway, which replaces its workers, and send requests there.",
@@ -235,7 +237,7 @@ Remedy not_enough_workers(const Scene& scene, const Problem& /*problem*/) {
 }
 
 Remedy capacity_exceeded(const Scene& scene, const Problem& problem) {
-  if (StatusMessage{problem.message}.blames_cache())
+  if (cause_of(scene, problem) == lora::Cause::kDiskFull)
     return edit_workers(scene, problem, "Raise the agent's --cache-size, or enlarge its volume.");
   Remedy remedy = edit_workers(
       scene, problem,
@@ -295,7 +297,8 @@ Remedy loads_failing(const Scene& scene, const Problem& problem) {
 
 Remedy update_failed(const Scene& scene, const Problem& problem) {
   const std::string cause(StatusMessage{problem.message}.leading_reason());
-  if (kinds::find_reason(cause).link == kinds::Link::kSource || cause == "RankTooHigh")
+  if (kinds::find_reason(cause).link == kinds::Link::kSource ||
+      cause == kinds::Reason::kRankTooHigh)
     return remedy_for(scene, {cause, problem.message});
   return change_source(scene, problem, "Correct what the message names, or use another version.");
 }
@@ -315,82 +318,96 @@ Remedy edit_model(const Scene& scene, const Problem& /*problem*/, std::string ad
 
 // Both the suspension and a canary that cannot work end with the removal of a field.
 Remedy remove_field(const Scene& scene, const Problem& problem, std::string advice) {
-  const char* field = problem.reason == kinds::reason::kSuspended ? "suspend" : "canary";
+  const char* field = problem.reason == kinds::Reason::kSuspended ? "suspend" : "canary";
   return {std::move(advice), {scene.patch_model(json::object{{field, nullptr}})}};
 }
 
 struct FixedAdvice {
-  std::string_view reason;
+  kinds::Reason reason;
   Remedy (*commands)(const Scene& scene, const Problem& problem, std::string advice);
   const char* advice;
 };
 
 constexpr auto kFixedAdvice = std::to_array<FixedAdvice>({
-    {"InvalidSpec", edit_model, "Correct the fields that the message names."},
-    {"Suspended", remove_field,
+    {kinds::Reason::kInvalidSpec, edit_model, "Correct the fields that the message names."},
+    {kinds::Reason::kSuspended, remove_field,
      "The model is suspended, so nothing is loaded or updated. Resume it."},
-    {"SameSource", remove_field,
+    {kinds::Reason::kSameSource, remove_field,
      "The canary has the stable version's source. Remove it, or give it another URI."},
-    {"CanaryUnsupported", remove_field,
+    {kinds::Reason::kCanaryUnsupported, remove_field,
      "These workers cannot hold two versions of an adapter. Remove the canary, and release by "
      "changing spec.source."},
-    {"EngineDenied", edit_workers,
+    {kinds::Reason::kEngineDenied, edit_workers,
      "Give the agent's container the engine's key that the message names."},
-    {"SignatureInvalid", change_source,
+    {kinds::Reason::kSignatureInvalid, change_source,
      "Sign these files with a trusted key, correct the source's `verify`, or use a signed "
      "version. `dynamod check` verifies a signature only if you add --public-key."},
-    {"InvalidAdapter", change_source,
+    {kinds::Reason::kInvalidAdapter, change_source,
      "The engine needs a PEFT LoRA for this base model: adapter_config.json and "
      "adapter_model.safetensors. Publish one under a new URI."},
-    {"FollowerFailed", read_log,
+    {kinds::Reason::kFollowerFailed, read_log,
      "Every pod of the group needs the files. Check the named follower's agent and its cache "
      "volume, and that it and the leader reach each other on the agent's port."},
-    {"NoEffect", change_source,
+    {kinds::Reason::kNoEffect, change_source,
      "The adapter changes no output, so it is probably untrained. Use another checkpoint."},
 });
 
 struct ReasonRemedy {
-  std::string_view reason;
+  kinds::Reason reason;
   Remedy (*remedy)(const Scene& scene, const Problem& problem);
 };
 
 constexpr auto kRemedies = std::to_array<ReasonRemedy>({
-    {"NameConflict", name_conflict},
-    {"ScaledToZero", scaled_to_zero},
-    {"PodNotReady", pod_not_ready},
-    {"Unreachable", unreachable},
-    {"Timeout", timeout},
-    {"LoraDisabled", lora_disabled},
-    {"AgentDenied", agent_denied},
-    {"AgentRequired", agent_required},
-    {"NoGateway", no_gateway},
-    {"GatewayRequired", no_gateway},
-    {"FrontendMisconfigured", frontend_misconfigured},
-    {"NotEnoughWorkers", not_enough_workers},
-    {"CapacityExceeded", capacity_exceeded},
-    {"SourceNotFound", source_not_found},
-    {"SourceDenied", source_denied},
-    {"SourceUnavailable", source_unavailable},
-    {"SourceChanged", source_changed},
-    {"DigestsDiffer", source_changed},
-    {"DigestMismatch", digest_mismatch},
-    {"RankTooHigh", rank_too_high},
-    {"LoadFailed", load_failed},
-    {"SomeLoadsFailing", loads_failing},
-    {"LoadsFailing", loads_failing},
-    {"RequestsFailing", requests_failing},
-    {"UpdateFailed", update_failed},
+    {kinds::Reason::kNameConflict, name_conflict},
+    {kinds::Reason::kScaledToZero, scaled_to_zero},
+    {kinds::Reason::kPodNotReady, pod_not_ready},
+    {kinds::Reason::kUnreachable, unreachable},
+    {kinds::Reason::kTimeout, timeout},
+    {kinds::Reason::kLoraDisabled, lora_disabled},
+    {kinds::Reason::kAgentDenied, agent_denied},
+    {kinds::Reason::kAgentRequired, agent_required},
+    {kinds::Reason::kNoGateway, no_gateway},
+    {kinds::Reason::kGatewayRequired, no_gateway},
+    {kinds::Reason::kFrontendMisconfigured, frontend_misconfigured},
+    {kinds::Reason::kNotEnoughWorkers, not_enough_workers},
+    {kinds::Reason::kCapacityExceeded, capacity_exceeded},
+    {kinds::Reason::kSourceNotFound, source_not_found},
+    {kinds::Reason::kSourceDenied, source_denied},
+    {kinds::Reason::kSourceUnavailable, source_unavailable},
+    {kinds::Reason::kSourceChanged, source_changed},
+    {kinds::Reason::kDigestsDiffer, source_changed},
+    {kinds::Reason::kDigestMismatch, digest_mismatch},
+    {kinds::Reason::kRankTooHigh, rank_too_high},
+    {kinds::Reason::kLoadFailed, load_failed},
+    {kinds::Reason::kSomeLoadsFailing, loads_failing},
+    {kinds::Reason::kLoadsFailing, loads_failing},
+    {kinds::Reason::kRequestsFailing, requests_failing},
+    {kinds::Reason::kUpdateFailed, update_failed},
 });
 
 }  // namespace
+
+lora::Cause cause_of(const Scene& scene, const Problem& problem) {
+  const kinds::DynamoModelStatus& status = scene.model.status;
+  std::string_view word = problem.pod.empty() ? status.source_cause.view() : "";
+  const auto find_among = [&](const auto& workers) {
+    for (const auto& worker : workers) {
+      if (worker.pod_name == problem.pod && worker.reason == problem.reason) word = worker.cause;
+    }
+  };
+  find_among(status.endpoints);
+  if (status.weights) find_among(status.weights->workers);
+  return word.empty() ? StatusMessage{problem.message}.cause() : lora::parse_cause(word);
+}
 
 Remedy remedy_for(const Scene& scene, const Problem& problem) {
   std::optional<Remedy> for_weights = weights_remedy(scene, problem);
   if (for_weights && (scene.is_managed || scene.model.status.weights))
     return *std::move(for_weights);
-  const auto* fixed = std::ranges::find(kFixedAdvice, problem.reason, &FixedAdvice::reason);
+  const auto is_for_problem = [&](const auto& row) { return problem.reason == row.reason; };
+  const auto* fixed = std::ranges::find_if(kFixedAdvice, is_for_problem);
   if (fixed != kFixedAdvice.end()) return fixed->commands(scene, problem, fixed->advice);
-  const auto* found = std::ranges::find(kRemedies, problem.reason, &ReasonRemedy::reason);
+  const auto* found = std::ranges::find_if(kRemedies, is_for_problem);
   if (found != kRemedies.end()) return found->remedy(scene, problem);
   if (kinds::find_reason(problem.reason).outlook == kinds::Outlook::kProgress) {
     return read_log(scene, problem,

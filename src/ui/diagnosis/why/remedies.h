@@ -18,6 +18,9 @@ struct Problem {
   Version version = Version::kStable;
 };
 
+// Returns the cause that the status states for the problem, or else what its message suggests.
+[[nodiscard]] lora::Cause cause_of(const Scene& scene, const Problem& problem);
+
 // For a reason without a remedy, where to read more.
 [[nodiscard]] Remedy remedy_for(const Scene& scene, const Problem& problem);
 

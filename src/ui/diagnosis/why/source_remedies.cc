@@ -118,8 +118,8 @@ Remedy agent_credentials(const Scene& scene, const Problem& problem, const kube:
   const std::string name =
       source.secret_ref ? source.secret_ref->name : scene.model.metadata.name + "-source";
   Remedy remedy;
-  const SecretTrouble trouble = StatusMessage{problem.message}.trouble_with_secret(name);
-  if (!source.secret_ref || trouble == SecretTrouble::kMissing) {
+  const lora::Cause cause = cause_of(scene, problem);
+  if (!source.secret_ref || cause == lora::Cause::kSecretLabel) {
     remedy.advice = fmt::format(
         "Create the Secret {} with credentials that may read the source, or give the workers' own "
         "identity access to it. If that Secret exists, the fix stops: only its owner should add "
@@ -128,10 +128,10 @@ Remedy agent_credentials(const Scene& scene, const Problem& problem, const kube:
     write_secret(scene, name, source.uri, SecretWrite::kCreate, remedy);
     offer_secret(scene, name, source.uri, remedy);
     grant_secret(scene, pod, name, remedy);
-  } else if (trouble == SecretTrouble::kUnreadable) {
+  } else if (cause == lora::Cause::kSecretAccess) {
     remedy.advice = "If the Secret " + name + " is meant for this model, let the workers read it.";
     grant_secret(scene, pod, name, remedy);
-  } else if (trouble == SecretTrouble::kUnusable) {
+  } else if (cause == lora::Cause::kSecretContent) {
     return {.advice = "Ask the owner of the Secret " + name + " to correct it, or name another.",
             .inspect = {scene.commands.kubectl({"get", "secret", name, "--show-labels"})}};
   } else {
@@ -228,7 +228,7 @@ Remedy source_not_found(const Scene& scene, const Problem& problem) {
 
 Remedy source_denied(const Scene& scene, const Problem& problem) {
   if (scene.condition(kinds::kStalledCondition) != nullptr ||
-      StatusMessage{problem.message}.blames_rule()) {
+      cause_of(scene, problem) == lora::Cause::kRule) {
     return change_source(
         scene, problem, "A rule forbids this source. Use an allowed one, or ask an administrator.");
   }

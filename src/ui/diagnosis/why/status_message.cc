@@ -11,31 +11,28 @@ bool StatusMessage::reports_download_speed() const {
   return text.contains("B/s");
 }
 
-bool StatusMessage::blames_cache() const {
-  return text.contains("cache");
-}
-
 bool StatusMessage::blames_network() const {
   static const RE2 kSigns(
-      "(?i)connect|resolve host|dns error|timed out|no route|no answer within|"
-      "error sending request|certificate");
+      "(?i)(^| )connect(ion)?[ :]|resolve host|dns error|timed out|no route|no answer within|"
+      "error sending request| certificate");
   return RE2::PartialMatch(text, kSigns);
 }
 
-bool StatusMessage::blames_rule() const {
-  return text.contains("administrator") || text.contains(" is denied");
+// Each phrase has a space, so that no URI and no object's name can match it.
+lora::Cause StatusMessage::cause() const {
+  using enum lora::Cause;
+  static const RE2 kUnusableSecret(R"(Secret \S+ (may not|has) )");
+  if (text.contains("an administrator to ") || text.contains("source is denied")) return kRule;
+  if (text.contains("lacks the label")) return kSecretLabel;
+  if (text.contains("may not read the Secret")) return kSecretAccess;
+  if (RE2::PartialMatch(text, kUnusableSecret)) return kSecretContent;
+  return text.contains("the cache") || text.contains(" --cache-") || text.contains("' caches")
+             ? kDiskFull
+             : kUnknown;
 }
 
 bool StatusMessage::names_graph(const std::string& name) const {
   return text.contains("graph " + name + " ");
-}
-
-SecretTrouble StatusMessage::trouble_with_secret(const std::string& name) const {
-  if (text.contains("lacks the label")) return SecretTrouble::kMissing;
-  if (text.contains("may not read the Secret")) return SecretTrouble::kUnreadable;
-  if (text.contains("Secret " + name + " may not") || text.contains("Secret " + name + " has "))
-    return SecretTrouble::kUnusable;
-  return SecretTrouble::kNone;
 }
 
 std::optional<unsigned> StatusMessage::adapter_rank() const {
@@ -49,8 +46,9 @@ std::string_view StatusMessage::leading_reason() const {
 }
 
 std::string_view StatusMessage::quoted_source_reason() const {
-  for (const kinds::Reason& known : kinds::all_reasons()) {
-    if (known.link == kinds::Link::kSource && text.contains(known.word)) return known.word;
+  for (const kinds::ReasonTraits& known : kinds::all_reasons()) {
+    if (known.link == kinds::Link::kSource && text.contains(std::string(known.word) + ": "))
+      return known.word;
   }
   return "";
 }

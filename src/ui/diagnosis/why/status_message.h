@@ -1,32 +1,23 @@
-// What a message in a model's status says beyond its reason. The status has no field for these
-// details, and an operator of any release may have written it. They only choose between pieces of
-// advice, and each has a general fallback.
+// Reads details from a message in a model's status, where the status has no field for them. They
+// only choose between pieces of advice, and each has a general fallback.
 #pragma once
 
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 
-namespace dynamod::diagnosis {
+#include "protocol/lora/reason.h"
 
-enum class SecretTrouble : std::uint8_t {
-  kNone,        // the source has refused its credentials
-  kMissing,     // or it lacks the label
-  kUnreadable,  // the agent has no permission
-  kUnusable,    // its keys or prefixes do not fit
-};
+namespace dynamod::diagnosis {
 
 struct StatusMessage {
   std::string_view text;
 
   [[nodiscard]] bool reports_download_speed() const;
-  [[nodiscard]] bool blames_cache() const;
   [[nodiscard]] bool blames_network() const;
-  // An administrator's rule, and not the source, has denied it.
-  [[nodiscard]] bool blames_rule() const;
+  // Releases up to 0.3.0 state no cause, and neither does a load on demand.
+  [[nodiscard]] lora::Cause cause() const;
   [[nodiscard]] bool names_graph(const std::string& name) const;
-  [[nodiscard]] SecretTrouble trouble_with_secret(const std::string& name) const;
   [[nodiscard]] std::optional<unsigned> adapter_rank() const;
   // Up to the first colon, where the message of UpdateFailed has the failure's reason.
   [[nodiscard]] std::string_view leading_reason() const;

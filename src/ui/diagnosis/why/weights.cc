@@ -15,7 +15,6 @@
 #include "protocol/weights/layout_advice.h"
 #include "ui/diagnosis/why/pods.h"
 #include "ui/diagnosis/why/source_remedies.h"
-#include "ui/diagnosis/why/status_message.h"
 
 namespace dynamod::diagnosis {
 
@@ -118,7 +117,7 @@ Remedy no_space(const Scene& scene, const Problem& problem) {
 }
 
 Remedy weights_denied(const Scene& scene, const Problem& problem) {
-  if (StatusMessage{problem.message}.blames_rule()) {
+  if (cause_of(scene, problem) == lora::Cause::kRule) {
     return repair_weights_source(scene, problem,
                                  "A rule forbids this source: ask an administrator to allow it.");
   }

@@ -121,15 +121,15 @@ ObjectState of_job(const json::object& object) {
 }
 
 ObjectState of_model(const json::object& object) {
-  if (!is_seen(object)) return {.progress = Progress::kWaiting, .text = std::string(kNotSeen), .is_loading = true};
+  if (!is_seen(object)) return {.progress = Progress::kWaiting, .text = std::string(kNotSeen), .reason = word_of(kinds::Reason::kPending)};
   std::vector<kube::Problem> problems;
   const auto model = kube::from_json<kinds::DynamoModel>(json::value(object), problems);
   const kinds::Assessment found = kinds::assess(model);
   const kinds::DynamoModelStatus& status = model.status;
   if (found.condition == kinds::kStalledCondition)
-    return {.progress = Progress::kFailed, .text = std::string(found.message), .has_failed = true};
+    return {.progress = Progress::kFailed, .text = std::string(found.message)};
   if (found.reason == kinds::Reason::kCheckpointRefused)
-    return {.progress = Progress::kWaiting, .text = fmt::format("its latest checkpoint was refused: {}", found.message), .has_failed = true};
+    return {.progress = Progress::kWaiting, .text = fmt::format("its latest checkpoint was refused: {}", found.message), .reason = std::string(found.reason)};
   if (found.is_ready() && status.total_endpoints == 0) return {.text = "loaded on demand"};
   if (found.is_ready()) {
     return {.text = fmt::format("{} of {} endpoints ready", status.ready_endpoints,
@@ -139,8 +139,7 @@ ObjectState of_model(const json::object& object) {
     return {.text = model.spec.suspend ? "suspended" : "scaled to zero"};
   return {.progress = Progress::kWaiting,
           .text = found.ready == nullptr ? "" : found.ready->message,
-          .has_failed = found.outlook() == kinds::Outlook::kNeedsChange,
- .is_loading = found.outlook() == kinds::Outlook::kProgress};
+          .reason = std::string(found.reason)};
 }
 
 ObjectState of_graph(const json::object& object) {

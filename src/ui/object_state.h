@@ -17,8 +17,7 @@ struct ObjectState {
   // Of a pod: how often its containers were restarted, and one that waits after another crash.
   std::int64_t restarts = 0;
   std::string crashing_container = {};
-  bool has_failed = false;  // of a model: it needs a change, although the operator may keep trying
-  bool is_loading = false;  // of a model: the operator or its workers are at work on it
+  std::string reason = {};  // This says why a model is waiting, for kinds::ModelWait.
 
   friend bool operator==(const ObjectState&, const ObjectState&) = default;
 };

@@ -95,8 +95,7 @@ TEST(ObjectState, AModelThatIsIdleOnPurposeIsNotAwaited) {
   EXPECT_EQ(model(R"({"suspend":true})", "NoReadyEndpoints"),
             (ObjectState{Progress::kReady, "suspended"}));
   EXPECT_EQ(model("{}", "ScaledToZero"), (ObjectState{Progress::kReady, "scaled to zero"}));
-  EXPECT_TRUE(model("{}", "SourceNotFound").has_failed);
-  EXPECT_FALSE(model("{}", "SourceUnavailable").has_failed);
+  EXPECT_EQ(model("{}", "SourceNotFound").reason, "SourceNotFound");
 }
 
 TEST(ObjectState, AGraphIsReadyWhenItSaysSuccessful) {

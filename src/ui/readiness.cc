@@ -30,18 +30,24 @@ ObjectKeys objects_to_await(const ObjectWatch::Objects& objects) {
   for (const auto& [key, object] : objects) {
     const bool runs_once = key.first == "Pod" || key.first == "Job";
     if (runs_once && (object.has_owner || object.state.progress == Progress::kFailed)) continue;
-    if (!object.state.has_failed) keys.insert(key);
+    if (key.first != "DynamoModel") keys.insert(key);
   }
   return keys;
 }
 
-bool is_worth_waiting_for(const ObjectWatch::Objects& objects, const ObjectKeys& models,
-                          Duration waited) {
-  return std::ranges::any_of(models, [&](const ObjectWatch::Key& key) {
-    const ObjectState& state = objects.at(key).state;
-    return state.progress == Progress::kWaiting && !state.has_failed &&
-           (state.is_loading || waited < kStoredModelPatience);
-  });
+Progress ModelsWait::step(const ObjectWatch::Objects& objects, const ObjectKeys& models,
+                          SteadyTime now) {
+  Progress progress = Progress::kReady;
+  for (const ObjectWatch::Key& key : models) {
+    const auto found = objects.find(key);
+    if (found == objects.end() || found->second.state.progress == Progress::kReady) continue;
+    const ObjectState& state = found->second.state;
+    const bool has_failed =
+        state.progress == Progress::kFailed || waits_[key].gives_up(state.reason, patience_, now);
+    progress =
+        has_failed && progress != Progress::kWaiting ? Progress::kFailed : Progress::kWaiting;
+  }
+  return progress;
 }
 
 std::vector<ObjectWatch::Key> crash_looping_pods(const ObjectWatch::Objects& objects) {

@@ -6,22 +6,31 @@
 #include <string_view>
 #include <vector>
 
+#include "kinds/model/wait.h"
 #include "ui/object_watch.h"
 
 namespace dynamod::cli {
 
 using ObjectKeys = std::set<ObjectWatch::Key>;
 
-// The objects that must be ready for the whole machine to be. Pods and Jobs count only if nothing
-// owns them. They and models count only if they have not failed: a failure in an earlier run must
-// not block every later one.
+// Returns the workloads that must be ready for the whole machine to be. Pods and Jobs count only if
+// nothing owns them and they have not failed: a failure in an earlier run must not block every
+// later one.
 [[nodiscard]] ObjectKeys objects_to_await(const ObjectWatch::Objects& objects);
 
-// Whether one of `models` is still loading, or has waited less than kStoredModelPatience for
-// workers or a source, after everything else became ready.
-inline constexpr Duration kStoredModelPatience = std::chrono::seconds(10);
-[[nodiscard]] bool is_worth_waiting_for(const ObjectWatch::Objects& objects,
-                                        const ObjectKeys& models, Duration waited);
+// Follows several models, each by the rule of kinds::ModelWait.
+class ModelsWait {
+ public:
+  explicit ModelsWait(kinds::Patience patience) : patience_(patience) {}
+
+  // Returns kWaiting while one of them is worth waiting for, and then kFailed unless all are ready.
+  [[nodiscard]] Progress step(const ObjectWatch::Objects& objects, const ObjectKeys& models,
+                              SteadyTime now);
+
+ private:
+  kinds::Patience patience_;
+  std::map<ObjectWatch::Key, kinds::ModelWait> waits_;
+};
 
 // The pods in CrashLoopBackOff that were restarted since the watch began.
 [[nodiscard]] std::vector<ObjectWatch::Key> crash_looping_pods(const ObjectWatch::Objects& objects);

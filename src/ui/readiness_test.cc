@@ -18,25 +18,26 @@ TEST(ObjectsToAwait, LeavesOutOwnedPodsAndPastFailures) {
   const WatchedObject failed{.state = {Progress::kFailed}};
   EXPECT_THAT(objects_to_await({{key_of("Deployment", "owned"), owned},
                                 {key_of("DynamoModel", "loading"), waiting},
-                                {key_of("DynamoModel", "typo"), {.state = {.has_failed = true}}},
                                 {key_of("Job", "failed"), failed},
                                 {key_of("Pod", "bare"), waiting},
                                 {key_of("Pod", "failed"), failed},
                                 {key_of("Pod", "owned"), owned}}),
-              ElementsAre(key_of("Deployment", "owned"), key_of("DynamoModel", "loading"),
-                          key_of("Pod", "bare")));
+              ElementsAre(key_of("Deployment", "owned"), key_of("Pod", "bare")));
 }
 
-TEST(StoredModels, AreWaitedForWhileTheyLoadAndOtherwiseBriefly) {
-  const ObjectWatch::Key key = key_of("DynamoModel", "m");
-  const auto waits = [&key](const ObjectState& state, Duration waited) {
-    return is_worth_waiting_for({{key, {state}}}, {key}, waited);
-  };
-  EXPECT_TRUE(waits({.progress = Progress::kWaiting, .is_loading = true}, std::chrono::hours(1)));
-  EXPECT_TRUE(waits({.progress = Progress::kWaiting}, {}));
-  EXPECT_FALSE(waits({.progress = Progress::kWaiting}, kStoredModelPatience));
-  EXPECT_FALSE(waits({.progress = Progress::kWaiting, .has_failed = true}, {}));
-  EXPECT_FALSE(waits({}, {}));
+TEST(ModelsWait, EndsWhenNoModelIsWorthWaitingFor) {
+  const ObjectWatch::Key slow = key_of("DynamoModel", "slow");
+  const ObjectWatch::Key typo = key_of("DynamoModel", "typo");
+  ObjectWatch::Objects objects{
+      {slow, {{.progress = Progress::kWaiting, .reason = "Loading"}}},
+      {typo, {{.progress = Progress::kWaiting, .reason = "SourceNotFound"}}}};
+  ModelsWait wait({.for_late_files = kinds::kOneRetry});
+  const SteadyTime later = SteadyTime() + kinds::kOneRetry;
+  EXPECT_EQ(wait.step(objects, {typo}, SteadyTime()), Progress::kWaiting);
+  EXPECT_EQ(wait.step(objects, {slow, typo}, later), Progress::kWaiting);
+  objects[slow] = {};
+  EXPECT_EQ(wait.step(objects, {slow, typo}, later), Progress::kFailed);
+  EXPECT_EQ(wait.step(objects, {slow}, later), Progress::kReady);
 }
 
 TEST(CrashLoopingPods, IgnoresTheCrashesOfAnEarlierRun) {

@@ -12,6 +12,7 @@
 #include "base/text/hash.h"
 #include "install/install_names.h"
 #include "kinds/model/assessment.h"
+#include "kinds/model/wait.h"
 #include "kinds/names.h"
 #include "ui/check_report.h"
 
@@ -96,12 +97,12 @@ Async<> clear_refusal(client::KubeClient* client, std::string object) {
 bool has_outcome(const DynamoModel& model) {
   if (model.status.observed_generation < model.metadata.generation) return false;
   const kinds::Assessment found = kinds::assess(model);
-  return found.is_ready() || found.outlook() >= kinds::Outlook::kRetried;
+  return found.is_ready() || kinds::ends_wait(found.reason);
 }
 
 std::string failure_text(const DynamoModel& model) {
   const kinds::Assessment found = kinds::assess(model);
-  return fmt::format("{}: {}: {} (`dynamod kubectl why {}` has the fix)", model.spec.model_name,
+  return fmt::format("{}: {}: {} (`dynamod why {}` has the fix)", model.spec.model_name,
                      found.reason, report_line(found.message), model.metadata.name);
 }
 

@@ -71,7 +71,7 @@ Task<std::expected<std::string, ApiError>> AgentQuestions::digest(const TrainerC
                                                                   BasePtr base, SteadyTime end) {
   const Clock& clock = context_.clock;
   SteadyTime hold_end = clock.now() + shared_.options.hold_limit;
-  Tolerance tolerance;
+  kinds::ModelWait wait;
   std::vector<WorkerPtr> passed_over;
   std::optional<LoadFailure> verdict;  // It stands unless another worker can read the files.
   std::string cause;
@@ -86,7 +86,8 @@ Task<std::expected<std::string, ApiError>> AgentQuestions::digest(const TrainerC
     if (verdict && readings.empty()) break;
     const Reading all = combine(readings);
     const bool has_failure = !all.failure.reason.empty();
-    const bool is_final = has_failure && tolerance.is_used_up(all.failure.reason, clock.now());
+    const bool is_final =
+        has_failure && wait.gives_up(all.failure.reason, kPublishingPatience, clock.now());
     if (!all.digest.empty() && (!has_failure || is_final || !blames_caller(all.failure)))
       co_return all.digest;
     if (is_final && !verdict) passed_over.clear();  // The silent ones get another chance.

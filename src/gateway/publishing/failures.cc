@@ -15,48 +15,34 @@ namespace dynamod::gateway {
 
 namespace {
 
-struct FailureRule {
-  std::string_view reason;
-  int status = 503;
-  Duration tolerance = {};
-};
-
-constexpr Duration kLateFiles = std::chrono::seconds(10);
-// Shorter, because a checkpoint that is really damaged should be refused soon.
-constexpr Duration kPassingFault = std::chrono::seconds(3);
-
-constexpr auto kFailureRules = std::to_array<FailureRule>({
-    {kinds::Reason::kSourceNotFound, 400, kLateFiles},
-    {kinds::Reason::kSourceChanged, 409, kLateFiles},
-    {kinds::Reason::kDigestMismatch, 409, kLateFiles},
-    {kinds::Reason::kSourceUnavailable, 502, kLateFiles},
-    {kinds::Reason::kInvalidAdapter, 400, kPassingFault},
-    // The files have passed their checks, so the engines may be what is wrong.
-    {kinds::Reason::kLoadFailed, 502, kPassingFault},
-    {kinds::Reason::kFollowerFailed, 503, kPassingFault},
-    {kinds::Reason::kCapacityExceeded, 503, kPassingFault},
+constexpr auto kFailureStatuses = std::to_array<std::pair<kinds::Reason, int>>({
+    {kinds::Reason::kSourceNotFound, 400},
+    {kinds::Reason::kInvalidAdapter, 400},
     {kinds::Reason::kRankTooHigh, 400},
     {kinds::Reason::kNoEffect, 400},
     {kinds::Reason::kSignatureInvalid, 400},
-    {to_string(kinds::Reason::kInvalidSpec), 400},
-    {to_string(kinds::Reason::kUpdateFailed), 502, kPassingFault},
-    {to_string(kinds::Reason::kSuspended), 409},
+    {kinds::Reason::kInvalidSpec, 400},
     {kinds::Reason::kSourceDenied, 403},
+    {kinds::Reason::kSourceChanged, 409},
+    {kinds::Reason::kDigestMismatch, 409},
+    {kinds::Reason::kSuspended, 409},
+    {kinds::Reason::kSourceUnavailable, 502},
+    // The files have passed their checks, so the engines may be what is wrong.
+    {kinds::Reason::kLoadFailed, 502},
+    {kinds::Reason::kUpdateFailed, 502},
 });
 
-FailureRule rule_for(std::string_view reason) {
-  const auto* rule = std::ranges::find(kFailureRules, reason, &FailureRule::reason);
-  return rule == kFailureRules.end() ? FailureRule{reason} : *rule;
+int status_for(const LoadFailure& failure) {
+  for (const auto& [reason, status] : kFailureStatuses) {
+    if (failure.reason == reason) return status;
+  }
+  return 503;
 }
 
 }  // namespace
 
-bool Tolerance::is_used_up(const std::string& reason, SteadyTime now) {
-  return now - first_seen_.try_emplace(reason, now).first->second >= rule_for(reason).tolerance;
-}
-
 bool blames_caller(const LoadFailure& failure) {
-  return rule_for(failure.reason).status < 500;
+  return status_for(failure) < 500;
 }
 
 std::optional<LoadFailure> failure_of(const kinds::DynamoModel& model) {
@@ -65,9 +51,9 @@ std::optional<LoadFailure> failure_of(const kinds::DynamoModel& model) {
   if (model.status.observed_generation < model.metadata.generation) return std::nullopt;
   const kinds::Assessment found = kinds::assess(model);
   // These are about the version that has served so far.
-  constexpr std::array kOfRequests{to_string(kinds::Reason::kSomeLoadsFailing),
-                                   to_string(kinds::Reason::kLoadsFailing),
-                                   to_string(kinds::Reason::kRequestsFailing)};
+  static const std::array kOfRequests{to_string(kinds::Reason::kSomeLoadsFailing),
+                                      to_string(kinds::Reason::kLoadsFailing),
+                                      to_string(kinds::Reason::kRequestsFailing)};
   if (!kinds::find_reason(found.reason).is_failure() ||
       std::ranges::count(kOfRequests, found.reason) > 0 ||
       found.condition == kinds::kCanaryReadyCondition)
@@ -82,7 +68,7 @@ bool is_worth_repeating(const Error& error) {
 
 ApiError not_published(const TrainerCall& call, const LoadFailure& failure) {
   if (failure.reason == kinds::Reason::kNameConflict) return name_taken(call.name);
-  const int status = rule_for(failure.reason).status;
+  const int status = status_for(failure);
   std::string cause = failure.message;
   if (status == 403) {
     // The lists of allowed prefixes may name other tenants.

@@ -2,13 +2,13 @@
 // Pure.
 #pragma once
 
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "gateway/publishing/call.h"
 #include "kinds/model/dynamo_model.h"
+#include "kinds/model/wait.h"
 
 namespace dynamod::gateway {
 
@@ -18,15 +18,11 @@ struct LoadFailure {
   std::string pod = {};  // if it is one worker's
 };
 
-// Each reason may last for a while before it ends a call, because a network mount may show files
-// late, or in parts.
-class Tolerance {
- public:
-  [[nodiscard]] bool is_used_up(const std::string& reason, SteadyTime now);
-
- private:
-  std::map<std::string, SteadyTime> first_seen_;
-};
+// A shared file system may show a checkpoint late. A trainer waits, so all else gets little time.
+inline constexpr kinds::Patience kPublishingPatience{.for_pods = std::chrono::seconds(3),
+                                                     .for_outage = {},
+                                                     .for_retry = std::chrono::seconds(3),
+                                                     .for_late_files = std::chrono::seconds(10)};
 
 [[nodiscard]] bool blames_caller(const LoadFailure& failure);
 

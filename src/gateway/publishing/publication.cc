@@ -290,7 +290,7 @@ Task<Publication::Step> Publication::check_progress(const BaseWorkers* base, boo
       !failure->pod.empty() ||
       (failure->reason == kinds::Reason::kUpdateFailed && !endpoints_.empty());
   if (is_of_workers && !is_hopeless(base->keepers(nullptr), endpoints_)) co_return Step();
-  if (tolerance_.is_used_up(failure->reason, now)) {
+  if (wait_.gives_up(failure->reason, kPublishingPatience, now)) {
     if (undo_ != Undo::kNothing) undo_ = Undo::kAlways;
     co_return std::unexpected(not_published(call_, *failure));
   }

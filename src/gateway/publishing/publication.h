@@ -88,7 +88,7 @@ class Publication {
   std::optional<kinds::ModelSource> previous_;  // nothing if a failure deletes the object
   SteadyTime written_at_ = {};
   std::vector<kinds::ModelEndpoint> endpoints_;  // The status had these for the written version.
-  Tolerance tolerance_;
+  kinds::ModelWait wait_;
 };
 
 }  // namespace dynamod::gateway

@@ -19,10 +19,13 @@ struct WeightsWorker {
   std::int64_t done_bytes = 0;
   std::int64_t source_bytes = 0;
   std::int64_t peer_bytes = 0;
+  std::string cause = {};
 
   static constexpr void fields(auto&& field) {
     field("doneBytes", &WeightsWorker::done_bytes, kube::kOptional,
           "How much of the model is on the worker's volume.");
+    field("cause", &WeightsWorker::cause, kube::kOptional,
+          "What is behind the reason, such as Rule or Credentials.");
     field("message", &WeightsWorker::message, kube::kOptional,
           "What it waits for, or the cause of its failure.");
     field("peerBytes", &WeightsWorker::peer_bytes, kube::kOptional,

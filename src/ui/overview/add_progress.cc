@@ -22,31 +22,18 @@ using view::CopyState;
 
 // For the pods of a graph that was applied a moment ago to appear.
 constexpr Duration kPodsAppearLimit = std::chrono::seconds(5);
-// The operator repeats a failed load after 30 s.
-constexpr Duration kOneRetryLimit = std::chrono::seconds(35);
 constexpr std::size_t kBarColumns = 20;
 constexpr std::size_t kWorkersLoggedMax = 8;
 constexpr std::size_t kLoggedParts = 10;
 
-// How long a reason may last; absent if waiting can always help.
-std::optional<Duration> patience_for(const view::View& view, const view::Model& model) {
-  const std::string& reason = model.reason;
-  if (model.health == view::Health::kProgressing) return std::nullopt;
-  if (reason == kinds::Reason::kNoGateway) {
-    if (!std::ranges::all_of(view.gateways, &view::Gateway::is_ready)) return std::nullopt;
-    return view.gateways.empty() ? kPodsAppearLimit : kOneRetryLimit;
-  }
-  if (reason == kinds::Reason::kNoEndpoints || reason == kinds::Reason::kNotEnoughWorkers ||
-      reason == kinds::Reason::kCapacityExceeded) {
-    if (!std::ranges::all_of(view.workers, &view::Worker::is_ready)) return std::nullopt;
-    return kPodsAppearLimit;
-  }
-  const kinds::ReasonTraits& known = kinds::find_reason(reason);
-  if (known.outlook == kinds::Outlook::kRetried) return kOneRetryLimit;
-  // The view's own reasons, such as NoStatus, are not in the table.
-  const bool lasts =
-      known.word.empty() || known.is_failure() || model.health == view::Health::kSuspended;
-  return lasts ? std::optional(Duration::zero()) : std::nullopt;
+kinds::Patience patience_in(const view::View& view, const view::Model& model) {
+  const bool lacks_gateway = model.reason == kinds::Reason::kNoGateway;
+  // Workers take a while to report a gateway that is there.
+  return {.for_pods = lacks_gateway && !view.gateways.empty() ? kinds::kOneRetry : kPodsAppearLimit,
+          .for_retry = kinds::kOneRetry,
+          .are_pods_starting = lacks_gateway
+                                   ? !std::ranges::all_of(view.gateways, &view::Gateway::is_ready)
+                                   : !std::ranges::all_of(view.workers, &view::Worker::is_ready)};
 }
 
 std::vector<const view::Copy*> kept_copies(const view::Model& model) {
@@ -122,13 +109,12 @@ AddOutcome AddJudge::judge(const view::View& view, const view::Model& model, Ste
   if (model.weights ? model.weights->reason == kinds::Reason::kVerified
                     : model.health == view::Health::kReady)
     return AddOutcome::kReady;
-  const std::optional<Duration> patience = patience_for(view, model);
-  if (!patience) {
-    first_seen_.erase(model.reason);
-    return AddOutcome::kWaiting;
-  }
-  const SteadyTime since = first_seen_.try_emplace(model.reason, now).first->second;
-  return now - since >= *patience ? AddOutcome::kFailed : AddOutcome::kWaiting;
+  if (model.health == view::Health::kProgressing) return AddOutcome::kWaiting;
+  // The view's own reasons, such as NoStatus, are not in the table.
+  const bool has_failed = kinds::find_reason(model.reason).word.empty() ||
+                          model.health == view::Health::kSuspended ||
+                          wait_.gives_up(model.reason, patience_in(view, model), now);
+  return has_failed ? AddOutcome::kFailed : AddOutcome::kWaiting;
 }
 
 std::string progress_bars(const view::Model& model, std::size_t rows) {

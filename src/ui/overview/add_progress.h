@@ -5,6 +5,7 @@
 #include <map>
 #include <string>
 
+#include "kinds/model/wait.h"
 #include "ui/view/view.h"
 
 namespace dynamod::overview {
@@ -18,7 +19,7 @@ class AddJudge {
   [[nodiscard]] AddOutcome judge(const view::View& view, const view::Model& model, SteadyTime now);
 
  private:
-  std::map<std::string, SteadyTime> first_seen_;  // by reason
+  kinds::ModelWait wait_;
 };
 
 // A headline and a bar for each worker, in at most `rows` lines. If they do not fit, the workers

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "kinds/model/assessment.h"
+#include "kinds/model/wait.h"
 #include "protocol/lora/source_uri.h"
 
 namespace dynamod::rollout {
@@ -14,19 +15,13 @@ std::string text_of(const kube::Condition& condition) {
   return fmt::format("{}: {}", condition.reason, condition.message);
 }
 
-bool ends_the_wait(std::string_view reason) {
-  // Nothing that a user runs here adds a gateway.
-  return kinds::find_reason(reason).is_failure() || reason == kinds::Reason::kSuspended ||
-         reason == kinds::Reason::kGatewayRequired;
-}
-
 Progress failed_progress(const kinds::Assessment& found) {
   return {Stage::kFailed, fmt::format("{}{}{}: {}", found.pod, found.pod.empty() ? "" : ": ",
                                       found.reason, found.message)};
 }
 
 Progress unready_progress(const kinds::DynamoModel& model, const kinds::Assessment& found) {
-  if (ends_the_wait(found.reason)) return failed_progress(found);
+  if (kinds::ends_wait(found.reason)) return failed_progress(found);
   const kinds::DynamoModelStatus& status = model.status;
   if (status.total_endpoints == 0) return {Stage::kWaiting, text_of(*found.ready)};
   std::string text = fmt::format("{} of {} workers serve the current source",
@@ -100,8 +95,8 @@ Progress canary_progress(const kinds::DynamoModel& model) {
   if (ready == nullptr)
     return {Stage::kWaiting, "the status has no canary; is the operator as new as this program?"};
   if (ready->status != kube::ConditionStatus::kTrue) {
-    return {ends_the_wait(ready->reason) || reports_zero_replicas(model) ? Stage::kFailed
-                                                                         : Stage::kWaiting,
+    return {kinds::ends_wait(ready->reason) || reports_zero_replicas(model) ? Stage::kFailed
+                                                                            : Stage::kWaiting,
             "canary: " + text_of(*ready)};
   }
   const std::int32_t weight = model.spec.canary->weight;

@@ -9,10 +9,10 @@ dynamod_layer(kinds
     model/dynamo_model_admission.cc model/dynamo_model_validation.cc
     model/canary_validation.cc model/source_validation.cc
     model/source_policy.cc model/source_policy_yaml.cc model/assessment.cc model/reasons.cc model/serving.cc
-    model/weights_pin.cc model/wait.cc
+    model/weights_pin.cc model/wait.cc settings/ignored_settings.cc settings/key_table.cc settings/keys.cc
   TESTS
     model/source_policy_test.cc model/source_policy_yaml_test.cc model/assessment_test.cc model/serving_test.cc
-    model/weights_pin_test.cc model/wait_test.cc
+    model/weights_pin_test.cc model/wait_test.cc settings/settings_test.cc
     crd_refused_fields_test.cc
     crd_graphs_test.cc crd_test.cc schema_test.cc conversion/conversion_test.cc graph/graph_admission_test.cc
     graph/graph_defaults_test.cc graph/graph_test.cc graph/graph_validation_test.cc graph/runtime_version_test.cc

@@ -12,6 +12,7 @@
 #include "kinds/graph/component_validation.h"
 #include "kinds/graph/runtime_version.h"
 #include "kinds/names.h"
+#include "kinds/settings/ignored_settings.h"
 
 namespace dynamod::kinds {
 
@@ -238,7 +239,7 @@ void forget_old_problems(const Verdict& old_verdict, Verdict& verdict) {
 }  // namespace
 
 Verdict validate_graph(const DynamoGraphDeployment& graph) {
-  Verdict verdict;
+  Verdict verdict{.problems = {}, .warnings = ignored_settings(graph)};
   check_annotations(graph.metadata, verdict);
   check_leftovers_readable(graph.metadata, kGraphSpecAnnotation, verdict);
   refuse_unsupported(graph.spec, verdict);
@@ -254,7 +255,7 @@ Verdict validate_graph(const DynamoGraphDeployment& graph) {
 }
 
 Verdict validate_component_deployment(const DynamoComponentDeployment& component) {
-  Verdict verdict;
+  Verdict verdict{.problems = {}, .warnings = ignored_settings(component)};
   check_leftovers_readable(component.metadata, kComponentSpecAnnotation, verdict);
   check_component(component.spec, "spec", component.spec.backend_framework, verdict);
   if (component.spec.type == kEpp && component.metadata.label(kGraphDeploymentLabel).empty())
@@ -268,7 +269,8 @@ Verdict validate_component_deployment(const DynamoComponentDeployment& component
 Verdict validate_graph_update(const DynamoGraphDeployment& old_graph,
                               const DynamoGraphDeployment& graph, GraphWriter writer) {
   const bool same =
-      graph.spec == old_graph.spec && graph.metadata.annotations == old_graph.metadata.annotations;
+      graph.spec == old_graph.spec && graph.metadata.annotations == old_graph.metadata.annotations &&
+      graph.metadata.labels == old_graph.metadata.labels;
   if (graph.metadata.deleting() || same) return {};
   Verdict verdict = validate_graph(graph);
   forget_old_problems(validate_graph(old_graph), verdict);

@@ -1,9 +1,12 @@
 // From an admission request to the verdict of the validation.
 #include "kinds/model/dynamo_model_admission.h"
 
+#include <algorithm>
+
 #include "kinds/model/canary_validation.h"
 #include "kinds/model/dynamo_model.h"
 #include "kinds/model/dynamo_model_validation.h"
+#include "kinds/settings/ignored_settings.h"
 #include "kube/decode.h"
 
 namespace dynamod::kinds {
@@ -15,6 +18,14 @@ void check_policy(const SourcePolicy& policy, const kube::AdmissionRequest& requ
   std::vector<kube::Problem> ignored;  // the validation reports those that matter
   const auto model = kube::from_json<DynamoModel>(request.object, ignored);
   const auto old_model = kube::from_json<DynamoModel>(request.old_object, ignored);
+  const std::vector<std::string> known = ignored_model_settings(old_model.metadata);
+  for (std::string& warning : ignored_model_settings(model.metadata)) {
+    if (std::ranges::count(known, warning) == 0) verdict.warnings.push_back(std::move(warning));
+  }
+  if (may_lack_lora_type(model) && model.spec != old_model.spec) {
+    verdict.warnings.push_back("spec.modelType is base, so spec.source is not loaded as an adapter. " +
+                               std::string(kLoraTypeAdvice));
+  }
   const auto& source = model.spec.source;
   // A base model's source is not read unless a workload names it.
   if (model.spec.model_type == ModelType::kBase && source && source != old_model.spec.source) {

@@ -15,6 +15,7 @@
 #include "controllers/graph/render/pod_parts.h"
 #include "kinds/gateway_pod.h"
 #include "kinds/graph/pod_template.h"
+#include "kinds/settings/keys.h"
 #include "kube/validation.h"
 #include "protocol/engines/command_line.h"
 #include "protocol/engines/dynamo_runtime.h"
@@ -74,8 +75,7 @@ Result<> check_versioned_names(const kinds::DynamoGraphDeployment& graph,
     return fail(Error::Kind::kInvalid, fmt::format("the annotation {} {}", kVersionedNames, cause));
   };
   const std::string_view choice = graph.metadata.annotation(kVersionedNames);
-  if (!choice.empty() && choice != "true" && choice != "false")
-    return invalid(fmt::format(R"(must be "true" or "false", not {})", kube::quote(choice)));
+  if (!choice.empty()) CHECK_OK(kinds::check_setting(graph.metadata.annotations, kVersionedNames));
   if (choice == "true" && !wants_gateway(graph)) {
     return invalid(fmt::format(R"(needs a gateway: add {}: "true")", kinds::kGatewayAnnotation));
   }
@@ -103,7 +103,7 @@ kube::Labels frontend_variables(const kinds::DynamoGraphDeployment& graph,
   };
   if (std::ranges::none_of(members, may_reach_others, &GraphMember::component))
     variables.emplace("DYNAMOD_GRAPH", graph.metadata.name);
-  if (graph.metadata.annotation(kFairQueue) == "false")
+  if (!kinds::is_setting_on(graph.metadata.annotations, kFairQueue))
     variables.emplace("DYNAMOD_NO_FAIR_QUEUE", "true");
   return variables;
 }

@@ -20,8 +20,8 @@
 #include "controllers/graph/render/pod_parts.h"
 #include "kinds/gateway_pod.h"
 #include "kinds/graph/pod_template.h"
+#include "kinds/settings/keys.h"
 #include "kube/validation.h"
-#include "protocol/engines/words.h"
 
 namespace dynamod::controllers::graph {
 
@@ -29,8 +29,6 @@ namespace {
 
 constexpr std::size_t kServiceNameMax = 63;
 constexpr std::size_t kGatewaySecretsMax = 16;  // far more than there are flags that name files
-// Each gateway holds a stream to every agent.
-constexpr std::int64_t kGatewayReplicasMax = 100;
 
 using SchedulingField = std::pair<std::string_view, json::kind>;
 constexpr auto kSchedulingFields =
@@ -108,13 +106,9 @@ Result<> read_gateway_settings(const kube::ObjectMeta& graph, GatewayPlan& plan)
   TRY(plan.secrets, further_secrets(graph));
   TRY(plan.tls_secret, secret_named_by(graph, kGatewayTlsSecret));
   TRY(plan.api_keys_secret, secret_named_by(graph, kGatewayApiKeysSecret));
-  if (const std::string_view text = graph.annotation(kGatewayReplicas); !text.empty()) {
-    const auto replicas = engines::Word{.text = std::string(text)}.number();
-    if (!replicas || *replicas > kGatewayReplicasMax)
-      return bad_annotation(kGatewayReplicas, text,
-                            fmt::format("a number from 0 to {}", kGatewayReplicasMax));
-    plan.replicas = static_cast<std::int32_t>(*replicas);
-  }
+  if (!graph.annotation(kGatewayReplicas).empty())
+    CHECK_OK(kinds::check_setting(graph.annotations, kGatewayReplicas));
+  plan.replicas = kinds::setting_count(graph.annotations, kGatewayReplicas);
   if (const std::string_view text = graph.annotation(kGatewayResources); !text.empty()) {
     const auto resources = decode_json(text);
     const auto is_list = [](const auto& field) {
@@ -203,7 +197,7 @@ Result<> read_gateway_workers(const kinds::DynamoGraphDeployment& graph,
 }  // namespace
 
 bool wants_gateway(const kinds::DynamoGraphDeployment& graph) {
-  return graph.metadata.annotation(kinds::kGatewayAnnotation) == "true";
+  return kinds::is_setting_on(graph.metadata.annotations, kinds::kGatewayAnnotation);
 }
 
 kube::ObjectKey gateway_key(const kube::ObjectKey& graph) {
@@ -221,7 +215,7 @@ void inherit_gateway(kinds::Component& component, const kinds::DynamoGraphDeploy
   if (!has_frontend && !text_in(main, "image").contains("/ai-dynamo/"))
     annotations.emplace(kAgent, "inject");
   add_below(component.pod_template, "annotations", annotations);
-  if (graph.metadata.annotation(kVersionedNames) == "true" &&
+  if (kinds::is_setting_on(graph.metadata.annotations, kVersionedNames) &&
       agent_role(component) == AgentRole::kBesideDynamo)
     add_below(component.pod_template, "annotations", {{std::string(kVersionedNames), "true"}});
 }
@@ -231,8 +225,7 @@ Result<std::optional<GatewayPlan>> plan_gateway(const kinds::DynamoGraphDeployme
   CHECK_OK(check_versioned_names(graph, members));
   const std::string_view choice = graph.metadata.annotation(kinds::kGatewayAnnotation);
   if (choice.empty() || choice == "false") return std::nullopt;
-  if (choice != "true")
-    return bad_annotation(kinds::kGatewayAnnotation, choice, R"("true" or "false")");
+  CHECK_OK(kinds::check_setting(graph.metadata.annotations, kinds::kGatewayAnnotation));
   GatewayPlan plan{.key = gateway_key(graph.metadata.key()),
                    .graph = graph.metadata.name,
                    .labels = graph.spec.labels,

@@ -5,6 +5,7 @@
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/weights/weights_choice.h"
 #include "kinds/graph/pod_template.h"
+#include "kinds/settings/keys.h"
 #include "protocol/engines/command_line.h"
 
 namespace dynamod::controllers::graph {
@@ -28,8 +29,8 @@ AgentRole role_for_weights(const json::object& main, bool says_inject) {
 AgentRole agent_role(const kinds::Component& component) {
   if (!kinds::is_worker_type(component.type)) return AgentRole::kNone;
   const kube::ObjectMeta pod{.annotations = kinds::template_annotations(component.pod_template)};
-  const bool says_inject = pod.annotation(kAgent) == "inject";
-  const bool has_gateway = pod.annotation(kinds::kGatewayAnnotation) == "true" &&
+  const bool says_inject = kinds::is_setting_on(pod.annotations, kAgent);
+  const bool has_gateway = kinds::is_setting_on(pod.annotations, kinds::kGatewayAnnotation) &&
                            pod.annotation(kAgent) != "false" && takes_adapters(component);
   if (!has_gateway && has_managed_weights(component))
     return role_for_weights(kinds::main_container(component.pod_template), says_inject);

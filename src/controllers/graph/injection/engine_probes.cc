@@ -15,6 +15,7 @@
 #include "controllers/graph/render/container.h"
 #include "controllers/graph/render/pod_parts.h"
 #include "kinds/graph/pod_template.h"
+#include "kinds/settings/keys.h"
 #include "protocol/placement/capabilities.h"
 
 namespace dynamod::controllers::graph {
@@ -169,19 +170,13 @@ Result<> set_agent_settings(json::object& pod_spec, const kube::Labels& annotati
         std::pair(kStallRestartLimit, "DYNAMOD_STALL_RESTART_LIMIT")}) {
     const auto found = annotations.find(annotation);
     if (found == annotations.end()) continue;
-    if (Result<Duration> limit = base::parse_duration(found->second); !limit)
-      return std::unexpected(
-          std::move(limit).error().within(fmt::format("the annotation {}", annotation)));
+    CHECK_OK(kinds::check_setting(annotations, annotation));
     for_each_container(pod_spec, [&](json::object& container) {
       if (is_agent_container(container)) default_variable(container, variable, found->second);
     });
   }
-  const auto queue = annotations.find(kFairQueue);
-  if (queue == annotations.end() || queue->second == "true") return {};
-  if (queue->second != "false") {
-    return fail(Error::Kind::kInvalid,
-                fmt::format(R"(the annotation {} must be "true" or "false")", kFairQueue));
-  }
+  CHECK_OK(kinds::check_setting(annotations, kFairQueue));
+  if (kinds::is_setting_on(annotations, kFairQueue)) return {};
   for_each_container(pod_spec, [](json::object& container) {
     if (is_agent_container(container)) default_variable(container, "DYNAMOD_NO_FAIR_QUEUE", "true");
   });

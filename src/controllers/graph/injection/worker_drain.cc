@@ -9,6 +9,7 @@
 
 #include "base/document/json_fields.h"
 #include "controllers/graph/names.h"
+#include "kinds/settings/keys.h"
 #include "protocol/engines/engine_traits.h"
 #include "protocol/engines/words.h"
 #include "protocol/placement/capabilities.h"
@@ -17,9 +18,8 @@ namespace dynamod::controllers::graph {
 
 namespace {
 
-constexpr std::int64_t kShutdownSeconds = 60;    // what a worker has without a hook
-constexpr std::int64_t kAgentDrainSeconds = 60;  // to move copies and to finish requests
-constexpr std::int64_t kDrainSecondsMax = 3600;
+constexpr std::int64_t kShutdownSeconds = 60;  // what a worker has without a hook
+constexpr std::int64_t kAgentDrainSeconds = 60;
 
 void add_pre_stop(json::object& pod_spec, json::object& container, json::object handler,
                   std::int64_t seconds) {
@@ -39,15 +39,9 @@ void wait_for_agent_drain(json::object& pod_spec, json::object& container) {
 
 Result<> wait_for_drain_seconds(json::object& pod_spec, json::object& container,
                                 const kube::Labels& annotations) {
-  const auto found = annotations.find(kDrainSeconds);
-  if (found == annotations.end()) return {};
-  const auto seconds = engines::Word{.text = found->second}.number();
-  if (!seconds || *seconds > kDrainSecondsMax) {
-    return fail(Error::Kind::kInvalid,
-                fmt::format("the annotation {} must be a number from 0 to {}", kDrainSeconds,
-                            kDrainSecondsMax));
-  }
-  if (*seconds == 0) return {};
+  CHECK_OK(kinds::check_setting(annotations, kDrainSeconds));
+  const auto seconds = kinds::setting_count(annotations, kDrainSeconds);
+  if (!seconds || *seconds == 0) return {};
   // The handler `sleep` would need Kubernetes 1.30, and the engines' images have the program.
   const json::object command{{"command", json::array{"sleep", std::to_string(*seconds)}}};
   add_pre_stop(pod_spec, container, {{"exec", command}}, *seconds);

@@ -17,6 +17,7 @@
 #include "controllers/graph/weights/weights_choice.h"
 #include "controllers/graph/weights/weights_engine.h"
 #include "kinds/graph/pod_template.h"
+#include "kinds/settings/keys.h"
 #include "protocol/engines/command_edit.h"
 #include "protocol/engines/dynamo_runtime.h"
 #include "protocol/engines/engine_traits.h"
@@ -120,8 +121,7 @@ std::string_view engine_in_command(const kinds::Component& component) {
 
 bool takes_adapters(const kinds::Component& component) {
   const kube::Labels annotations = kinds::template_annotations(component.pod_template);
-  const auto choice = annotations.find(kLora);
-  const bool refused = choice != annotations.end() && choice->second == "false";
+  const bool refused = !kinds::is_setting_on(annotations, kLora);
   return kinds::is_worker_type(component.type) && component.model_ref && !refused;
 }
 

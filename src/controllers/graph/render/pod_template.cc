@@ -17,6 +17,7 @@
 #include "controllers/graph/weights/weights_choice.h"
 #include "controllers/graph/weights/weights_pod.h"
 #include "kinds/graph/pod_template.h"
+#include "kinds/settings/keys.h"
 #include "kube/encode.h"
 #include "protocol/engines/dynamo_namespace.h"
 
@@ -113,7 +114,7 @@ void complete_pod(json::object& pod_spec, const kinds::Component& component, con
              discovery_of(annotations) != Discovery::kNone) {
     pod_spec["serviceAccountName"] = place.service_account();
   }
-  if (says(annotations, kinds::kAdapterGateAnnotation, "true") && component.model_ref)
+  if (kinds::is_setting_on(annotations, kinds::kAdapterGateAnnotation) && component.model_ref)
     make_array(pod_spec, "readinessGates")
         .push_back(json::object{{"conditionType", kinds::kAdaptersLoadedCondition}});
 }

@@ -22,6 +22,7 @@
 #include "controllers/model/state/trial.h"
 #include "controllers/model/state/worker_view.h"
 #include "kinds/model/dynamo_model.h"
+#include "kinds/settings/keys.h"
 #include "kube/validation.h"
 #include "protocol/worker/adapter_report.h"
 
@@ -117,7 +118,7 @@ struct ModelWorld {
 
   // An adapter that changes no answer of the engine is refused, where the worker has our agent.
   [[nodiscard]] bool wants_proof() const {
-    return model->metadata.annotation("dynamod.dev/probe") == "true";
+    return kinds::is_setting_on(model->metadata.annotations, "dynamod.dev/probe");
   }
 
   [[nodiscard]] bool owns(const std::string& adapter) const {

@@ -138,6 +138,14 @@ EXCUSES = [
         "With Kubernetes discovery, a worker announces each adapter through the API server, so loads fail while that is down.",
         lambda it: it.has(Rule.REQUEST, DYNAMO, Asked.ON_DEMAND, "LoadFailed") and it.is_during(*API_OUTAGES),
     ),
+    Excuse(
+        "reference/dynamo-gateway.md",
+        "A frontend that has not yet seen an announcement then serves that adapter only once its own watch has recovered.",
+        lambda it: (
+            it.has(Rule.REQUEST, DYNAMO, (Asked.ON_DEMAND, Asked.PUBLISHED), "model_not_ready")
+            and it.is_during(*API_OUTAGES)
+        ),
+    ),
     # These apply to a gateway of the previous release, in front of Dynamo.
     Excuse(
         "upgrading.md",
@@ -161,6 +169,11 @@ EXCUSES = [
         ),
     ),
     # These apply without a gateway.
+    Excuse(
+        "reference/agent.md",
+        "It asks the engine every 5 s, so without a gateway, an engine that restarts faster than that can lack them for as long.",
+        lambda it: it.has(Entry.NO_GATEWAY, PLAIN, Asked.ALL, (400, 404)) and it.is_during(Event.KILL_ENGINE, after=5),
+    ),
     Excuse(
         "reference/dynamo-gateway.md",
         "Without a gateway, the base model can still answer in the moment in which you update or delete the adapter itself.",

@@ -10,14 +10,14 @@ dynamod_layer(cli
     ui/view ui/dashboard ui/web
     cli/adapters cli/framework cli/services local/demo local/runtimes local/serve
   SOURCES
-    inject_command.cc manifests_command.cc uninstall_command.cc plugin/ui_command.cc
+    help_groups.cc inject_command.cc manifests_command.cc uninstall_command.cc plugin/ui_command.cc
     machine/apiserver_command.cc machine/apiserver_options.cc machine/demo_command.cc machine/envtest_command.cc
     machine/mock_frontend_command.cc machine/node_command.cc machine/runtime_command.cc machine/status_command.cc
-    machine/log_sources.cc machine/logs_command.cc machine/running_directories.cc machine/up_options.cc
+    machine/log_sources.cc machine/logs_command.cc machine/instance_commands.cc machine/up_steps.cc machine/up_options.cc
     plugin/commands.cc plugin/plugin.cc plugin/session.cc
     plugin/key_commands.cc plugin/rollout_commands.cc
     ask_client.cc plugin/ask_command.cc plugin/cluster_names.cc plugin/session_flags.cc
-    plugin/add_command.cc plugin/overview_commands.cc plugin/quit_key.cc
+    plugin/add_command.cc plugin/apply_command.cc plugin/overview_commands.cc plugin/quit_key.cc
     plugin/diagnosis_commands.cc plugin/source_argument.cc
     serve/adapter_checker.cc serve/base_model.cc serve/running_engine.cc serve/serve_command.cc serve/serve_directory.cc
     serve/between_saves.cc serve/checkpoint_follower.cc serve/serve_guide.cc serve/serve_narrator.cc serve/served_models.cc serve/serve_preparation.cc

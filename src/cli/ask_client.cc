@@ -71,8 +71,9 @@ Async<> print_answer(http::Transport& transport, Clock& clock, ui::ModelRoutes r
 Async<ui::ModelRoutes> routes_in_cluster(plugin::Session& session, std::string model) {
   Result<> opened = co_await session.connect();
   if (!opened) {
-    opened.error().message +=
-        "\n`dynamod serve`, `demo` and `up` print theirs. --url names a server instead";
+    if (opened.error().kind != Error::Kind::kConflict)
+      opened.error().message +=
+          "\nStart `dynamod demo` or `dynamod serve`, or name a server with --url.";
     co_return std::unexpected(opened.error());
   }
   auto routes = co_await ui::find_routes(session.client(), session.ns(), std::move(model));
@@ -105,6 +106,9 @@ Result<> complete_question(ui::Question& question) {
 Async<> ask_and_print(plugin::Session& session, AskRequest request) {
   if (request.url.empty()) {
     CO_TRY(const ui::ModelRoutes routes, co_await routes_in_cluster(session, request.model));
+    if (routes.is_base_instead)
+      plugin::Session::note("The modelType of " + request.model +
+                            " is not lora, so the base model " + routes.model + " answers.");
     co_return co_await print_answer(session.pods(session.ns()), session.clock(), routes, request);
   }
   auto url = parse_url(request.url);

@@ -14,16 +14,18 @@
 #include "cli/framework/command_list.h"
 #include "cli/framework/flags.h"
 #include "cli/framework/help.h"
+#include "cli/help_groups.h"
 #include "cli/inject_command.h"
 #include "cli/machine/apiserver_command.h"
 #include "cli/machine/demo_command.h"
 #include "cli/machine/envtest_command.h"
+#include "cli/machine/instance_commands.h"
 #include "cli/machine/logs_command.h"
 #include "cli/machine/mock_frontend_command.h"
 #include "cli/machine/node_command.h"
 #include "cli/machine/runtime_command.h"
-#include "cli/machine/status_command.h"
 #include "cli/machine/up_options.h"
+#include "cli/machine/up_steps.h"
 #include "cli/manifests_command.h"
 #include "cli/plugin/commands.h"
 #include "cli/plugin/plugin.h"
@@ -32,7 +34,6 @@
 #include "cli/uninstall_command.h"
 #include "install/version.h"
 #include "local/shim/pod_shim.h"
-#include "local/up/up_command.h"
 #include "ui/console.h"
 
 namespace dynamod::cli {
@@ -46,19 +47,18 @@ void add_commands(Commands& commands, const Env& env) {
   commands.add<DemoFlags>("demo", "start here: run a small language model with two adapters",
                           with_env(add_demo_flags), with_env(run_demo));
   commands.add(serve_command(env));
-  Command ask = plugin::top_level_command(plugin::ask_command(), env);
-  // The plugin does not read these: its flags, such as --context, choose the server.
-  for (const std::string flag : {"url", "max-tokens", "temperature", "timeout"})
-    ask.argument("--" + flag).from(environment_name(flag));
-  commands.add(std::move(ask));
-  commands.add(plugin::top_level_command(plugin::ui_command(), env));
+  for (Command& command : plugin::top_level_commands(plugin::all_commands(), env)) {
+    if (command.name == "status") command = machine_status_command(command, env);
+    if (command.name == "ask") {
+      // The plugin does not read these: its flags, such as --context, choose the server.
+      for (const std::string flag : {"url", "max-tokens", "temperature", "timeout"})
+        command.argument("--" + flag).from(environment_name(flag));
+    }
+    commands.add(std::move(command));
+  }
   commands.add<UpOptions>("up", "run a Kubernetes API, a node and the operator on this machine",
-                          with_env(add_up_flags),
-                          [&env](const UpOptions& options) { return run_up(options, env); });
-  commands.add<std::string>("down", "stop `dynamod up`", with_env(add_data_dir_flag),
-                            with_env(run_down));
-  commands.add<std::string>("status", "show what `dynamod up` is running",
-                            with_env(add_data_dir_flag), with_env(run_status));
+                          with_env(add_up_flags), with_env(run_up));
+  commands.add(down_command(env));
   commands.add<LogsFlags>("logs", "show the logs of the engine and the other parts on this machine",
                           add_logs_flags, with_env(run_logs));
   commands.add<RuntimeFlags>("runtime", "manage the engines that `dynamod up` runs",
@@ -151,8 +151,10 @@ int run(int argc, const char* const* argv) {
   Command& kubectl =
       commands.add(plugin::plugin_program("dynamod kubectl", plugin::all_commands(), env));
   kubectl.name = "kubectl";
-  kubectl.help = "add, inspect and roll out models; the same as `kubectl dynamo`";
+  kubectl.help = "run the commands for models as `kubectl dynamo` does";
+  kubectl.is_alias = true;
   add_help_commands(commands, app);
+  group_commands(app);
   if (first == kCompleteCommand)
     return plugin::run_completer(app, {argv + 2, argv + argc}, CompletionFormat::kWords, env);
   if (first == "--version") words = {"version"};

@@ -13,6 +13,7 @@
 
 #include "base/interruptible.h"
 #include "base/task_group.h"
+#include "ui/terminal_text.h"
 
 namespace dynamod::cli {
 
@@ -40,6 +41,10 @@ Result<> write_output(std::string_view text) {
   if (std::fwrite(text.data(), 1, text.size(), stdout) == text.size() && std::fflush(stdout) == 0)
     return {};
   return fail(Error::Kind::kUnavailable, "cannot write to standard output");
+}
+
+void print_warning(std::string_view text) {
+  std::fprintf(stderr, "warning: %s\n", ui::terminal_text(text).c_str());
 }
 
 void print_line(std::string_view line) {

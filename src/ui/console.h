@@ -14,6 +14,8 @@ namespace dynamod::cli {
 [[nodiscard]] Result<> write_output(std::string_view text);
 // For progress and notes, whose loss is no reason to fail.
 void print_line(std::string_view line);
+// Escapes the text, and prints it to standard error.
+void print_warning(std::string_view text);
 
 // All of standard input. Errors: kTooLarge over `size_bytes_max`, kUnavailable.
 [[nodiscard]] Result<std::string> read_standard_input(std::size_t size_bytes_max);

@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "base/document/json_fields.h"
 #include "kinds/gateway_pod.h"
 #include "kinds/group_pod.h"
 #include "kinds/model/assessment.h"
@@ -84,10 +85,9 @@ std::optional<std::uint16_t> plain_engine_port(const kube::Pod& pod) {
 }
 
 // A gateway without --base-model serves all.
-bool is_plain_gateway_for(const kube::Container& container, const std::string& base) {
+bool is_gateway_for(const kube::Container& container, const std::string& base) {
   const std::vector<std::string>& args = container.args;
-  if (args.empty() || args.front() != "gateway" || !flag_value(args, "--tls-cert-file").empty())
-    return false;
+  if (args.empty() || args.front() != "gateway") return false;
   return flag_value(args, "--base-model").empty() ||
          std::ranges::find(args, "--base-model=" + base) != args.end();
 }
@@ -99,8 +99,7 @@ bool is_on_demand(const NamedModel& model) {
 
 std::string hint_for(const NamedModel& model) {
   if (!model.near.empty()) return "Did you mean " + kube::quote(model.near) + "?";
-  if (model.adapter == nullptr)
-    return "`kubectl get dynamomodel -o wide` lists the adapters and their base models";
+  if (model.adapter == nullptr) return "`dynamod list` shows the names that clients can call";
   const kube::Condition* ready = kinds::assess(*model.adapter).ready;
   const std::string state = ready == nullptr ? "has no status yet" : "says: " + ready->message;
   return fmt::format("DynamoModel {} {}", model.adapter->metadata.name, state);
@@ -123,6 +122,40 @@ std::string why_no_peer(const NamedModel& model, const std::vector<kube::Pod>& w
     return "its workers serve only a gateway, and none without TLS is ready; name one with --url";
   if (plain_engine_port(workers.front())) return "no worker has loaded it";
   return "its workers have no frontend; add one to the graph, or name one with --url";
+}
+
+// On one machine, only pods resolve the names of Services.
+Async<std::string> url_of_pod(client::KubeClient& client, kube::Pod pod, Url url) {
+  url.host = pod.status.pod_ip;
+  if (url.host.starts_with("127.")) {
+    const auto extra =
+        split_host_port(flag_value(pod.spec.containers.front().args, "--extra-address"));
+    if (extra) {
+      const auto& [host, port] = *extra;
+      url.host = host.empty() || host == "0.0.0.0" || host == "::" ? "localhost" : host;
+      url.port = port;
+    }
+    co_return url.origin() + "/v1";
+  }
+  const client::RawCall call{"GET", "/api/v1/namespaces/" + pod.metadata.ns + "/services"};
+  const auto answer = co_await client.call(call);
+  const json::object list = answer && answer->is_object() ? answer->get_object() : json::object();
+  const auto is_label = [&pod](const auto& entry) {
+    return entry.value() == json::string(pod.metadata.label(entry.key()));
+  };
+  for (const json::value& service : array_in(list, "items")) {
+    const json::object& spec = object_in(service.as_object(), "spec");
+    const json::object& selector = object_in(spec, "selector");
+    if (selector.empty() || !std::ranges::all_of(selector, is_label)) continue;
+    for (const json::value& port : array_in(spec, "ports")) {
+      if (string_at(port, "targetPort") != "http" &&
+          integer_in(port.as_object(), "targetPort") != url.port)
+        continue;
+      co_return fmt::format("{}://{}.{}.svc:{}/v1", url.scheme, string_at(service, "metadata.name"),
+                            pod.metadata.ns, integer_in(port.as_object(), "port"));
+    }
+  }
+  co_return url.origin() + "/v1";
 }
 
 }  // namespace
@@ -178,7 +211,8 @@ std::optional<ModelRoutes> gateway_routes(const NamedModel& model,
                                           const std::vector<kube::Pod>& gateways) {
   ModelRoutes routes{.model = model.name, .hint = hint_for(model)};
   const auto fits = [&model](const kube::Container& container) {
-    return is_plain_gateway_for(container, model.base);
+    return is_gateway_for(container, model.base) &&
+           flag_value(container.args, "--tls-cert-file").empty();
   };
   for (const kube::Pod& pod : gateways) {
     if (serves(pod) && routes.peers.size() < kPeersMax &&
@@ -193,7 +227,10 @@ Async<ModelRoutes> find_routes(client::KubeClient& client, std::string ns, std::
   auto models = co_await client.list<kinds::DynamoModel>(query);
   if (!models && models.error().kind == Error::Kind::kNotFound) models.emplace();  // no CRD
   if (!models) co_return std::unexpected(models.error());
-  co_return co_await find_pod_routes(client, ns, name_model(word, *models));
+  const NamedModel model = name_model(word, *models);
+  CO_TRY(ModelRoutes routes, co_await find_pod_routes(client, ns, model));
+  routes.is_base_instead = model.adapter == nullptr && model.name != word;
+  co_return routes;
 }
 
 Async<ModelRoutes> find_pod_routes(client::KubeClient& client, std::string ns, NamedModel model) {
@@ -211,6 +248,26 @@ Async<ModelRoutes> find_pod_routes(client::KubeClient& client, std::string ns, N
   if (routes) co_return routes;
   co_return std::unexpected(
       std::move(routes).error().within(fmt::format("model {} in namespace {}", model.name, ns)));
+}
+
+Async<std::string> find_base_url(client::KubeClient& client, std::string ns, std::string base) {
+  const client::ListQuery query{
+      .ns = ns,
+      .label_selector = fmt::format("{}={}", kinds::kComponentTypeLabel, kinds::kGatewayType)};
+  CO_TRY(const auto gateways, co_await client.list<kube::Pod>(query));
+  for (const kube::Pod& pod : gateways) {
+    for (const kube::Container& container : pod.spec.containers) {
+      if (!serves(pod) || !is_gateway_for(container, base)) continue;
+      Url url = peer_of(pod, frontend_port(pod));
+      if (!flag_value(container.args, "--tls-cert-file").empty()) url.scheme = "https";
+      co_return co_await url_of_pod(client, pod, url);
+    }
+  }
+  const NamedModel model{.name = base, .base = base};
+  CO_TRY(const ModelRoutes routes, co_await find_pod_routes(client, ns, model));
+  const kube::ObjectKey key{ns, routes.peers.front().host};
+  CO_TRY(const kube::Pod pod, co_await client.get<kube::Pod>(key));
+  co_return co_await url_of_pod(client, pod, routes.peers.front());
 }
 
 }  // namespace dynamod::ui

@@ -26,8 +26,9 @@ struct NamedModel {
 
 struct ModelRoutes {
   std::string model = {};
-  std::vector<Url> peers = {};  // never empty; the host is a pod's name. To be tried in order
-  std::string hint = {};        // what to add if no peer knows the model
+  std::vector<Url> peers = {};   // never empty; the host is a pod's name. To be tried in order
+  std::string hint = {};         // what to add if no peer knows the model
+  bool is_base_instead = false;  // The user has named an object that is no adapter.
 };
 
 // The ready frontends of the graphs that `workers` (the pods of the base model) belong to, then
@@ -48,5 +49,10 @@ struct ModelRoutes {
 // The same for a model that is known, so only pods are read. `model.adapter` outlives the call.
 [[nodiscard]] Async<ModelRoutes> find_pod_routes(client::KubeClient& client, std::string ns,
                                                  NamedModel model);
+
+// Returns the URL that an OpenAI client needs for a base model and its adapters. In a cluster it
+// names a Service. Fails if no gateway, frontend or engine is ready.
+[[nodiscard]] Async<std::string> find_base_url(client::KubeClient& client, std::string ns,
+                                               std::string base);
 
 }  // namespace dynamod::ui

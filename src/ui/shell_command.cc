@@ -70,7 +70,14 @@ std::string ShellCommands::kubectl(const std::vector<std::string>& words) const 
 }
 
 std::string ShellCommands::plugin(const std::vector<std::string>& words) const {
-  return command_line(plugin_name, words, *this);
+  ShellCommands own = *this;
+  if (data_dir) own.kubeconfig.clear();
+  if (data_dir && !data_dir->empty())
+    own.other_flags.insert(own.other_flags.end(), {"--data-dir", *data_dir});
+  // `dynamod status` knows no cluster.
+  const bool needs_plugin =
+      !data_dir && !plugin_name.contains("kubectl") && !words.empty() && words.front() == "status";
+  return command_line(plugin_name + (needs_plugin ? " kubectl" : ""), words, own);
 }
 
 }  // namespace dynamod::ui

@@ -1,6 +1,7 @@
 // Commands that are printed for the user to paste into a shell.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -21,14 +22,17 @@ namespace dynamod::ui {
 
 // Builds commands that reach the same cluster and namespace as the one that the user typed.
 struct ShellCommands {
-  std::string plugin_name = "kubectl dynamo";  // or "dynamod kubectl"
+  std::string plugin_name = "kubectl dynamo";  // It may also be "dynamod kubectl" or "dynamod".
   // Each is "" if the user's defaults select it.
   std::string ns = {};
   std::string context = {};
   std::string kubeconfig = {};
   std::vector<std::string> other_flags = {};  // such as --as and its value
-  // Set for the user of `dynamod serve`, who may have no kubectl: it replaces such commands.
+  // This replaces kubectl's commands for a user of one machine who may not have it.
   std::string logs_command = {};
+  // If set, dynamod's commands name this instance and not the kubeconfig. With "", they name
+  // neither.
+  std::optional<std::string> data_dir = {};
 
   // The same for an object in another namespace.
   [[nodiscard]] ShellCommands in(std::string other_ns) const;

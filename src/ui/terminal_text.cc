@@ -1,5 +1,8 @@
-// Escapes the C0 and C1 control characters.
+// Escapes the C0 and C1 control characters, and those that reverse the direction of text.
 #include "ui/terminal_text.h"
+
+#include <ranges>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -17,6 +20,8 @@ std::string escape_controls(std::string_view text, std::u32string_view kept) {
     const bool is_control = value < 0x20 || (value >= 0x7f && value < 0xa0);
     if (is_control && !kept.contains(value)) {
       safe += fmt::format("\\x{:02x}", static_cast<unsigned>(value));
+    } else if ((value >= 0x202a && value <= 0x202e) || (value >= 0x2066 && value <= 0x2069)) {
+      safe += fmt::format("\\u{:04x}", static_cast<unsigned>(value));
     } else {
       safe += rest.substr(0, length);
     }
@@ -33,6 +38,18 @@ std::string terminal_text(std::string_view text) {
 
 std::string terminal_line(std::string_view text) {
   return escape_controls(text, U"");
+}
+
+std::string wrapped(const std::string& start, const std::string& text, std::size_t columns) {
+  std::string lines;
+  std::string line = start;
+  for (const auto part : std::views::split(text, ' ')) {
+    const std::string_view word(part.begin(), part.end());
+    if (line.size() > start.size() && line.size() + word.size() >= columns)
+      lines += std::exchange(line, std::string(start.size(), ' ')) + "\n";
+    line.append(line.size() > start.size() ? " " : "").append(word);
+  }
+  return lines + line + "\n";
 }
 
 }  // namespace dynamod::ui

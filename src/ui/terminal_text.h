@@ -12,4 +12,11 @@ namespace dynamod::ui {
 // The same for one line: newlines and tabs are escaped too.
 [[nodiscard]] std::string terminal_line(std::string_view text);
 
+inline constexpr std::size_t kUsualColumns = 80;
+
+// Returns `text` after `start`, broken at spaces. Later lines are indented as far as `start` is
+// long.
+[[nodiscard]] std::string wrapped(const std::string& start, const std::string& text,
+                                  std::size_t columns = kUsualColumns);
+
 }  // namespace dynamod::ui

@@ -182,7 +182,7 @@ MESSAGE_READERS = {
     "kinds/graph/graph_admission.cc": (2, "the path that begins a warning"),
     "kinds/model/canary_validation.cc": (1, "warnings that a canary does not need"),
     "kinds/schema.cc": (2, "the grammar of a rule, for the reference"),
-    "local/up/up_command.cc": (1, "the flag that begins an error"),
+    "local/up/instance.cc": (1, "the flag that begins an error"),
     # Another program's text.
     "adapter/sources/cloud/azure_source.cc": (1, "Azure"),
     "adapter/sources/cloud/cloud_source.cc": (1, "a cloud's store"),
@@ -197,7 +197,7 @@ MESSAGE_READERS = {
     "controllers/model/workers/batch_slots.cc": (1, "a command line"),
     "kube/wire/api_error.cc": (1, "the API server"),
     "protocol/worker/frontend_api.cc": (2, "Dynamo's frontend"),
-    "local/up/apply_manifests.cc": (1, "the API server"),
+    "kube/client/manifest_apply.cc": (1, "the API server"),
     "local/up/control_plane.cc": (1, "the C library"),
     "ui/diagnosis/doctor/webhooks.cc": (1, "the API server"),
     "ui/diagnosis/why/pods.cc": (1, "the kubelet"),

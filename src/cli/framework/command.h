@@ -110,7 +110,9 @@ struct Command {
   std::vector<Command> commands = {};
   std::vector<std::string> examples = {};  // what follows the command's own words
   std::string footer = {};
+  std::string heading = "Commands";  // The help lists it under this.
   bool is_hidden = false;
+  bool is_alias = false;  // The manual does not repeat the commands below it.
   bool ignores_unknown_flags = false;
   // Returns the exit status. A command without it is a group, which prints its help.
   std::function<int(const CommandLine& line)> run = {};

@@ -36,8 +36,11 @@ std::string suggest_command(const Command& parent, std::string_view word) {
 
 // The value of an unknown flag may be a secret.
 std::string unknown_word_problem(const Command& command, const std::string& word) {
+  const bool has_rest =
+      std::ranges::count(command.arguments, Repeats::kAfterDashes, &Argument::repeats) > 0;
   if (word.starts_with('-'))
-    return fmt::format("unknown flag {:?}", word.substr(0, word.find('=')));
+    return fmt::format("unknown flag {:?}{}", word.substr(0, word.find('=')),
+                       has_rest ? ". The engine's flags go after --" : "");
   return command.commands.empty() ? "too many arguments" : unknown_command_text(command, word);
 }
 

@@ -12,12 +12,13 @@
 #include <fmt/ranges.h>
 
 #include "cli/framework/command_line.h"
+#include "ui/terminal_text.h"
 
 namespace dynamod::cli {
 
 namespace {
 
-constexpr std::size_t kHelpColumns = 80;
+using ui::wrapped;
 
 // "--engine vllm|mock", "--port VALUE", "--detach"
 std::string usage_of(const Argument& argument) {
@@ -38,17 +39,11 @@ std::string description_of(const Argument& argument) {
   return fmt::format("{} ({})", argument.help, fmt::join(facts, "; "));
 }
 
-// `text` after `start`, with later lines indented as far.
-std::string wrapped(const std::string& start, const std::string& text) {
-  std::string lines;
-  std::string line = start;
-  for (const auto part : std::views::split(text, ' ')) {
-    const std::string_view word(part.begin(), part.end());
-    if (line.size() > start.size() && line.size() + word.size() >= kHelpColumns)
-      lines += std::exchange(line, std::string(start.size(), ' ')) + "\n";
-    line.append(line.size() > start.size() ? " " : "").append(word);
-  }
-  return lines + line + "\n";
+// A long example continues before its last flag that fits.
+std::string example_text(const std::string& line) {
+  const std::size_t flag = line.rfind(" -", ui::kUsualColumns - 2);
+  if (line.size() <= ui::kUsualColumns || flag == std::string::npos) return line + "\n";
+  return line.substr(0, flag) + " \\\n     " + line.substr(flag) + "\n";
 }
 
 std::string synopsis(const CommandPath& path) {
@@ -68,7 +63,7 @@ void visit_commands(CommandPath path, const std::function<void(const CommandPath
     if (command.is_hidden) continue;
     path.push_back(&command);
     visit(path);
-    visit_commands(path, visit);
+    if (!command.is_alias) visit_commands(path, visit);
     path.pop_back();
   }
 }
@@ -127,20 +122,18 @@ std::string help_text(const CommandPath& path) {
     (argument.is_flag() ? flags : positionals) +=
         "  " + usage_of(argument) + "\n" + wrapped("      ", description_of(argument));
   }
-  std::string commands;
-  for (const Command& child : command.commands) {
-    if (!child.is_hidden) commands += wrapped(fmt::format("  {:<11} ", child.name), child.help);
-  }
-  std::string examples;
-  for (const std::string& example : command.examples)
-    examples += fmt::format("  {} {}\n", path_text(path), example);
   std::string text = wrapped("", command.help) + synopsis(path);
-  for (const auto& [heading, lines] : {std::pair("Arguments", &positionals),
-                                       {"Options", &flags},
-                                       {"Commands", &commands},
-                                       {"Examples", &examples}}) {
-    if (!lines->empty()) text += fmt::format("\n{}:\n{}", heading, *lines);
+  if (!positionals.empty()) text += "\nArguments:\n" + positionals;
+  if (!flags.empty()) text += "\nOptions:\n" + flags;
+  std::string heading;
+  for (const Command& child : command.commands) {
+    if (child.is_hidden) continue;
+    if (std::exchange(heading, child.heading) != child.heading) text += "\n" + heading + ":\n";
+    text += wrapped(fmt::format("  {:<11} ", child.name), child.help);
   }
+  if (!command.examples.empty()) text += "\nExamples:\n";
+  for (const std::string& example : command.examples)
+    text += example_text(fmt::format("  {} {}", path_text(path), example));
   return command.footer.empty() ? text : text + "\n" + wrapped("", command.footer);
 }
 

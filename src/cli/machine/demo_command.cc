@@ -1,4 +1,3 @@
-// Chooses the scenario, and hands over to `dynamod up`.
 #include "cli/machine/demo_command.h"
 
 #include <filesystem>
@@ -9,7 +8,7 @@
 #include "cli/framework/flags.h"
 #include "local/up/demo_guide.h"
 #include "local/up/demo_preparation.h"
-#include "local/up/up_command.h"
+#include "local/up/launch.h"
 #include "ui/console.h"
 
 namespace dynamod::cli {
@@ -18,6 +17,9 @@ namespace {
 
 // Importing vLLM for the first time takes minutes on a small machine.
 constexpr Duration kDemoReadyLimit = std::chrono::minutes(20);
+
+// The frontend and the workers listen on these.
+constexpr std::array<std::uint16_t, 2> kDemoPorts{8000, 9090};
 
 // Each engine has its own directory, because the objects of a run stay for the next one.
 std::string data_dir_for(const DemoFlags& flags, const local::Scenario& scenario, const Env& env) {
@@ -62,6 +64,27 @@ Async<> prepare_demo(DemoPreparation* preparation, const Env* env, DemoFlags* fl
   co_return Result<>();
 }
 
+Async<> demo_steps(local::DemoSetup setup, Instance& instance, InstanceScreen& screen) {
+  auto& guide = instance.own<DemoGuide>(std::move(setup), instance, screen);
+  CO_CHECK(guide.start_store());
+  CO_CHECK(co_await instance.start());
+  CO_CHECK(co_await guide.restore_models());
+  CO_CHECK(co_await screen.apply_and_follow());
+  screen.spawn("report crashes", screen.report_crashes([](const auto& pod, const auto& container) {
+    return fmt::format("{}: container {}", pod, container);
+  }));
+  const WaitEnd end = co_await instance.until_ready(OnCrashLoop::kFail);
+  if (end == WaitEnd::kCrashLoop || (end != WaitEnd::kReady && instance.is_unattended()))
+    co_return co_await screen.explain(end, screen.logs_advice());
+  screen.view().update();
+  screen.view().continue_in_lines();  // A picture would push the answers off the screen.
+  CO_CHECK(co_await screen.show_models());
+  const Result<> answered = co_await guide.show_answers();
+  if (!answered && instance.is_unattended()) co_return answered;
+  if (!answered) screen.say("error: " + answered.error().message + "\n");
+  co_return co_await screen.hand_over(guide.next_steps());
+}
+
 }  // namespace
 
 void add_demo_flags(Command& command, DemoFlags& flags, const Env& env) {
@@ -87,14 +110,14 @@ Result<> run_demo(const DemoFlags& flags, const Env& env) {
   {
     // No thread may be left when --detach forks.
     ProcessDoors doors(LogLevel::kWarning);
+    CHECK_OK(check_pod_ports(doors, kDemoPorts));
     DemoPreparation preparation(doors, env);
     CHECK_OK(run_until_signal(doors, prepare_demo(&preparation, &env, &complete, &setup)));
   }
   print_line(fmt::format("Starting {}.", setup.scenario->label));
   if (setup.scenario->weights == local::Weights::kReal)
     print_line("The workers need a minute or more to start.");
-  DemoGuide guide(std::move(setup));
-  return run_up(std::move(complete.up), env, &guide);
+  return run_instance(std::move(complete.up), env, std::bind_front(demo_steps, std::move(setup)));
 }
 
 }  // namespace dynamod::cli

@@ -14,8 +14,8 @@
 
 #include "cli/framework/flags.h"
 #include "cli/machine/log_sources.h"
-#include "cli/machine/running_directories.h"
 #include "local/node/log_reader.h"
+#include "local/up/directories.h"
 #include "local/up/operator_mirror.h"
 #include "ui/console.h"
 #include "ui/terminal_text.h"
@@ -28,10 +28,15 @@ constexpr std::int64_t kLogTailLinesMax = 1'000'000;
 constexpr Duration kLogPollPeriod = std::chrono::milliseconds(200);
 constexpr const char* kOperatorPart = "operator";
 
-// Of the default directories, one that runs; of several, the one whose log was written last.
+// Reading changes nothing, so of several instances it takes the one whose log was written last.
 std::string latest_directory(const Env& env) {
-  std::vector<std::string> directories = running_directories(env);
-  if (directories.empty()) directories = default_directories(env);
+  ui::Targets targets = find_targets(env);
+  targets.default_directory.clear();
+  std::string chosen = ui::choose_target(targets, ui::Spelling::kMachine).value_or("");
+  if (!chosen.empty()) return chosen;
+  std::vector<std::string> directories =
+      targets.running.empty() ? known_directories(env) : targets.running;
+  if (directories.empty()) return default_data_dir(env);
   return std::ranges::max(directories, {}, [](const std::string& directory) {
     std::error_code error;  // gives the earliest time
     return std::filesystem::last_write_time(log_file(directory), error);

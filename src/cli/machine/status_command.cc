@@ -13,7 +13,6 @@
 #include "base/system/process_doors.h"
 #include "base/system/processes.h"
 #include "base/with_timeout.h"
-#include "cli/machine/running_directories.h"
 #include "http/client/curl_transport.h"
 #include "kinds/graph/graph_deployment.h"
 #include "kinds/model/dynamo_model.h"
@@ -23,9 +22,9 @@
 #include "kube/pod.h"
 #include "local/node/leftover_pods.h"
 #include "local/node/shim_runtime.h"
+#include "local/up/directories.h"
 #include "local/up/operator_mirror.h"
 #include "local/up/running_file.h"
-#include "local/up/up_command.h"
 #include "ui/console.h"
 #include "ui/readiness.h"
 #include "ui/tables.h"
@@ -63,7 +62,8 @@ Async<> print_status(ProcessDoors* doors, const Env* env, std::string data_dir) 
          co_await client::load_kube_config(config_doors, choice));
   const auto transport =
       http::make_curl_transport(doors->executor, *doors->clock, client::curl_options(access));
-  fmt::print("API server: {}\nexport KUBECONFIG={}/kubeconfig\n", access.server.origin(), data_dir);
+  fmt::print("API server: {}\nexport KUBECONFIG={}\n", access.server.origin(),
+             ui::shell_quote(data_dir + "/kubeconfig"));
   for (const kube::ResourceType& type : {kinds::DynamoGraphDeployment::kType, kube::kDeployments,
                                          kube::Pod::kType, kinds::DynamoModel::kType}) {
     CO_TRY(const std::string table,
@@ -73,7 +73,7 @@ Async<> print_status(ProcessDoors* doors, const Env* env, std::string data_dir) 
   co_return co_await print_unready(doors, transport.get(), access);
 }
 
-enum class LeftoverAction : std::uint8_t { kList, kStop };
+enum class LeftoverAction : std::uint8_t { kCount, kList, kStop };
 
 Async<> handle_leftovers(ProcessDoors* doors, std::string data_dir, LeftoverAction action,
                          std::size_t* count) {
@@ -85,6 +85,7 @@ Async<> handle_leftovers(ProcessDoors* doors, std::string data_dir, LeftoverActi
                                         runtime};
   CO_TRY(auto pods, co_await node::find_leftover_pods(services, data_dir + "/node"));
   *count = pods.size();
+  if (action == LeftoverAction::kCount) pods.clear();
   if (!pods.empty()) {
     print_line(action == LeftoverAction::kStop ? "stopping the pods that `dynamod up` left behind:"
                                                : "`dynamod up` has ended and left pods behind:");
@@ -117,11 +118,12 @@ Result<> check_readable(const std::string& data_dir) {
                           data_dir, cause));
 }
 
-// A line for each default directory on which something runs, with `command` for it.
+// A line for each directory on which something runs, with `command` for it.
 std::string running_elsewhere(const Env& env, std::string_view command) {
   std::string text;
-  for (const std::string& directory : running_directories(env))
-    text += fmt::format("\nanother one is running: dynamod {} --data-dir {}", command, directory);
+  for (const std::string& directory : find_targets(env).running)
+    text += fmt::format("\nanother one is running: dynamod {} --data-dir {}", command,
+                        ui::shell_quote(directory));
   return text;
 }
 
@@ -159,6 +161,10 @@ Result<> run_status(const std::string& data_dir, const Env& env) {
   return printed;
 }
 
+bool has_leftover_pods(const std::string& data_dir) {
+  return leftovers(data_dir, LeftoverAction::kCount).value_or(0) > 0;
+}
+
 Result<> stop_leftover_pods(const std::string& data_dir) {
   CHECK_OK(leftovers(data_dir, LeftoverAction::kStop));
   return {};
@@ -173,7 +179,7 @@ Result<> run_down(const std::string& data_dir, const Env& env) {
     fmt::print("nothing runs on {}{}\n", data_dir, running_elsewhere(env, "down"));
     return {};
   }
-  if (is_serve_directory(data_dir)) return write_output("stopped\n");
+  if (is_serve_directory(data_dir)) return write_output("stopped the server in " + data_dir + "\n");
   fmt::print("stopped; its objects stay in {} for the next `{}`\n", data_dir,
              start_command(data_dir));
   return {};

@@ -17,6 +17,7 @@ namespace dynamod::cli {
 [[nodiscard]] Result<> run_down(const std::string& data_dir, const Env& env);
 
 // Only the pods that a killed one left.
+[[nodiscard]] bool has_leftover_pods(const std::string& data_dir);
 [[nodiscard]] Result<> stop_leftover_pods(const std::string& data_dir);
 
 }  // namespace dynamod::cli

@@ -11,19 +11,10 @@ constexpr int kGpusMax = 1024;  // of one machine, and of those that are not the
 
 }  // namespace
 
-std::string default_data_dir(const Env& env) {
-  const std::string state = env.get("XDG_STATE_HOME", env.get("HOME", "/root") + "/.local/state");
-  return state + "/dynamod";
-}
-
-void add_data_dir_flag(Command& command, std::string& data_dir, const Env& env) {
-  data_dir = default_data_dir(env);
-  add_flag(command, "data-dir", data_dir, "directory for objects, pods and the kubeconfig")
-      .show_default("~/.local/state/dynamod");
-}
-
 void add_up_flags(Command& command, UpOptions& options, const Env& env) {
-  add_data_dir_flag(command, options.data_dir, env);
+  options.data_dir = default_data_dir(env);
+  add_flag(command, "data-dir", options.data_dir, "directory for objects, pods and the kubeconfig")
+      .show_default("~/.local/state/dynamod");
   add_option(command, "-f,--filename", options.manifests,
                   "manifests to apply: a file, a directory, a URL, or - for standard input; may be "
                   "repeated");

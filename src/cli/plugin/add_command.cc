@@ -113,8 +113,7 @@ class ModelFollower {
         fmt::format("dynamomodel/{} {}.{}\nThe model stays, and the operator keeps trying.\n"
                     "  to find the cause: {}\n  to remove it:      {}",
                     name_, what, state_.empty() ? "" : " " + state_,
-                    commands.plugin({"why", name_}),
-                    commands.kubectl({"delete", "dynamomodel", name_})));
+                    commands.plugin({"why", name_}), commands.plugin({"delete", name_})));
   }
 
   Session& session_;
@@ -318,6 +317,7 @@ SessionCommand add_command() {
                        "add support ./support", "add qwen3 hf://Qwen/Qwen3-8B --type base",
                        "add acme/support hf://acme/support --placement OnDemand --dry-run -o yaml"},
           .connects = Connects::kItself,
+          .changes = true,
           .run = run_add};
 }
 

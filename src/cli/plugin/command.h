@@ -37,6 +37,7 @@ struct SessionCommand {
   std::vector<std::string> examples = {};  // each starts with `name`
   Scope scope = Scope::kOneNamespace;
   Connects connects = Connects::kBeforeRun;
+  bool changes = false;  // It then says where.
   // Runs before signals are handled, so that they end a blocking read of standard input.
   std::function<Result<>(Arguments& arguments)> read_input = {};
   // An error is printed, unless its message is empty, and the exit status is 1. SIGINT cancels the

@@ -6,8 +6,8 @@ namespace dynamod::plugin {
 std::vector<SessionCommand> all_commands() {
   std::vector<SessionCommand> commands = {
       // Everyday use.
-      add_command(), set_command(), delete_command(), status_command(), top_command(),
-      ask_command(), ui_command(),
+      list_command(), add_command(), apply_command(), set_command(), delete_command(),
+      status_command(), top_command(), ask_command(), ui_command(),
 
       // Diagnosis.
       why_command(), doctor_command(),

@@ -10,9 +10,13 @@ namespace dynamod::plugin {
 // In the order of the help.
 [[nodiscard]] std::vector<SessionCommand> all_commands();
 
-// Everyday use; status and top are in overview_commands.cc.
+// Everyday use; list, status and top are in overview_commands.cc.
 [[nodiscard]] SessionCommand add_command();
+[[nodiscard]] SessionCommand apply_command();
+[[nodiscard]] SessionCommand list_command();
 [[nodiscard]] SessionCommand status_command();
+// Prints only the gateways and what needs attention, as the end of `dynamod status`.
+[[nodiscard]] SessionCommand attention_command();
 [[nodiscard]] SessionCommand top_command();
 [[nodiscard]] SessionCommand ask_command();
 [[nodiscard]] SessionCommand ui_command();

@@ -2,6 +2,7 @@
 #include <memory>
 #include <utility>
 
+#include <boost/algorithm/string/replace.hpp>
 #include <fmt/format.h>
 
 #include "cli/plugin/commands.h"
@@ -12,6 +13,9 @@
 #include "ui/diagnosis/cluster_reader.h"
 #include "ui/diagnosis/doctor/checks.h"
 #include "ui/diagnosis/why/chain.h"
+#include "ui/overview/live_screen.h"
+#include "ui/terminal_text.h"
+#include "ui/up_view.h"
 
 namespace dynamod::plugin {
 
@@ -19,7 +23,15 @@ namespace {
 
 Result<> print_report(const Session& session, const diagnosis::Report& report) {
   if (session.wants_document()) return session.print_document(diagnosis::report_json(report));
-  return Session::print(diagnosis::report_text(report));
+  if (!overview::LiveScreen::is_available(session.env().get("TERM")))
+    return Session::print(diagnosis::report_text(report));
+  std::string text = ui::terminal_text(diagnosis::report_text(report, cli::screen_size().columns));
+  for (const auto& [mark, colour] : {std::pair("ok", 32), {"warning", 33}, {"BROKEN", 31}}) {
+    if (!session.env().get("NO_COLOR").empty()) break;
+    boost::replace_all(text, fmt::format("\n  {} ", mark),
+                       fmt::format("\n  \x1b[{}m{}\x1b[0m ", colour, mark));
+  }
+  return cli::write_output(text);
 }
 
 Result<> exit_status_of(const diagnosis::Report& report) {

@@ -37,6 +37,7 @@ class KeyCommand {
     CO_CHECK(co_await change(edit));
     if (Session::print(key + "\n")) {
       Session::note("The key is shown only this once; only its digest is stored.");
+      co_await warn_of_names(added.models);
       co_return Result<>();
     }
     co_return fail(Error::Kind::kUnavailable,
@@ -93,6 +94,19 @@ class KeyCommand {
                      .publish_from = arguments_.list("--publish-from")};
     if (arguments_.has("--selector")) key.selector = arguments_.text("--selector");
     return key;
+  }
+
+  // A model may not exist yet, so these are only warnings.
+  Task<> warn_of_names(std::vector<std::string> names) {
+    for (const std::string& name : names) {
+      if (name.contains(','))
+        Session::note(fmt::format("Warning: {:?} is one name. For several, repeat --model.", name));
+      if (!session_.is_connected() || name.contains('*')) continue;
+      const auto model = co_await session_.find_model(name);
+      if (model && model->spec.model_name != name)
+        Session::note(fmt::format("Warning: clients call {} {:?}, and --model needs that name.",
+                                  name, model->spec.model_name));
+    }
   }
 
   // A gateway up to release 0.2 would reject the whole file. It also lacks the page of its
@@ -186,6 +200,7 @@ Async<> run_step(std::unique_ptr<KeyCommand> command, Step step) {
 }
 
 SessionCommand key_command(SessionCommand command, Step step) {
+  command.changes = command.name != "key list";
   command.arguments.push_back(
       {.name = "--secret",
        .help = "the Secret with the keys; default: the one that the namespace's gateways use",

@@ -11,7 +11,8 @@ namespace dynamod::plugin {
 [[nodiscard]] inline view::CommandStyle command_style(const Session& session) {
   const ui::ShellCommands commands = session.commands().in("");
   const std::string_view program = "kubectl";
-  return {commands.plugin_name, commands.kubectl({}).substr(program.size()), commands.logs_command};
+  return {commands.plugin_name, commands.kubectl({}).substr(program.size()), commands.logs_command,
+          commands.plugin({}).substr(commands.plugin_name.size())};
 }
 
 [[nodiscard]] inline view::ObserverServices observer_services(Session& session) {

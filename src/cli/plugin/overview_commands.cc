@@ -1,10 +1,11 @@
-// `kubectl dynamo status` and `top`.
+// `list`, `status` and `top`.
 #include <algorithm>
 #include <limits>
 
 #include "cli/plugin/commands.h"
 #include "cli/plugin/observe.h"
 #include "cli/plugin/quit_key.h"
+#include "ui/model_routes.h"
 #include "ui/overview/live_screen.h"
 #include "ui/overview/overview_document.h"
 #include "ui/overview/status_text.h"
@@ -42,6 +43,24 @@ Async<> print_overview(Session& session, Arguments /*arguments*/) {
   CO_CHECK(Session::print(overview::status_text(*view, text_options(session))));
   for (const std::string& notice : view->notices) Session::note("\nNote: " + notice);
   co_return Result<>();
+}
+
+Async<> print_attention(Session& session, Arguments /*arguments*/) {
+  const auto view = co_await start_observer(session, whole_view(session, "")).complete_view();
+  CO_CHECK(check_connection(*view));
+  co_return Session::print(overview::brief_status_text(*view, text_options(session)));
+}
+
+Async<> print_list(Session& session, Arguments /*arguments*/) {
+  const auto view =
+      co_await start_observer(session, whole_view(session, session.scope())).complete_view();
+  CO_CHECK(check_connection(*view));
+  std::vector<std::string> urls;
+  for (const view::Base& base : view->bases) {
+    const auto url = co_await ui::find_base_url(session.client(), base.ns, base.name);
+    urls.push_back(base.workers == 0 ? "" : url.value_or(""));
+  }
+  co_return Session::print(overview::list_text(*view, urls, text_options(session)));
 }
 
 Async<> print_one_sample(Session& session, view::Subscription& views) {
@@ -100,9 +119,20 @@ Async<> run_top(Session& session, Arguments arguments) {
 
 }  // namespace
 
+SessionCommand list_command() {
+  return {.name = "list",
+          .help = "list the names that clients call, with their state and URL",
+          .scope = Scope::kAnyNamespaces,
+          .run = print_list};
+}
+
+SessionCommand attention_command() {
+  return {.name = "status", .run = print_attention};
+}
+
 SessionCommand status_command() {
   return {.name = "status",
-          .help = "show what needs attention, base models, workers, slots and adapters",
+          .help = "show what needs attention, and the workers and models",
           .outputs = {"json", "yaml", "wide"},
           .examples = {"status", "status -A -o wide"},
           .scope = Scope::kAnyNamespaces,
@@ -111,7 +141,7 @@ SessionCommand status_command() {
 
 SessionCommand top_command() {
   return {.name = "top",
-          .help = "show what workers are short of, and live requests by model, version and tenant",
+          .help = "show live requests, and what the workers are short of",
           .arguments = {{.name = "--once",
                          .help = "print one sample, as in a pipe",
                          .type = ValueType::kSwitch}},

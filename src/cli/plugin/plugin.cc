@@ -12,6 +12,7 @@
 #include "cli/plugin/commands.h"
 #include "cli/plugin/session_flags.h"
 #include "install/version.h"
+#include "local/up/directories.h"
 #include "ui/console.h"
 
 namespace dynamod::plugin {
@@ -35,11 +36,12 @@ std::string server_hint(const Session& session, const Error& error) {
                      server.origin());
 }
 
-int run_command(const SessionCommand& command, const cli::CommandLine& line,
-                const std::string& plugin_name, const Env& env) {
+int run_command(const SessionCommand& command, const cli::CommandLine& line, const Env& env) {
   if (const std::string problem = shared_flags_problem(command, line.arguments); !problem.empty())
     return cli::report_usage(line.path, problem);
-  const std::string prefix = line.path.front()->name == plugin_name ? "error: " : "dynamod: ";
+  const std::string& program = line.path.front()->name;
+  const bool is_top_level = program == "dynamod";
+  const std::string prefix = is_top_level ? "dynamod: " : "error: ";
   Arguments arguments = line.arguments;
   if (const Result<> read = command.read_input ? command.read_input(arguments) : Result<>();
       !read) {
@@ -47,7 +49,14 @@ int run_command(const SessionCommand& command, const cli::CommandLine& line,
     return cli::kExitFailed;
   }
   cli::ProcessDoors process(LogLevel::kError);
-  Session session(process, env, session_options(arguments, plugin_name));
+  SessionOptions options =
+      session_options(arguments, is_top_level ? cli::program_word(env) : program);
+  options.is_top_level = is_top_level;
+  // Release 0.3.0 had only `ask` and `ui` at the top level.
+  const std::string& name = command.name;
+  if (is_top_level && name != "ask" && name != "ui") options.spelling = ui::Spelling::kNew;
+  options.names_target = command.changes && (is_top_level || name == "apply");
+  Session session(process, env, std::move(options));
   const Result<> ended = session.run(connect_and_run(session, command, std::move(arguments)));
   if (ended) return 0;
   if (session.usage_was_wrong()) return cli::report_usage(line.path, ended.error().message);
@@ -56,8 +65,7 @@ int run_command(const SessionCommand& command, const cli::CommandLine& line,
   return cli::kExitFailed;
 }
 
-cli::Command declared_command(const SessionCommand& command, const std::string& plugin_name,
-                              const Env& env) {
+cli::Command declared_command(const SessionCommand& command, const Env& env) {
   cli::Command declared{.name = command.name.substr(command.name.find(' ') + 1),
                         .help = command.help,
                         .arguments = command.arguments};
@@ -65,8 +73,8 @@ cli::Command declared_command(const SessionCommand& command, const std::string& 
   for (const std::string& example : command.examples)
     declared.examples.push_back(example.substr(std::min(example.size(), command.name.size() + 1)));
   if (!command.run) return declared;
-  declared.run = [command, plugin_name, &env](const cli::CommandLine& line) {
-    return run_command(command, line, plugin_name, env);
+  declared.run = [command, &env](const cli::CommandLine& line) {
+    return run_command(command, line, env);
   };
   return declared;
 }
@@ -88,26 +96,33 @@ cli::Command plugin_program(std::string name, const std::vector<SessionCommand>&
   program.footer = fmt::format("`{} COMMAND --help` describes a command.", program.name);
   for (const SessionCommand& command : commands) {
     cli::Command& parent = command.name.contains(' ') ? program.commands.back() : program;
-    parent.commands.push_back(declared_command(command, program.name, env));
+    parent.commands.push_back(declared_command(command, env));
     parent.commands.back().footer =
         "-n, --context, --kubeconfig, --server, --token and --as work as in kubectl.";
   }
   return program;
 }
 
-cli::Command top_level_command(const SessionCommand& command, const Env& env) {
-  cli::Command declared = declared_command(command, "dynamod kubectl", env);
-  for (Argument& flag : shared_flags()) {
-    if (flag.help.empty()) continue;
-    const bool is_listed = flag.completes == Completes::kNamespaces || flag.name == "--context" ||
-                           flag.name == "--kubeconfig";
-    if (!is_listed) flag.help.clear();
-    declared.arguments.push_back(std::move(flag));
+std::vector<cli::Command> top_level_commands(const std::vector<SessionCommand>& commands,
+                                             const Env& env) {
+  cli::Command program = plugin_program("dynamod", commands, env);
+  program.argument("--kubeconfig").from("DYNAMOD_KUBECONFIG");
+  program.argument("--context").from("DYNAMOD_CONTEXT");
+  std::erase_if(program.arguments, [](const Argument& flag) { return flag.help.empty(); });
+  for (Argument& flag : program.arguments) {
+    if (flag.variable.empty() && flag.completes != Completes::kNamespaces) flag.help.clear();
   }
-  declared.argument("--kubeconfig").from("DYNAMOD_KUBECONFIG");
-  declared.argument("--context").from("DYNAMOD_CONTEXT");
-  declared.footer = "--server, --token and --as work as in kubectl.";
-  return declared;
+  program.arguments.push_back(
+      {.name = "--data-dir",
+       .help = "directory of a running demo, serve or up; default: the only one",
+       .completes = Completes::kFiles,
+       .is_shared = true,
+       .refused = "--server"});
+  for (cli::Command& command : program.commands) {
+    std::ranges::copy(program.arguments, std::back_inserter(command.arguments));
+    command.footer = "--server, --token and --as work as in kubectl.";
+  }
+  return std::move(program.commands);
 }
 
 int run_plugin(const std::string& name, std::vector<std::string> words, const Env& env) {

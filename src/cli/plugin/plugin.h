@@ -19,8 +19,10 @@ inline constexpr std::string_view kCompleterName = "kubectl_complete-dynamo";
 [[nodiscard]] cli::Command plugin_program(std::string name,
                                           const std::vector<SessionCommand>& commands,
                                           const base::Env& env);
-// One command for the top level of `dynamod`, with the flags that choose the cluster.
-[[nodiscard]] cli::Command top_level_command(const SessionCommand& command, const base::Env& env);
+// Returns the same commands for the top level of `dynamod`, each with the flags that choose its
+// target.
+[[nodiscard]] std::vector<cli::Command> top_level_commands(
+    const std::vector<SessionCommand>& commands, const base::Env& env);
 
 // `words` follow `name`. Returns the exit status.
 [[nodiscard]] int run_plugin(const std::string& name, std::vector<std::string> words,

@@ -103,6 +103,12 @@ class RolloutCommand {
       CO_TRY(wanted.uri, co_await source_uri_of(session_, *wanted.uri));
     }
     CO_TRY(auto spec, rollout::set_model(model_, wanted));
+    if ((wanted.uri || wanted.digest) && spec.canary && spec.canary->weight > 0) {
+      Session::note(
+          fmt::format("Warning: the canary still takes {} % of the requests, which do not get this "
+                      "change.\nTo remove it:\n  {}",
+                      spec.canary->weight, command({"canary", "abort"})));
+    }
     const bool scales_to_zero = spec.placement && spec.placement->kept_copies() == 0 &&
                                 spec.placement->policy == kinds::PlacementPolicy::kReplicas;
     const ProgressOf progress =
@@ -327,6 +333,7 @@ SessionCommand set_command() {
             .minimum = 1}}),
       .examples = {"set support s3://loras/support/v2",
                    "set support --placement OnDemand --replicas 1"},
+      .changes = true,
       .run = running(&RolloutCommand::set)};
 }
 
@@ -334,6 +341,7 @@ SessionCommand delete_command() {
   return {.name = "delete",
           .help = "delete a model, and wait until the workers have unloaded it",
           .arguments = change_arguments({}),
+          .changes = true,
           .run = running(&RolloutCommand::remove)};
 }
 
@@ -356,6 +364,7 @@ std::vector<SessionCommand> rollout_commands() {
                                        .help = "another revision from `rollout history`",
                                        .type = ValueType::kInteger}}),
        .examples = {"rollout undo support", "rollout undo support --to-revision 2"},
+       .changes = true,
        .run = running(&RolloutCommand::undo)},
   };
 }
@@ -377,14 +386,17 @@ std::vector<SessionCommand> canary_commands() {
              .completes = Completes::kSecrets}}),
        .examples = {"canary set support s3://loras/support/v2 --weight 10",
                     "canary set support --weight 50"},
+       .changes = true,
        .run = running(&RolloutCommand::set_canary)},
       {.name = "canary promote",
        .help = "make the canary the stable version",
        .arguments = change_arguments({switch_argument("--force", "even if it is not ready")}),
+       .changes = true,
        .run = running(&RolloutCommand::promote)},
       {.name = "canary abort",
        .help = "remove the canary",
        .arguments = change_arguments({}),
+       .changes = true,
        .run = running(&RolloutCommand::abort)},
   };
 }

@@ -7,11 +7,10 @@
 
 #include <fmt/format.h>
 
-#include "cli/machine/running_directories.h"
 #include "kube/client/curl_options.h"
-#include "kube/client/in_cluster.h"
 #include "kube/client/port_forward.h"
-#include "local/up/up_command.h"
+#include "local/up/directories.h"
+#include "local/up/running_file.h"
 #include "ui/console.h"
 #include "ui/plugin/model_lookup.h"
 #include "ui/terminal_text.h"
@@ -21,11 +20,7 @@ namespace dynamod::plugin {
 namespace {
 
 constexpr std::size_t kConnectThreads = 4;  // each blocks during a TLS handshake
-
-bool has_kubeconfig(const client::KubeConfigChoice& choice, const Env& env, const Files& files) {
-  return !choice.path.empty() || !choice.server.empty() || !env.get("KUBECONFIG").empty() ||
-         files.exists(env.get("HOME") + "/.kube/config") || client::is_in_cluster(env, files);
-}
+constexpr const char* kNoTarget = "nothing runs, and there is no kubeconfig: start `dynamod demo`";
 
 // "" unless the kubeconfig is that of a `dynamod serve`, and the program was not run by kubectl.
 std::string serve_logs_command(const SessionOptions& options, const Env& env) {
@@ -55,17 +50,48 @@ Async<> Session::stop_services() {
   co_return Result<>();
 }
 
-Async<> Session::connect() {
-  if (!has_kubeconfig(options_.cluster, env_, files())) {
-    const std::vector<std::string> running = cli::running_directories(env_);
-    if (!running.empty()) {
-      options_.cluster.path = running.front() + "/kubeconfig";
-      note(fmt::format("Using the kubeconfig of the running dynamod: {}", options_.cluster.path));
-    }
+Result<> Session::choose_instance() {
+  client::KubeConfigChoice& cluster = options_.cluster;
+  std::string& directory = options_.data_dir;
+  const auto is_flag = [this](const std::string& value, const char* variable) {
+    return !value.empty() && value != env_.get(variable);
+  };
+  if (directory.empty()) {
+    const bool has_home = files().exists(env_.get("HOME") + "/.kube/config");
+    if (!cluster.path.empty() || !cluster.server.empty()) return {};
+    if (has_home && (!cluster.context.empty() || !options_.is_top_level)) return {};
+    ui::Targets targets = cli::find_targets(env_);
+    targets.has_kubeconfig_variable = !env_.get("KUBECONFIG").empty();
+    TRY(directory, ui::choose_target(targets, options_.spelling));
+    const bool has_cluster = has_home || targets.has_kubeconfig_variable || targets.is_in_pod;
+    if (directory.empty() && (has_cluster || options_.spelling != ui::Spelling::kNew)) return {};
+    if (directory.empty()) return fail(Error::Kind::kNotFound, kNoTarget);
+    if (!options_.is_top_level || targets.running.size() > 1)
+      note(fmt::format("Using the kubeconfig of the running dynamod: {}/kubeconfig", directory));
+  } else if (is_flag(cluster.path, "DYNAMOD_KUBECONFIG") ||
+             is_flag(cluster.context, "DYNAMOD_CONTEXT")) {
+    return wrong_usage("--data-dir excludes --kubeconfig and --context");
   }
+  if (!cli::find_running(files(), cli::running_file(directory)))
+    return fail(Error::Kind::kNotFound,
+                "nothing runs on " + directory + ": start it, or name another --data-dir");
+  cluster.path = directory + "/kubeconfig";
+  if (cluster.context == env_.get("DYNAMOD_CONTEXT")) cluster.context.clear();
+  if (options_.is_top_level) local_commands_ = cli::commands_for(env_, directory);
+  return {};
+}
+
+Async<> Session::connect() {
+  CO_CHECK(choose_instance());
   const client::KubeClientOptions client_options{.user_agent = "kubectl-dynamo",
                                                  .field_manager = "kubectl-dynamo"};
-  co_return co_await cluster_.open(options_.cluster, client_options, options_.impersonation);
+  CO_CHECK(co_await cluster_.open(options_.cluster, client_options, options_.impersonation));
+  if (std::exchange(options_.names_target, false)) {
+    note(options_.data_dir.empty()
+             ? fmt::format("In namespace {} of the cluster at {}:", ns(), access().server.origin())
+             : fmt::format("On this machine, in {}:", options_.data_dir));
+  }
+  co_return Result<>();
 }
 
 http::Transport& Session::pods(const std::string& ns) {
@@ -111,7 +137,9 @@ ui::ShellCommands Session::commands() const {
           .context = options_.cluster.context,
           .kubeconfig = options_.cluster.path,
           .other_flags = std::move(flags),
-          .logs_command = serve_logs_command(options_, env_)};
+          .logs_command =
+              local_commands_ ? local_commands_->logs_command : serve_logs_command(options_, env_),
+          .data_dir = local_commands_ ? local_commands_->data_dir : std::nullopt};
 }
 
 bool Session::wants_document() const {

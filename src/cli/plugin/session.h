@@ -15,6 +15,7 @@
 #include "kinds/model/dynamo_model.h"
 #include "ui/plugin/output_text.h"
 #include "ui/shell_command.h"
+#include "ui/target_choice.h"
 
 namespace dynamod::plugin {
 
@@ -26,6 +27,10 @@ struct SessionOptions {
   bool all_namespaces = false;
   ui::OutputFormat format = ui::OutputFormat::kText;
   std::string plugin_name = "kubectl dynamo";
+  std::string data_dir = {};  // This names an instance in place of a kubeconfig.
+  ui::Spelling spelling = ui::Spelling::kReleased;
+  bool is_top_level = false;  // It runs as `dynamod COMMAND`.
+  bool names_target = false;
 };
 
 class Session {
@@ -39,8 +44,8 @@ class Session {
   // What run() returns after a signal, instead of the error "interrupted".
   void on_interrupt(Result<> result) { on_interrupt_ = std::move(result); }
 
-  // Reads the kubeconfig and sends no request. Without one, it uses that of the running `dynamod
-  // up` and says so. client(), access(), pods() and find_model() need it.
+  // Reads the kubeconfig and sends no request. Without a flag, ui::choose_target() decides which.
+  // client(), access(), pods() and find_model() need it.
   [[nodiscard]] Async<> connect();
 
   [[nodiscard]] bool is_connected() const { return access().credentials != nullptr; }
@@ -104,6 +109,7 @@ class Session {
 
  private:
   Async<> stop_services();
+  Result<> choose_instance();
 
   cli::ProcessDoors& process_;
   const Env& env_;
@@ -115,6 +121,7 @@ class Session {
   std::vector<std::unique_ptr<http::Transport>> direct_;
   std::vector<std::function<Task<>()>> stops_;
   std::optional<Result<>> on_interrupt_;
+  std::optional<ui::ShellCommands> local_commands_;
   bool usage_was_wrong_ = false;
 };
 

@@ -24,8 +24,8 @@ std::vector<Argument> shared_flags() {
        .completes = Completes::kNamespaces},
       {.name = "--context", .help = "context of the kubeconfig", .completes = Completes::kContexts},
       {.name = "--kubeconfig",
-       .help = "kubeconfig file; default: $KUBECONFIG, ~/.kube/config, then that of a running "
-               "`dynamod up`",
+       .help = "kubeconfig file; default: $KUBECONFIG, ~/.kube/config, then the instance that runs "
+               "on this machine",
        .completes = Completes::kFiles},
       {.name = "-s,--server", .help = "URL of the API server, instead of the kubeconfig's"},
       {.name = "--certificate-authority",
@@ -69,7 +69,8 @@ SessionOptions session_options(const Arguments& arguments, std::string plugin_na
       .impersonation = {arguments.text("--as"), arguments.list("--as-group")},
       .ns = arguments.text("--namespace"),
       .all_namespaces = arguments.is_on("--all-namespaces"),
-      .plugin_name = std::move(plugin_name)};
+      .plugin_name = std::move(plugin_name),
+      .data_dir = arguments.text("--data-dir")};
   const std::string output = arguments.text("--output");
   if (output == "wide") options.format = ui::OutputFormat::kWide;
   if (output == "json") options.format = ui::OutputFormat::kJson;

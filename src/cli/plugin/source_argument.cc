@@ -10,6 +10,12 @@ namespace dynamod::plugin {
 
 Async<std::string> source_uri_of(Session& session, std::string argument) {
   std::string uri = cli::uri_of_argument(argument);
+  // A mistyped URI may hold a secret, and a plain path does not.
+  if (uri == argument && !uri.empty() && uri.find_first_of(":@?") == std::string::npos) {
+    co_return session.wrong_usage(
+        ui::shell_quote(argument) +
+        " does not exist: name an adapter's directory, or a URI such as hf://ORG/NAME");
+  }
   if (uri == argument) co_return uri;
   if (!session.is_connected()) CO_CHECK(co_await session.connect());
   const client::RawCall call{.method = "GET", .target = "/version"};

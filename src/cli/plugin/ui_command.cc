@@ -85,7 +85,7 @@ Result<> start_dashboard(Session& session, std::uint16_t port, std::string api_k
 Async<> serve_dashboard(Session& session, std::uint16_t port, std::string api_key) {
   if (ui::web_assets().empty()) {
     co_return fail(Error::Kind::kUnavailable,
-                   "this program was built with DYNAMOD_DASHBOARD=OFF; `dynamod kubectl status` "
+                   "this program was built with DYNAMOD_DASHBOARD=OFF; `dynamod status` "
                    "shows the same in a terminal");
   }
   CO_CHECK(cli::check_api_key(api_key));

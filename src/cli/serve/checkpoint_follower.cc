@@ -29,9 +29,9 @@ CheckpointFollower::CheckpointFollower(MachineDoors& doors, ServeSetup& setup,
       between_saves_(*doors.clock, *doors.offload, checker_, data_dir),
       search_problems_(setup.refusals.begin(), setup.refusals.end()) {}
 
-Async<> CheckpointFollower::run(OneMachine& machine, UpGuide::Say say) {
+Async<> CheckpointFollower::run(OneMachine& machine, InstanceScreen& screen) {
   client_ = &machine.client();
-  say_ = std::move(say);
+  screen_ = &screen;
   for (;;) {
     const SteadyTime started = doors_.clock->now();
     auto job = [arguments = setup_.arguments] {
@@ -142,7 +142,7 @@ Task<> CheckpointFollower::report_loads() {
 
 // After --detach only the log is left.
 void CheckpointFollower::report(const std::string& line) {
-  say_(ui::terminal_line(line));
+  screen_->say(ui::terminal_line(line));
   doors_.log.info("A watched adapter has changed", {{"result", line}});
 }
 

@@ -9,7 +9,7 @@
 
 #include "cli/serve/between_saves.h"
 #include "cli/serve/serve_preparation.h"
-#include "local/up/up_guide.h"
+#include "local/up/instance_screen.h"
 
 namespace dynamod::cli {
 
@@ -19,7 +19,7 @@ class CheckpointFollower {
   CheckpointFollower(MachineDoors& doors, ServeSetup& setup, const std::string& data_dir);
 
   // Until it is cancelled.
-  [[nodiscard]] Async<> run(OneMachine& machine, UpGuide::Say say);
+  [[nodiscard]] Async<> run(OneMachine& machine, InstanceScreen& screen);
 
   // Required before destruction.
   Task<> stop() { return checker_.stop(); }
@@ -43,7 +43,7 @@ class CheckpointFollower {
   AdapterChecker checker_;
   BetweenSaves between_saves_;
   client::KubeClient* client_ = nullptr;
-  UpGuide::Say say_;
+  InstanceScreen* screen_ = nullptr;
   std::set<std::string> search_problems_;  // those of the last search, which were reported
   // These are by the adapter's name.
   std::map<std::string, Error> suspected_;  // what its last copy between saves failed with

@@ -1,7 +1,6 @@
-// Declares the flags, prepares, and hands over to `dynamod up` or prints the manifests.
+// Declares the flags, prepares, and runs an instance or prints the manifests.
 #include "cli/serve/serve_command.h"
 
-#include <cstdio>
 #include <filesystem>
 #include <utility>
 
@@ -22,7 +21,7 @@
 #include "gateway/tenants/client_keys.h"
 #include "gateway/tenants/keys_file.h"
 #include "http/server/listener.h"
-#include "local/up/up_command.h"
+#include "local/up/launch.h"
 #include "ui/console.h"
 #include "ui/plugin/output_text.h"
 #include "ui/shell_command.h"
@@ -35,10 +34,6 @@ namespace {
 constexpr int kServeWorkersMax = 256;
 constexpr Duration kServeReadyLimit =
     std::chrono::hours(1);  // large models load and compile slowly
-
-void warn(const std::string& text) {
-  std::fprintf(stderr, "warning: %s\n", ui::terminal_line(text).c_str());
-}
 
 void add_serve_flags(Command& command, ServeOptions& options) {
   add_option(command, "BASE", options.base,
@@ -112,6 +107,7 @@ Result<serve::ServePlan> read_options(ServeOptions& options, const Env& env) {
   if (up.data_dir.empty())
     up.data_dir = fmt::format("{}-serve/{}", default_data_dir(env), options.port);
   up.data_dir = serve::parse_adapter_argument(std::filesystem::absolute(up.data_dir), "").path;
+  up.is_emptied = true;
   up.busy_port = BusyPort::kTakeAnother;
   if (!options.api_keys_file.empty())
     plan.api_keys_file = std::filesystem::absolute(options.api_keys_file);
@@ -150,18 +146,10 @@ Result<> check_address(const ProcessDoors& doors, const ServeOptions& options) {
       (port == options.port || !http::make_tcp_listener(doors.executor, options.host, port)))
     return fail(Error::Kind::kUnavailable,
                 fmt::format("port {} is taken: choose another --trainer-port", port));
-  for (const std::uint16_t port : serve::kPodPorts) {
-    // No pod has this address, so only a listener on all addresses is in the way.
-    if (http::make_tcp_listener(doors.executor, "127.255.255.254", port)) continue;
-    return fail(
-        Error::Kind::kUnavailable,
-        fmt::format("another program listens on port {0} of all addresses, which the workers need: "
-                    "stop it, or bind it to 127.0.0.1. `ss -ltnp sport = {0}` names it",
-                    port));
-  }
+  CHECK_OK(check_pod_ports(doors, serve::kPodPorts));
   if (options.api_keys_file.empty() && !is_loopback_host(options.host))
-    warn("every client that reaches " + options.host +
-         " may use the models; --api-keys-file requires a key");
+    print_warning("every client that reaches " + options.host +
+                  " may use the models; --api-keys-file requires a key");
   return {};
 }
 
@@ -183,17 +171,18 @@ Result<> prepare(ServeOptions& options, const Env& env, const std::string& cache
 Result<> print_cluster_manifests(const ServeOptions& options, const ServeSetup& setup) {
   const serve::ServePlan& plan = setup.plan;
   if (!plan.base_path.empty())
-    warn("the workers need a volume with the base model at " + plan.base_path);
+    print_warning("the workers need a volume with the base model at " + plan.base_path);
   if (std::ranges::any_of(setup.models, [](const json::object& model) {
         return text_at(model, "spec.source.uri").starts_with("file://");
       }))
-    warn(
+    print_warning(
         "a cluster's workers cannot read this machine's directories: upload each adapter with "
         "`dynamod push DIRECTORY oci://REGISTRY/NAME`, and name that URI");
   if (!plan.api_keys_file.empty()) {
-    warn("the gateway needs the keys: " +
-         ui::ShellCommands().kubectl({"create", "secret", "generic", serve::api_keys_secret(plan),
-                                      "--from-file=keys=" + plan.api_keys_file}));
+    print_warning(
+        "the gateway needs the keys: " +
+        ui::ShellCommands().kubectl({"create", "secret", "generic", serve::api_keys_secret(plan),
+                                     "--from-file=keys=" + plan.api_keys_file}));
   }
   json::array objects{serve::graph_manifest(plan)};
   objects.insert(objects.end(), setup.models.begin(), setup.models.end());
@@ -232,6 +221,27 @@ Result<> require_engine_key(ServeOptions& options, const Env& env, const std::st
   return {};
 }
 
+Async<> serve_steps(const ServeOptions* options, ServeSetup* setup, Instance& instance,
+                    InstanceScreen& screen) {
+  auto& guide = instance.own<ServeGuide>(*options, *setup, instance, screen);
+  CO_CHECK(co_await instance.start());
+  screen.stop_text = "a second Ctrl-C leaves the engine running";
+  screen.view().show_phase("");
+  screen.say("To follow the logs: " + screen.commands().plugin({"logs", "-f"}));
+  CO_CHECK(co_await guide.declare_models());
+  CO_TRY(const client::AppliedManifest graph,
+         co_await instance.apply(instance.plan.manifests.objects.front()));
+  for (const std::string& warning : graph.warnings) screen.say("warning: " + warning);
+  guide.narrator.follow();
+  const WaitEnd end = co_await instance.until_ready(OnCrashLoop::kFail);
+  if (end != WaitEnd::kReady) co_return co_await guide.narrator.explain(end);
+  const Result<> served = co_await guide.report_serving();
+  screen.view().show_phase("");
+  if (!served && instance.is_unattended()) co_return served;
+  if (!served) screen.say("error: " + served.error().message + "\n");
+  co_return co_await screen.hand_over(guide.next_steps());
+}
+
 Result<> run_serve(ServeOptions& options, const Env& env, ServeSetup setup) {
   if (options.dry_run) return run_dry(options, env, setup);
   UpOptions& up = options.up;
@@ -255,8 +265,7 @@ Result<> run_serve(ServeOptions& options, const Env& env, ServeSetup setup) {
     print_line(fmt::format("Starting vLLM with rank limit {}. It needs a minute or more.",
                            setup.plan.rank_limit));
   }
-  ServeGuide guide(options, std::move(setup));
-  return run_up(up, env, &guide);
+  return run_instance(up, env, std::bind_front(serve_steps, &options, &setup));
 }
 
 }  // namespace

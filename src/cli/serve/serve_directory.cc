@@ -11,7 +11,8 @@
 #include "base/system/folders.h"
 #include "cli/machine/status_command.h"
 #include "local/up/apiserver_folder.h"
-#include "local/up/up_command.h"
+#include "local/up/directories.h"
+#include "ui/shell_command.h"
 
 namespace dynamod::cli {
 
@@ -32,7 +33,7 @@ Result<UniqueFd> claim_serve_directory(const std::string& data_dir) {
     return fail(Error::Kind::kAlreadyExists,
                 fmt::format("another `dynamod serve` is using {0}. Choose another --port, or stop "
                             "it: dynamod down --data-dir {0}",
-                            data_dir));
+                            ui::shell_quote(data_dir)));
   }
   CHECK_OK(check_not_running(data_dir));
   CHECK_OK(stop_leftover_pods(data_dir));

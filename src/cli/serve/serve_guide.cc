@@ -31,59 +31,66 @@ constexpr std::size_t kNamedModelsMax = 16;
 
 }  // namespace
 
-Result<> ServeGuide::start(MachineDoors& doors) {
-  doors_ = &doors;
+ServeGuide::ServeGuide(const ServeOptions& options, ServeSetup& setup, Instance& instance,
+                       InstanceScreen& screen)
+    : narrator(setup.plan, instance, screen),
+      options_(options),
+      setup_(setup),
+      doors_(&instance.doors),
+      machine_(instance.machine),
+      screen_(screen),
+      suggested_(setup.plan.base_name) {
   if (options_.watch)
-    follower_ = std::make_unique<CheckpointFollower>(doors, setup_, options_.up.data_dir);
-  return {};
+    follower_ = std::make_unique<CheckpointFollower>(*doors_, setup_, options_.up.data_dir);
 }
 
 // The gateway starts after this, so it never takes a named adapter for an unknown one.
-Async<> ServeGuide::before_manifests(OneMachine& machine) {
+Async<> ServeGuide::declare_models() {
   for (json::object& model : std::exchange(setup_.models, {})) {
-    if (doors_->stop->received()) break;
     make_object(make_object(model, "metadata"), "annotations")[kinds::kAwaitedAnnotation] = "true";
-    CO_CHECK(co_await apply_checked_model(&machine.client(), doors_->offload.get(),
+    CO_CHECK(co_await apply_checked_model(&machine_.client(), doors_->offload.get(),
                                           setup_.plan.machine->cache_dir, std::move(model)));
   }
   for (const auto& [adapter, error] : setup_.refused)
-    CO_CHECK(co_await record_refusal(&machine.client(), &*setup_.manifests, adapter, error));
+    CO_CHECK(co_await record_refusal(&machine_.client(), &*setup_.manifests, adapter, error));
   co_return Result<>();
 }
 
-Async<> ServeGuide::when_ready(OneMachine& machine, Say say) {
-  CO_CHECK(co_await await_models(machine));
+Async<> ServeGuide::report_serving() {
+  CO_CHECK(co_await await_models());
   CO_CHECK(co_await await_address());
-  narrator_.note_serving();
-  say(fmt::format("\nServing OpenAI's API at {}/v1", origin().origin()));
-  say("  base model: " + ui::terminal_line(setup_.plan.base_name));
+  narrator.note_serving();
+  screen_.say(fmt::format("\nServing OpenAI's API at {}/v1", origin().origin()));
+  screen_.say("  base model: " + ui::terminal_line(setup_.plan.base_name));
   const std::size_t named = std::min(served_.size(), kNamedModelsMax);
   if (!served_.empty()) {
     suggested_ = served_.front();
-    say(ui::terminal_line(fmt::format(
+    screen_.say(ui::terminal_line(fmt::format(
         "  adapters:   {}{}", fmt::join(std::span(served_).first(named), ", "),
         named == served_.size() ? "" : fmt::format(", and {} more", served_.size() - named))));
   }
   for (const std::string& refusal :
        std::span(setup_.refusals).first(std::min(setup_.refusals.size(), kNamedModelsMax)))
-    say("  NOT SERVED: " + ui::terminal_line(refusal));
-  if (options_.watch) say("  New and changed checkpoints are served as they are saved.");
+    screen_.say("  NOT SERVED: " + ui::terminal_line(refusal));
+  if (options_.watch) screen_.say("  New and changed checkpoints are served as they are saved.");
   for (const gateway::PublishSource& source : options_.publish.sources)
-    say(ui::terminal_line("  Trainers may publish from " +
-                          (source.path.empty() ? source.prefix : source.path)));
+    screen_.say(ui::terminal_line("  Trainers may publish from " +
+                                  (source.path.empty() ? source.prefix : source.path)));
   if (const std::uint16_t port = options_.publish.trainer_port; port != 0)
-    say(fmt::format("  They need no key on port {}.", port));
-  say("");
+    screen_.say(fmt::format("  They need no key on port {}.", port));
+  screen_.say(
+      "For kubectl:\n  export KUBECONFIG=" + ui::shell_quote(machine_.plane().kubeconfig()) + "\n");
+  if (follower_) screen_.spawn("follow checkpoints", follower_->run(machine_, screen_));
   co_return Result<>();
 }
 
-Async<> ServeGuide::await_models(OneMachine& machine) {
+Async<> ServeGuide::await_models() {
   Clock& clock = *doors_->clock;
   const client::ListQuery query{.ns = std::string(kDefaultNamespace)};
   const SteadyTime limit = clock.now() + options_.up.ready_timeout;
   for (;;) {
     const SteadyTime started = clock.now();
-    CO_TRY(std::vector<DynamoModel> models, co_await machine.client().list<DynamoModel>(query));
+    CO_TRY(std::vector<DynamoModel> models, co_await machine_.client().list<DynamoModel>(query));
     std::erase_if(models, [](const DynamoModel& model) { return model.spec.suspend; });  // refused
     if (!std::ranges::all_of(models, has_outcome) && started < limit) {
       co_await clock.sleep_for(poll_pause(clock.now() - started));
@@ -126,11 +133,6 @@ Async<> ServeGuide::await_address() {
   }
 }
 
-Async<> ServeGuide::keep_running(OneMachine& machine, Say say) {
-  if (!follower_) co_return Result<>();
-  co_return co_await follower_->run(machine, std::move(say));
-}
-
 Url ServeGuide::origin() const {
   std::string host = options_.host == "0.0.0.0" ? "127.0.0.1" : options_.host;
   if (host == "::") host = "::1";
@@ -138,7 +140,8 @@ Url ServeGuide::origin() const {
 }
 
 std::string ServeGuide::next_steps() const {
-  return fmt::format("  dynamod kubectl status\n  dynamod ui\n  {}\n",
+  const ui::ShellCommands commands = screen_.commands();
+  return fmt::format("  {}\n  {}\n  {}\n", commands.plugin({"list"}), commands.plugin({"ui"}),
                      local::curl_example(origin().origin(), suggested_,
                                          options_.api_keys_file.empty() ? "" : "$API_KEY"));
 }
@@ -147,7 +150,7 @@ Task<> ServeGuide::stop() {
   if (follower_) co_await follower_->stop();
   follower_.reset();
   const serve::ServePlan& plan = setup_.plan;
-  if (doors_ == nullptr || plan.engine_url.empty()) co_return;
+  if (plan.engine_url.empty()) co_return;
   RunningEngine engine(*doors_, doors_->env, parse_engine_url(plan.engine_url).value());
   const Result<> unloaded = co_await engine.unload_from(plan.engine, plan.machine->cache_dir);
   if (!unloaded)

@@ -33,6 +33,36 @@ std::string start_obstacle(const kube::Pod& pod) {
 
 }  // namespace
 
+void ServeNarrator::follow() {
+  screen_.spawn("show phases", show_phases());
+  screen_.spawn("report crashes",
+                screen_.report_crashes([this](const auto& /*pod*/, const auto& container) {
+                  return "The " + part_name(container);
+                }));
+}
+
+// An engine's log changes while no object does.
+Async<> ServeNarrator::show_phases() {
+  for (;;) {
+    const std::uint64_t seen = instance_.watch().version();
+    const Result<std::string> found = co_await phase(instance_.machine);
+    if (found) screen_.view().show_phase(phase_ = *found);
+    co_await instance_.doors.clock->sleep_for(kDrawPeriod);
+    while (instance_.watch().version() == seen && found == "") co_await instance_.changed.wait();
+  }
+}
+
+Async<> ServeNarrator::explain(WaitEnd end) {
+  const std::optional<Crash> crash = co_await screen_.find_crash();
+  if (!crash && end != WaitEnd::kTimeout)
+    co_return co_await screen_.explain(end, screen_.logs_advice());
+  const std::string text =
+      crash ? fmt::format("the {} keeps crashing:\n{}", part_name(crash->container), crash->excerpt)
+            : fmt::format("the start took longer than --ready-timeout, and got this far:\n  {}\n",
+                          phase_);
+  co_return fail(Error::Kind::kInvalid, text + screen_.logs_advice());
+}
+
 Async<std::string> ServeNarrator::phase(OneMachine& machine) {
   const client::ListQuery query{.ns = std::string(kDefaultNamespace),
                                 .label_selector = std::string(kinds::kComponentTypeLabel)};

@@ -143,6 +143,7 @@ Async<> ServePreparation::fit_slots(ServeSetup* setup) {
       .checkpoint_bytes = plan.base_path.empty() ? 0 : checkpoint_bytes(plan.base_path)};
   if (options_.output.empty()) {  // a cluster has other GPUs than this machine
     CO_CHECK(co_await tools_.look_for_gpus());
+    needs.runs_on_cpu = tools_.gpus().visible.empty();
     needs.gpu_bytes = smallest_used_gpu(tools_.gpus().visible, plan.workers * flags.gpus);
     if (options_.dry_run && (!tools_.gpus().visible.empty() || !tools_.gpus().why_none.empty())) {
       const auto runtime = tools_.choose(local::kVllmRuntime, UnusableGpus::kRefuse);

@@ -138,7 +138,7 @@ ApiError models_not_ready(Startup startup) {
   return {.status = 503,
           .code = "models_not_ready",
           .message = startup == Startup::kFailed
-                         ? "An adapter could not be loaded. `dynamod kubectl status` names it."
+                         ? "An adapter could not be loaded. `dynamod status` names it."
                          : "The engine is starting, or loading its adapters. Try again.",
           .retry_after = kRetryAfter};
 }
@@ -160,7 +160,7 @@ ApiError unknown_model(std::string_view name, const std::optional<std::string>& 
 ApiError unusable_model(const Model& model) {
   const std::string see = fmt::format("See `{} {}`.",
                                       model.failure.view() == kinds::Reason::kCheckpointRefused
-                                          ? "dynamod kubectl why"
+                                          ? "dynamod why"
                                           : "kubectl describe dynamomodel",
                                       model.object.view());
   if (model.failure.empty()) {

@@ -15,7 +15,8 @@ namespace dynamod::gateway {
 
 // Upper bounds, in seconds.
 inline constexpr auto kLatencyBuckets = std::to_array<double>(
-    {0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 120, 300});
+    {0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.15, 0.25, 0.35, 0.5, 0.75, 1,
+     1.5,   2,      2.5,   3.5,  5,     7.5,  10,  15,   30,   60,   120, 300});
 
 // Safe to use from any thread.
 struct VersionUsage {

@@ -67,11 +67,12 @@ class SettingsCheck {
     pod.labels.merge(template_labels(component.pod_template));
     const std::string where =
         component.name.empty() ? " of its pods" : " of component " + component.name;
-    if (component.type != kFrontend || component.model_ref)
+    if (component.type.empty() || is_worker_type(component.type) || component.model_ref)
       return add(pod, {KeyPlace::kWorker, KeyPlace::kGraphOrWorker}, where);
-    // A frontend may opt out of what the graph says, and may delay its own stop.
+    // Another component may opt out of what the graph says, and may delay its own stop.
     std::erase_if(pod.annotations, [](const auto& entry) {
-      return entry.second == "false" || entry.first == "dynamod.dev/drain-seconds";
+      return (entry.second == "false" && find_setting_key(entry.first) != nullptr) ||
+             entry.first == "dynamod.dev/drain-seconds";
     });
     add(pod, {}, where);
   }

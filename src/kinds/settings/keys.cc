@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text/ascii.h"
 #include "base/text/duration.h"
 #include "base/text/number.h"
 #include "kube/selector.h"
@@ -19,14 +20,21 @@ const SettingKey& declared_key(std::string_view key) {
   return *known;
 }
 
+// A count may be written as in Python, such as "+2" or "1_000".
+std::optional<std::uint32_t> read_count(std::string_view value) {
+  std::string digits(trimmed(value));
+  std::erase(digits, '_');
+  return parse_number<std::uint32_t>(digits.substr(digits.starts_with('+') ? 1 : 0));
+}
+
 }  // namespace
 
 bool SettingKey::accepts(std::string_view value) const {
   if (type == Type::kSwitch) return value == "true" || value == "false";
   if (type == Type::kInject) return value == "inject" || value == "false";
-  if (type == Type::kDuration) return parse_duration(value).has_value();
+  if (type == Type::kDuration) return parse_duration(std::string(value)).has_value();
   if (type != Type::kCount) return true;
-  const auto count = parse_number<std::uint32_t>(value);
+  const auto count = read_count(value);
   return count && std::cmp_less_equal(*count, maximum);
 }
 
@@ -64,7 +72,7 @@ Result<> check_setting(const kube::Labels& annotations, std::string_view key) {
 std::optional<std::int32_t> setting_count(const kube::Labels& annotations, std::string_view key) {
   const auto found = annotations.find(key);
   if (found == annotations.end() || !declared_key(key).accepts(found->second)) return std::nullopt;
-  return parse_number<std::int32_t>(found->second);
+  return read_count(found->second);
 }
 
 }  // namespace dynamod::kinds

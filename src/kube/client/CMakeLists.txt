@@ -1,6 +1,7 @@
 dynamod_layer(kube/client
   USES base http kube
   SOURCES
+    kind_lookup.cc manifest_apply.cc
     access.cc certificate_files.cc curl_options.cc exec_credentials.cc in_cluster.cc kube_client.cc kube_config.cc
     port_forward.cc rate_limit.cc token_file.cc watch_stream.cc
   TESTS

@@ -23,15 +23,4 @@ std::string curl_example(std::string_view origin, std::string_view model, std::s
                      ui::shell_quote(body));
 }
 
-std::string client_examples(std::string_view origin, std::string_view model) {
-  return fmt::format(
-      "  # Call it as an application does, with curl or after `pip install openai`:\n"
-      "  {3}"
-      "\n  python3 -c 'import openai; "
-      R"(client = openai.OpenAI(api_key="none", base_url="{0}/v1"); )"
-      R"(print(client.chat.completions.create(model="{1}", messages={2}, max_tokens=64))"
-      ".choices[0].message.content)'\n",
-      origin, model, kMessages, curl_example(origin, model, ""));
-}
-
 }  // namespace dynamod::local

@@ -10,7 +10,4 @@ namespace dynamod::local {
 [[nodiscard]] std::string curl_example(std::string_view origin, std::string_view model,
                                        std::string_view key);
 
-// Indented shell commands. `origin` is such as "http://127.0.0.1:8000"; `model` needs no quoting.
-[[nodiscard]] std::string client_examples(std::string_view origin, std::string_view model);
-
 }  // namespace dynamod::local

@@ -46,12 +46,20 @@ void replace_model(json::value& value, std::string_view model) {
   }
 }
 
+void fit_worker(json::object& service, const DemoSetup& setup) {
+  service["replicas"] = setup.workers;
+  // vLLM has one batch slot by default, and only a gateway makes the operator raise that.
+  if (setup.has_gateway || setup.on_demand || !setup.scenario->has_adapters) return;
+  make_array(make_object(make_object(service, "extraPodSpec"), "mainContainer"), "args")
+      .emplace_back("--max-loras=8");
+}
+
 // Graphs list their components as `services` in v1alpha1 and as `components` in v1beta1.
 void fit_to_machine(json::object& spec, const DemoSetup& setup) {
   if (json::value* services = spec.if_contains("services")) {
     for (auto& entry : services->as_object()) {
       json::object& service = entry.value().as_object();
-      if (service.contains("modelRef")) service["replicas"] = setup.workers;
+      if (service.contains("modelRef")) fit_worker(service, setup);
       if (!setup.can_mount) service["sharedMemory"] = json::object{{"disabled", true}};
     }
   }
@@ -69,6 +77,10 @@ json::value fitted_manifest(std::string_view yaml, const DemoSetup& setup) {
   replace_model(object, setup.scenario->base_model);
   if (json::value* spec = object.as_object().if_contains("spec"))
     fit_to_machine(spec->as_object(), setup);
+  if ((setup.has_gateway || setup.on_demand) &&
+      string_at(object, "kind") == "DynamoGraphDeployment")
+    make_object(make_object(object.as_object(), "metadata"), "annotations")["dynamod.dev/gateway"] =
+        "true";
   return object;
 }
 
@@ -77,9 +89,7 @@ std::vector<DemoManifest> on_demand_manifests(const DemoSetup& setup) {
   std::string path = std::string(kQuickStart) + "/my-deployment.yaml";
   if (chosen.engine == "plain-vllm") path = "examples/on-demand/my-fleet.yaml";
   if (chosen.weights == Weights::kNone) path = "examples/mock/my-fleet.yaml";
-  json::value graph = fitted_manifest(bundled_file(path), setup);
-  make_object(make_object(graph.as_object(), "metadata"), "annotations")["dynamod.dev/gateway"] =
-      "true";
+  const json::value graph = fitted_manifest(bundled_file(path), setup);
   return {{path.substr(path.rfind('/') + 1), encode_yaml(graph)},
           {"customers.yaml", on_demand_models(chosen.base_model)}};
 }

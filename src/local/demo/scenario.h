@@ -39,6 +39,7 @@ struct DemoSetup {
   bool on_demand = false;  // a gateway, and the adapters of on_demand.h
   int workers = 2;
   bool can_mount = true;       // whether pods can have volumes
+  bool has_gateway = false;    // It stands in front of Dynamo's frontend.
   std::string directory = {};  // for the demo's generated files
   std::string hub_cache = {};  // holds the base model
   std::string store_url = {};

@@ -23,12 +23,16 @@ DemoSetup setup_of(std::string_view engine) {
           .kubeconfig = "/kubeconfig"};
 }
 
-TEST(DemoManifests, TheMockAppliesTheQuickStartUnchanged) {
-  const auto manifests = demo_manifests(setup_of("mock"));
+TEST(DemoManifests, TheMockAddsOnlyAGatewayToTheQuickStart) {
+  DemoSetup setup = setup_of("mock");
+  setup.has_gateway = true;
+  const auto manifests = demo_manifests(setup);
   ASSERT_EQ(manifests.size(), 3U);
+  EXPECT_THAT(manifests[0].yaml, HasSubstr(R"(dynamod.dev/gateway: "true")"));
   for (const DemoManifest& manifest : std::span(manifests).first(2)) {
-    EXPECT_TRUE(equal_json(*decode_yaml(manifest.yaml),
-                           *decode_yaml(bundled_file("examples/quickstart/" + manifest.name))));
+    EXPECT_TRUE(
+        equal_json(decode_yaml(manifest.yaml)->at("spec"),
+                   decode_yaml(bundled_file("examples/quickstart/" + manifest.name))->at("spec")));
   }
 }
 

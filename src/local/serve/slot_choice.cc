@@ -68,9 +68,11 @@ std::uint32_t fitting_slots(const SlotCost& cost, std::uint64_t usable_bytes) {
       std::min(budget / std::max<std::uint64_t>(cost.batch_slot_bytes, 1), cost.batch_slots));
 }
 
-std::string cost_line(const SlotChoice& choice, std::uint64_t gpu_bytes) {
+std::string cost_line(const SlotChoice& choice, const SlotNeeds& needs) {
+  const std::uint64_t gpu_bytes = needs.gpu_bytes;
   return fmt::format("At rank {}, {}{}. Each loaded adapter takes up to {} of RAM.",
-                     choice.settings.rank, choice.cost.text(),
+                     choice.settings.rank,
+                     needs.runs_on_cpu ? choice.cost.text("of RAM") : choice.cost.text(),
                      gpu_bytes == 0 ? "" : fmt::format(", of {} in all", size_text(gpu_bytes)),
                      size_text(choice.cost.host_slot_bytes));
 }
@@ -117,7 +119,7 @@ SlotChoice choose_slots(const SlotNeeds& needs, const engines::SlotRules& rules)
   }
 
   choice.cost = cost();
-  choice.report.push_back(cost_line(choice, needs.gpu_bytes));
+  choice.report.push_back(cost_line(choice, needs));
   if (!changes.empty()) {
     choice.report.push_back(fmt::format(
         "{} slots of rank {} would take {} from the KV cache, so {}. To choose yourself, write {}, "

@@ -22,6 +22,7 @@ struct SlotNeeds {
   std::set<std::string> targets = {};  // the modules of the adapters that exist
   std::uint64_t checkpoint_bytes = 0;  // the size of the model's weight files; 0 if not known
   std::uint64_t gpu_bytes = 0;         // of the smallest GPU; 0 if not known
+  bool runs_on_cpu = false;
 };
 
 struct SlotChoice {

@@ -6,10 +6,10 @@ dynamod_layer(local/up
     local/manifests local/node local/runtimes local/shim protocol/lora ui
   LIBRARIES ${CMAKE_DL_LIBS}  # dlopen, before glibc 2.34
   SOURCES
-    apiserver_folder.cc apply_manifests.cc background.cc control_plane.cc demo_guide.cc demo_preparation.cc
+    apiserver_folder.cc background.cc control_plane.cc demo_guide.cc demo_preparation.cc
     graph_answers.cc manifest_input.cc node_host.cc one_machine.cc operator_mirror.cc running_file.cc runtime_tools.cc
     device_choice.cc gpus.cc rendered_admission.cc served_kinds.cc
-    up_command.cc settings/pod_network.cc settings/remembered_flags.cc
+    directories.cc instance.cc instance_screen.cc launch.cc settings/pod_network.cc settings/remembered_flags.cc
   TESTS
     apiserver_folder_test.cc device_choice_test.cc gpus_test.cc graph_answers_test.cc running_file_test.cc
     served_kinds_test.cc settings/pod_network_test.cc settings/remembered_flags_test.cc

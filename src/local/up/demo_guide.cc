@@ -6,12 +6,14 @@
 
 #include <fmt/format.h>
 
+#include "base/document/json_fields.h"
 #include "base/text/hash.h"
 #include "install/install_names.h"
 #include "kube/client/curl_options.h"
 #include "kube/client/port_forward.h"
-#include "local/demo/client_examples.h"
+#include "kube/wire/merge_difference.h"
 #include "local/demo/on_demand.h"
+#include "ui/terminal_text.h"
 
 namespace dynamod::cli {
 
@@ -44,8 +46,8 @@ Url demo_store_url(const std::string& data_dir) {
   return {"http", fmt::format("127.250.{}.{}", octet(0), octet(1)), kStorePort, "/"};
 }
 
-Result<> DemoGuide::start(MachineDoors& doors) {
-  doors_ = &doors;
+Result<> DemoGuide::start_store() {
+  const MachineDoors& doors = instance_.doors;
   TRY(const Url url, parse_url(setup_.store_url));
   auto listener = http::make_tcp_listener(doors.executor, url.host, url.port);
   if (!listener) return std::unexpected(std::move(listener).error().within("the demo's S3 store"));
@@ -54,14 +56,36 @@ Result<> DemoGuide::start(MachineDoors& doors) {
   return {};
 }
 
-Async<> DemoGuide::when_ready(OneMachine& machine, Say say) {
-  if (setup_.on_demand) {
-    CO_CHECK(co_await ask_on_demand(machine, say));
-  } else {
-    CO_CHECK(co_await ask_each_model(machine, say));
+Async<> DemoGuide::restore_models() {
+  const kube::ResourceType& type = kinds::DynamoModel::kType;
+  for (const auto& [file, model] : instance_.plan.manifests.objects) {
+    if (text_in(model, "kind") != type.kind || !text_at(model, "metadata.namespace").empty())
+      continue;
+    const kube::ObjectKey key{std::string(kDefaultNamespace),
+                              std::string(text_at(model, "metadata.name"))};
+    const auto stored = co_await machine_.client().get(type, key);
+    if (!stored) continue;
+    const json::object changes =
+        kube::merge_difference(object_in(stored->get_object(), "spec"), object_in(model, "spec"));
+    const json::value patch = json::object{{"spec", changes}};
+    const client::PatchOptions options;
+    if (!changes.empty())
+      CO_CHECK(co_await machine_.client().merge_patch(type, key, patch, options));
   }
-  say(fmt::format("Answered by {}.\n", setup_.scenario->label));
-  CO_TRY(origin_, co_await find_origin(machine));
+  co_return Result<>();
+}
+
+Async<> DemoGuide::show_answers() {
+  if (setup_.on_demand) {
+    CO_CHECK(co_await ask_on_demand());
+  } else {
+    CO_CHECK(co_await ask_each_model());
+  }
+  screen_.say(ui::wrapped("", fmt::format("Answered by {}.", setup_.scenario->label)));
+  const std::string base(setup_.scenario->base_model);
+  CO_TRY(const std::string url,
+         co_await ui::find_base_url(machine_.client(), std::string(kDefaultNamespace), base));
+  screen_.say("Serving OpenAI's API at " + url);
   co_return Result<>();
 }
 
@@ -71,67 +95,55 @@ std::string DemoGuide::suggested_model() const {
                                                    : setup_.scenario->base_model);
 }
 
-Async<std::string> DemoGuide::find_origin(OneMachine& machine) {
-  const std::string ns(kDefaultNamespace);
-  CO_TRY(const ui::ModelRoutes routes,
-         co_await ui::find_routes(machine.client(), ns, suggested_model()));
-  Url peer = routes.peers.front();
-  const kube::ObjectKey key{ns, peer.host};
-  CO_TRY(const kube::Pod pod, co_await machine.client().get<kube::Pod>(key));
-  peer.host = pod.status.pod_ip;
-  co_return peer.origin();
-}
-
-Async<> DemoGuide::ask_each_model(OneMachine& machine, Say say) {
+Async<> DemoGuide::ask_each_model() {
   const local::Scenario& scenario = *setup_.scenario;
   std::set<std::string> answers;
   for (const std::string& model : local::demo_models(scenario)) {
-    CO_TRY(const Reply reply, co_await show_answer(machine, model, say));
+    CO_TRY(const Reply reply, co_await show_answer(model));
     if (scenario.has_adapters && (reply.text.empty() || !answers.insert(reply.text).second))
       co_return not_its_own(model);
   }
   co_return Result<>();
 }
 
-Async<> DemoGuide::ask_on_demand(OneMachine& machine, Say say) {
+Async<> DemoGuide::ask_on_demand() {
   const std::string model = local::on_demand_name(kFirstAsked);
-  say(fmt::format(
+  screen_.say(fmt::format(
       "{} adapters are declared, and none is loaded: TOTAL and READY count only the copies\n"
-      "that are always kept. The first request loads one:\n",
+      "that are always kept. The first request loads one:",
       local::kOnDemandAdapters));
-  CO_CHECK(co_await show_answer(machine, model, say));
-  say("The next request finds it:\n");
-  CO_TRY(const Reply again, co_await show_answer(machine, model, say));
+  CO_CHECK(co_await show_answer(model));
+  screen_.say("The next request finds it:");
+  CO_TRY(const Reply again, co_await show_answer(model));
   if (again.answer.load != "hit") {
     co_return fail(Error::Kind::kInternal,
                    model + " was not found loaded: see `dynamod logs gateway`");
   }
-  say("Another name has other weights:\n");
+  screen_.say("Another name has other weights:");
   const std::string other_model = local::on_demand_name(kSecondAsked);
-  CO_TRY(const Reply other, co_await show_answer(machine, other_model, say));
+  CO_TRY(const Reply other, co_await show_answer(other_model));
   if (other.text.empty() || other.text == again.text) co_return not_its_own(other_model);
   co_return Result<>();
 }
 
-Async<DemoGuide::Reply> DemoGuide::show_answer(OneMachine& machine, std::string model, Say say) {
+Async<DemoGuide::Reply> DemoGuide::show_answer(std::string model) {
   const bool is_tiny = setup_.scenario->weights == local::Weights::kTiny;
   const ui::Question question{.prompt = kDemoQuestion,
                               .max_tokens = is_tiny ? kTinyModelTokens : kDemoTokensMax};
-  say(fmt::format("$ dynamod ask {} '{}'", model, question.prompt));
-  CO_TRY(Reply reply, co_await answer_of(machine, model, question));
+  screen_.say(fmt::format("$ dynamod ask {} '{}'", model, question.prompt));
+  CO_TRY(Reply reply, co_await answer_of(model, question));
   const std::string origin = ui::origin_text(reply.answer);
-  say(reply.text + "\n" + (origin.empty() ? "" : origin + "\n"));
+  screen_.say(setup_.on_demand ? reply.text + "\n" + origin : reply.text);
   co_return reply;
 }
 
-Async<DemoGuide::Reply> DemoGuide::answer_of(OneMachine& machine, std::string model,
-                                             ui::Question question) {
-  Clock& clock = *doors_->clock;
+Async<DemoGuide::Reply> DemoGuide::answer_of(std::string model, ui::Question question) {
+  Clock& clock = *instance_.doors.clock;
   const std::string ns(kDefaultNamespace);
-  const client::ClusterAccess access = machine.plane().access();
-  const auto connector =
-      http::make_curl_connector(doors_->executor, *doors_->offload, client::curl_options(access));
-  client::PortForwardTransport transport(doors_->executor, clock, *connector, access, ns);
+  const client::ClusterAccess access = machine_.plane().access();
+  const auto connector = http::make_curl_connector(
+      instance_.doors.executor, *instance_.doors.offload, client::curl_options(access));
+  client::PortForwardTransport transport(instance_.doors.executor, clock, *connector, access, ns);
   std::string answer;
   const ui::AnswerSink collect = [&answer](const std::string& text) {
     answer += text;
@@ -140,7 +152,7 @@ Async<DemoGuide::Reply> DemoGuide::answer_of(OneMachine& machine, std::string mo
   const SteadyTime limit = clock.now() + kDiscoveryLimit;
   for (;;) {
     answer.clear();
-    const auto routes = co_await ui::find_routes(machine.client(), ns, model);
+    const auto routes = co_await ui::find_routes(machine_.client(), ns, model);
     Result<ui::Answer> asked;
     if (routes) asked = co_await ui::ask(transport, clock, *routes, question, collect);
     if (routes && asked && answer.empty() && !setup_.scenario->has_adapters)
@@ -155,30 +167,10 @@ Async<DemoGuide::Reply> DemoGuide::answer_of(OneMachine& machine, std::string mo
 }
 
 std::string DemoGuide::next_steps() const {
-  const local::Scenario& scenario = *setup_.scenario;
-  const std::string closing = fmt::format(
-      "{}  # See what is happening, in a terminal (also as `kubectl dynamo status`) or a browser:\n"
-      "  dynamod kubectl status\n"
-      "  dynamod ui\n"
-      "  # The manifests are in {}/manifests\n",
-      origin_.empty() ? "" : local::client_examples(origin_, suggested_model()), setup_.directory);
-  if (setup_.on_demand) {
-    return fmt::format(
-        "  dynamod ask {0} 'Who wrote Hamlet?'\n"
-        "  # Keep one copy of it loaded:\n"
-        "  kubectl scale dynamomodel/{0} --replicas=1\n"
-        "  kubectl get dynamomodel/{0} -o wide\n{1}",
-        suggested_model(), closing);
-  }
-  std::string text = fmt::format("  dynamod ask {} 'Who wrote Hamlet?'\n", suggested_model());
-  text += "  kubectl get dynamomodel,pods\n";
-  if (scenario.has_adapters) {
-    text +=
-        "  # Update the adapter, then ask it again:\n"
-        "  kubectl patch dynamomodel my-lora --type merge -p "
-        "'{\"spec\":{\"source\":{\"uri\":\"s3://my-bucket/loras/my-lora-v2\"}}}'\n";
-  }
-  return text + closing;
+  const ui::ShellCommands commands = screen_.commands();
+  return fmt::format("  {}\n  {}\n  {}\n",
+                     commands.plugin({"ask", suggested_model(), "Who wrote Hamlet?"}),
+                     commands.plugin({setup_.on_demand ? "top" : "list"}), commands.plugin({"ui"}));
 }
 
 Task<> DemoGuide::stop() {

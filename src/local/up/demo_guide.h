@@ -1,4 +1,4 @@
-// The part of `dynamod demo` that runs beside `dynamod up`: the S3 store and the questions.
+// The part of `dynamod demo` that runs beside its instance: the S3 store and the questions.
 #pragma once
 
 #include <memory>
@@ -7,7 +7,7 @@
 #include "http/server/server.h"
 #include "local/demo/demo_store.h"
 #include "local/demo/scenario.h"
-#include "local/up/up_guide.h"
+#include "local/up/instance_screen.h"
 #include "ui/ask.h"
 
 namespace dynamod::cli {
@@ -16,16 +16,23 @@ namespace dynamod::cli {
 // demo find the store of the next one.
 [[nodiscard]] Url demo_store_url(const std::string& data_dir);
 
-class DemoGuide final : public UpGuide {
+class DemoGuide {
  public:
-  explicit DemoGuide(local::DemoSetup setup) : setup_(std::move(setup)) {}
+  // The instance and the screen outlive its use.
+  DemoGuide(local::DemoSetup setup, Instance& instance, InstanceScreen& screen)
+      : setup_(std::move(setup)),
+        instance_(instance),
+        machine_(instance.machine),
+        screen_(screen) {}
 
-  Result<> start(MachineDoors& doors) override;
+  [[nodiscard]] Result<> start_store();
+  // Removes what a user has added to the demo's models, such as a pin, which an apply would keep.
+  [[nodiscard]] Async<> restore_models();
   // Fails unless every model answers, each with its own text, and an adapter that was loaded on
   // demand is found by the next request.
-  Async<> when_ready(OneMachine& machine, Say say) override;
-  [[nodiscard]] std::string next_steps() const override;
-  Task<> stop() override;
+  [[nodiscard]] Async<> show_answers();
+  [[nodiscard]] std::string next_steps() const;
+  Task<> stop();
 
  private:
   struct Reply {
@@ -33,18 +40,17 @@ class DemoGuide final : public UpGuide {
     ui::Answer answer;
   };
 
-  Async<> ask_each_model(OneMachine& machine, Say say);
-  Async<> ask_on_demand(OneMachine& machine, Say say);
+  Async<> ask_each_model();
+  Async<> ask_on_demand();
   [[nodiscard]] std::string suggested_model() const;
-  // The origin of a pod that answers for the suggested model.
-  Async<std::string> find_origin(OneMachine& machine);
   // Prints the command and its output.
-  Async<Reply> show_answer(OneMachine& machine, std::string model, Say say);
-  Async<Reply> answer_of(OneMachine& machine, std::string model, ui::Question question);
+  Async<Reply> show_answer(std::string model);
+  Async<Reply> answer_of(std::string model, ui::Question question);
 
   local::DemoSetup setup_;
-  std::string origin_;  // "" until the models have answered
-  MachineDoors* doors_ = nullptr;
+  Instance& instance_;
+  OneMachine& machine_;
+  InstanceScreen& screen_;
   local::DemoStore store_;
   std::unique_ptr<http::Server> server_;
 };

@@ -11,12 +11,16 @@
 #include "local/demo/model_cache.h"
 #include "local/up/apiserver_folder.h"
 #include "local/up/demo_guide.h"
+#include "local/up/launch.h"
 #include "local/up/node_host.h"
 #include "ui/console.h"
 
 namespace dynamod::cli {
 
 namespace {
+
+// These are the ports of a gateway's metrics, and of a worker beside its agent.
+constexpr std::array<std::uint16_t, 2> kDemoGatewayPorts{8080, 9091};
 
 constexpr const char* kTinyModelScript =
     "import pathlib, sys\n"
@@ -70,6 +74,15 @@ Async<local::DemoSetup> DemoPreparation::prepare(const local::Scenario& scenario
     co_return fail(Error::Kind::kUnavailable,
                    "the agent and vLLM share a volume, and this machine allows no user namespaces "
                    "for pods: use --engine vllm, which needs none");
+  }
+  // Behind a gateway, a plain vLLM would no longer serve the adapters' names at its own address.
+  if (!on_demand && scenario.has_adapters && scenario.engine != "plain-vllm") {
+    const Result<> has_ports = check_pod_ports(doors_, kDemoGatewayPorts);
+    setup.has_gateway = setup.can_mount && has_ports;
+    if (!setup.has_gateway)
+      print_line("Running without a gateway: " + (has_ports
+                                                      ? "this machine allows no user namespaces"
+                                                      : has_ports.error().message));
   }
   CO_CHECK(co_await write_files(setup));
   co_return setup;

@@ -34,6 +34,7 @@ struct ApiServerFlags {
   std::string default_namespace = "default";  // of the kubeconfig it writes
   std::vector<std::string> disabled_plugins;  // ServiceAccount is the only one that can be
   LogLevel log_level = LogLevel::kInfo;
+  bool is_emptied = false;  // See UpOptions.
 };
 
 struct UpOptions {
@@ -55,6 +56,8 @@ struct UpOptions {
   LogLevel log_level = LogLevel::kInfo;
   std::set<RememberedFlag> given;  // on the command line or in the environment
   bool forget_flags = false;
+  // Earlier starts have had other databases, whose resource versions clients may still hold.
+  bool is_emptied = false;
 };
 
 }  // namespace dynamod::cli

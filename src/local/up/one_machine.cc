@@ -9,6 +9,7 @@
 #include "install/install_names.h"
 #include "kube/documents.h"
 #include "kube/runtime/leader_election.h"
+#include "local/controllers/caches.h"
 #include "local/up/operator_mirror.h"
 #include "local/up/served_kinds.h"
 
@@ -27,6 +28,7 @@ ApiServerFlags plane_flags(const UpOptions& options) {
   ApiServerFlags flags;
   flags.data_dir = options.data_dir;
   flags.port = options.port;
+  flags.is_emptied = options.is_emptied;
   flags.busy_port = options.busy_port;
   flags.default_namespace = kDefaultNamespace;
   return flags;
@@ -47,6 +49,19 @@ ControlPlaneExtensions extensions(kube::PodStreams& streams,
           .completions = served_completions(),
           .conversions = served_conversions(),
           .streams = &streams};
+}
+
+// Stored pods start before the controllers do, and would otherwise mount the CA of an earlier run.
+Async<> publish_authority(client::KubeClient* client, std::string pem) {
+  using controllers::builtin::ConfigMap;
+  const client::ListQuery query{
+      .field_selector = std::string("metadata.name=") + controllers::builtin::kAuthorityMap};
+  CO_TRY(const auto maps, co_await client->list<ConfigMap>(query));
+  const json::value patch = json::object{{"data", json::object{{"ca.crt", pem}}}};
+  const client::PatchOptions options;
+  for (const ConfigMap& map : maps)
+    CO_CHECK(co_await client->merge_patch(ConfigMap::kType, map.metadata.key(), patch, options));
+  co_return Result<>();
 }
 
 }  // namespace
@@ -75,6 +90,7 @@ Async<> OneMachine::start() {
   transport_ = std::make_unique<http::HandlerTransport>(*doors_.clock, plane_.handler());
   client_ = std::make_unique<client::KubeClient>(*transport_, *doors_.clock, access);
   CO_CHECK(co_await install());
+  CO_CHECK(co_await publish_authority(client_.get(), access.certificate_authority_pem));
 
   const runtime::InformerServices services{doors_.context(), *client_};
   controllers_ = std::make_unique<controllers::builtin::Controllers>(

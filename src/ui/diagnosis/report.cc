@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <span>
+#include <sstream>
 #include <utility>
 
 #include <fmt/format.h>
@@ -18,9 +19,10 @@ namespace {
 
 constexpr std::size_t kListedNamesMax = 5;
 
-std::string remedy_text(const Finding& finding) {
+std::string remedy_text(const Finding& finding, std::size_t columns) {
   const Remedy& remedy = finding.remedy;
-  std::string text = fmt::format("\n{}: {}\n", finding.check, ui::terminal_line(remedy.advice));
+  std::string text =
+      "\n" + ui::wrapped("", finding.check + ": " + ui::terminal_line(remedy.advice), columns);
   if (!remedy.fix.empty()) {
     text += remedy.needs.empty()
                 ? std::string("  Fix:\n")
@@ -111,16 +113,22 @@ std::string_view to_string(Verdict verdict) {
   return "";
 }
 
-std::string report_text(const Report& report) {
+std::string report_text(const Report& report, std::size_t columns) {
   std::vector<ui::TableRow> rows;
   std::string remedies;
   for (const Finding& finding : report.findings) {
     const std::string mark =
         finding.verdict == Verdict::kBroken ? "BROKEN" : lower(to_string(finding.verdict));
-    rows.push_back({"  " + mark, finding.check, finding.message});
-    if (!finding.remedy.advice.empty()) remedies += remedy_text(finding);
+    rows.push_back({"  " + mark, finding.check, ""});
+    if (!finding.remedy.advice.empty()) remedies += remedy_text(finding, columns);
   }
-  return ui::terminal_line(report.subject) + "\n" + ui::aligned_table(std::move(rows)) + remedies;
+  std::string text = ui::terminal_line(report.subject) + "\n";
+  std::istringstream starts(ui::aligned_table(std::move(rows)));
+  for (std::string start; const Finding& finding : report.findings) {
+    std::getline(starts, start);
+    text += ui::wrapped(start, ui::terminal_line(finding.message), columns);
+  }
+  return text + remedies;
 }
 
 json::value report_json(const Report& report) {

@@ -64,7 +64,8 @@ struct Report {
 
 [[nodiscard]] std::string_view to_string(Verdict verdict);
 // One line for each finding, then the remedies. Safe for a terminal.
-[[nodiscard]] std::string report_text(const Report& report);
+// Sentences are wrapped at `columns`, and commands are not.
+[[nodiscard]] std::string report_text(const Report& report, std::size_t columns = SIZE_MAX);
 [[nodiscard]] json::value report_json(const Report& report);
 
 }  // namespace dynamod::diagnosis

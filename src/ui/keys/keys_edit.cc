@@ -79,9 +79,9 @@ std::unexpected<Error> add_by_hand(std::string_view where, const std::string& li
 
 Result<EditedKeys> add_tenant(std::string_view text, KeysFile file, const NewKey& key,
                               const TenantEntry& tenant) {
-  EditedKeys edited{.summary =
-                        fmt::format("Created the tenant {} ({}) with the key {}.", key.tenant,
-                                    settings_text(tenant), gateway::key_id(key.digest))};
+  EditedKeys edited{.summary = fmt::format("Created the tenant {} ({}). Its key has the ID {}.",
+                                           key.tenant, settings_text(tenant),
+                                           gateway::key_id(key.digest))};
   const bool converts = file.form == KeysFile::Form::kLines;
   edited.text = converts ? with_tenant(as_yaml(text, file), key) : with_tenant(text, key);
   if (converts) {
@@ -166,7 +166,7 @@ Result<EditedKeys> add_key(std::string_view text, const NewKey& key) {
   const auto index = static_cast<std::size_t>(tenant - file.tenants.begin());
   EditedKeys edited{
       .text = with_key(text, index, key.digest),
-      .summary = fmt::format("Added the key {} to the tenant {} ({}), which now has {}.",
+      .summary = fmt::format("Added a key with the ID {} to the tenant {} ({}), which now has {}.",
                              gateway::key_id(key.digest), key.tenant, settings_text(*tenant),
                              tenant->keys.size())};
   if (means(edited.text, file)) return edited;

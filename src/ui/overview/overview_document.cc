@@ -145,6 +145,7 @@ json::object document_of(const view::Gateway& gateway) {
   return {{"namespace", gateway.ns},
           {"name", gateway.name},
           {"ready", gateway.is_ready},
+          {"requiresKeys", gateway.requires_keys},
           {"problem", gateway.problem}};
 }
 

@@ -62,7 +62,8 @@ std::string status_table(StatusRow header, std::vector<StatusRow> rows,
   const std::string_view base =
       table.front().at(options.ns.empty() ? 1 : 0) == "BASE MODEL" ? "" : "BASE MODEL";
   std::string text = "\n" + ui::fitted_table(std::move(table), options.columns,
-                                             {base, "PLACEMENT", "ON DEMAND", "NEEDS"});
+                                             {base, "PLACEMENT", "ON DEMAND", "NEEDS", "COPIES",
+                                              "LAST USED", "CANARY"});
   if (shown == rows.size()) return text;
   std::map<std::string_view, std::size_t> counts;
   for (std::size_t i = shown; i < rows.size(); ++i) ++counts[rows[i].status];
@@ -104,7 +105,7 @@ StatusRow gateway_status_row(const view::Gateway& gateway) {
   return {gateway.ns,
           gateway.is_ready ? 1 : 0,
           status,
-          {gateway.name, status},
+          {gateway.name, status, gateway.requires_keys ? "required" : "not required"},
           {or_dash(gateway.problem)}};
 }
 
@@ -113,6 +114,11 @@ std::string canary_cell(const view::Model& model) {
   if (model.canary->is_ready || model.canary->reason.empty())
     return fmt::format("{}%", model.canary->weight);
   return model.canary->reason;
+}
+
+std::string state_cell(const view::Model& model) {
+  const std::string health(to_string(model.health));
+  return model.reason == health ? health : health + ": " + model.reason;
 }
 
 // `now` is absent if no model has a last use, which leaves that column out.
@@ -125,14 +131,13 @@ StatusRow model_status_row(const view::Model& model, std::optional<WallTime> now
   }
   const std::string health(to_string(model.health));
   const int rank = 1 + (2 * std::to_underlying(model.health)) + (model.canary ? 0 : 1);
-  StatusRow row{
-      model.ns,
-      model.symptom && model.symptom->is_severe ? 0 : rank,
-      health,
-      {model.name, model.base, model.reason == health ? health : health + ": " + model.reason,
-       model.is_lora ? std::string(model.policy) : "-",
-       model.is_lora ? std::to_string(holders.size()) : "-", canary_cell(model)},
-      {model.model_name, or_dash(ui::short_digest(model.digest)), or_dash(model.source)}};
+  StatusRow row{model.ns,
+                model.symptom && model.symptom->is_severe ? 0 : rank,
+                health,
+                {model.shown_name(), model.base, state_cell(model),
+                 model.is_lora ? std::string(model.policy) : "-",
+                 model.is_lora ? std::to_string(holders.size()) : "-", canary_cell(model)},
+                {model.name, or_dash(ui::short_digest(model.digest)), or_dash(model.source)}};
   if (now) row.cells.push_back(last_use_cell(model, *now));
   return row;
 }
@@ -145,11 +150,16 @@ std::vector<StatusRow> status_rows(const std::vector<Item>& items, const auto& r
   return rows;
 }
 
+std::string gateway_table(const view::View& view, const TextOptions& options) {
+  return status_table({.cells = {"GATEWAY", "STATUS", "API KEYS"}, .wide_cells = {"PROBLEM"}},
+                      status_rows(view.gateways, gateway_status_row), options);
+}
+
 std::string model_table(const view::View& view, const TextOptions& options) {
   const bool has_uses = std::ranges::any_of(
       view.models, [](const view::Model& model) { return model.watched_since || model.last_used; });
   StatusRow header{.cells = {"MODEL", "BASE MODEL", "STATUS", "PLACEMENT", "COPIES", "CANARY"},
-                   .wide_cells = {"MODEL NAME", "DIGEST", "SOURCE"}};
+                   .wide_cells = {"OBJECT", "DIGEST", "SOURCE"}};
   if (has_uses) header.cells.emplace_back("LAST USED");
   const auto row = [&](const view::Model& model) {
     return model_status_row(model, has_uses ? std::optional(view.time) : std::nullopt);
@@ -217,17 +227,26 @@ std::string attention_text(const view::View& view, const TextOptions& options) {
   const std::size_t limit = options.columns == 0 ? kAttentionShownMax : kAttentionOnScreenMax;
   const std::size_t shown =
       std::min(view.attention.size(), options.wide ? view::kAttentionMax : limit);
+  const std::size_t width = options.columns == 0 ? SIZE_MAX : options.columns;
   std::string text = fmt::format("Needs attention ({}):\n", view.attention_total);
   for (const view::Attention& item : std::span(view.attention).first(shown)) {
-    text += fmt::format("  {}: {} {}{}: {}\n", severity_word(item), subject_word(item),
-                        ui::terminal_line(item.name), options.ns.empty() ? " in " + item.ns : "",
-                        item.summary);
+    const view::Model* model = item.subject == view::Attention::Subject::kModel
+                                   ? view.find_model(item.ns, item.name)
+                                   : nullptr;
+    text += ui::wrapped(
+        "  ",
+        fmt::format("{}: {} {}{}: {}", severity_word(item), subject_word(item),
+                    ui::terminal_line(model == nullptr ? item.name : model->shown_name()),
+                    options.ns != item.ns && !item.ns.empty() ? " in " + item.ns : "",
+                    item.summary),
+        width);
     // The command shows all of it.
     const std::string_view start = options.columns == 0
                                        ? std::string_view(item.message)
-                                       : cut_utf8(item.message, (2 * options.columns) - 8);
+                                       : cut_utf8(item.message, (2 * options.columns) - 24);
     if (!start.empty())
-      text += fmt::format("    {}{}\n", start, start.size() < item.message.size() ? "..." : "");
+      text += ui::wrapped(
+          "    ", std::string(start) + (start.size() < item.message.size() ? "..." : ""), width);
     text += "    run: " + item.command + "\n";
   }
   if (shown < view.attention_total)
@@ -253,8 +272,7 @@ std::string status_text(const view::View& view, const TextOptions& options) {
   text += status_table({.cells = {"WORKER", "BASE MODEL", "STATUS", "SLOTS", "ON DEMAND"},
                         .wide_cells = {"ENGINE", "RESTARTS", "NODE", "PROBLEM"}},
                        status_rows(view.workers, worker_status_row), options);
-  text += status_table({.cells = {"GATEWAY", "STATUS"}, .wide_cells = {"PROBLEM"}},
-                       status_rows(view.gateways, gateway_status_row), options);
+  text += gateway_table(view, options);
   text += weights_tables(view, options);
   text += model_table(view, options) + unused_text(view) + comparison_text(view, options);
   if (view.models.empty()) {
@@ -264,6 +282,34 @@ std::string status_text(const view::View& view, const TextOptions& options) {
   for (const std::string& note : view.graph_notes) text += fmt::format("\n{}\n", note);
   const std::string attention = attention_text(view, options);
   return options.columns == 0 ? attention + text : text.substr(1) + "\n" + attention;
+}
+
+std::string brief_status_text(const view::View& view, const TextOptions& options) {
+  return gateway_table(view, options) + "\n" + attention_text(view, options);
+}
+
+std::string list_text(const view::View& view, const std::vector<std::string>& urls,
+                      const TextOptions& options) {
+  if (view.bases.empty()) return status_text(view, options);
+  std::map<kube::ObjectKey, std::vector<const view::Model*>> adapters;
+  for (const view::Model& model : view.models) {
+    if (model.is_lora) adapters[{model.ns, model.base}].push_back(&model);
+  }
+  std::string text;
+  for (std::size_t i = 0; i < view.bases.size(); ++i) {
+    const view::Base& base = view.bases[i];
+    std::string state = base.symptom ? "Degraded" : "Ready";
+    if (urls[i].empty()) state = "Unreachable";
+    if (base.ready_workers == 0) state = "No worker is ready";
+    std::vector<ui::TableRow> rows{{"NAME", "TYPE", "STATUS"}, {base.name, "base", state}};
+    for (const view::Model* model : adapters[{base.ns, base.name}])
+      rows.push_back({model->model_name, "adapter", state_cell(*model)});
+    text += fmt::format("{}{}URL{}: {}\n", i == 0 ? "" : "\n",
+                        ui::fitted_table(std::move(rows), options.columns, {"TYPE"}),
+                        options.ns.empty() ? " in " + base.ns : "",
+                        urls[i].empty() ? "none was found" : urls[i]);
+  }
+  return view.attention.empty() ? text : text + "\n" + attention_text(view, options);
 }
 
 }  // namespace dynamod::overview

@@ -20,4 +20,12 @@ struct TextOptions {
 // comes last so that it does not scroll away, and tables lose columns instead of wrapping.
 [[nodiscard]] std::string status_text(const view::View& view, const TextOptions& options);
 
+// Returns only the table of gateways, and what needs attention.
+[[nodiscard]] std::string brief_status_text(const view::View& view, const TextOptions& options);
+
+// Lists every name that clients can call. `urls` has one entry for each base model, which is "" if
+// no address is known.
+[[nodiscard]] std::string list_text(const view::View& view, const std::vector<std::string>& urls,
+                                    const TextOptions& options);
+
 }  // namespace dynamod::overview

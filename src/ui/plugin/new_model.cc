@@ -128,15 +128,15 @@ std::string name_taken_text(const NewModel& wanted, const kinds::DynamoModel& ex
   if (lora::redact_uri(source.uri) != source.uri) source.uri = "URI";
   // The old pin would refuse the new content, and must not be dropped unasked.
   if (source.digest.empty() && !spec.source->digest.empty()) source.digest = "DIGEST";
-  std::vector<std::string> canary{"canary", "set", name, source.uri, "--weight", "10"};
-  if (!source.digest.empty()) canary.insert(canary.end(), {"--digest", source.digest});
-  if (source.secret_ref) canary.insert(canary.end(), {"--secret", source.secret_ref->name});
-  json::value patch;
-  patch.emplace_object()["spec"].emplace_object()["source"] = kube::to_json(source);
+  std::vector<std::string> set{"set", name, source.uri};
+  if (!source.digest.empty()) set.insert(set.end(), {"--digest", source.digest});
+  if (source.secret_ref) set.insert(set.end(), {"--secret", source.secret_ref->name});
+  std::vector<std::string> canary = set;
+  canary.insert(canary.begin() + 3, {"--weight", "10"});
+  canary.insert(canary.begin(), "canary");
   return fmt::format(
       "{}. To try the new source on a share of the requests:\n  {}\nTo replace the source:\n  {}",
-      taken, commands.plugin(canary),
-      commands.kubectl({"patch", "dynamomodel", name, "--type=merge", "-p", encode_json(patch)}));
+      taken, commands.plugin(canary), commands.plugin(set));
 }
 
 }  // namespace dynamod::ui

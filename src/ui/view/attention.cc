@@ -14,6 +14,7 @@
 #include "ui/view/graph_items.h"
 #include "ui/view/model_health.h"
 #include "ui/view/pod_start.h"
+#include "ui/view/setting_items.h"
 #include "ui/view/symptom_items.h"
 #include "ui/view/weights_items.h"
 
@@ -49,8 +50,9 @@ Attention base_item(const Base& base, const std::vector<const Model*>& waiting,
                     const CommandStyle& style) {
   const std::string cause =
       base.workers == 0 ? "No worker serves this base model" : "None of its workers is ready";
-  const std::string effect = waiting.size() == 1 ? waiting.front()->name + " is"
-                                                 : fmt::format("{} models are", waiting.size());
+  const std::string effect = waiting.size() == 1
+                                 ? message_text(waiting.front()->shown_name()) + " is"
+                                 : fmt::format("{} models are", waiting.size());
   return {.subject = Subject::kBase,
           .ns = base.ns,
           .name = base.name,
@@ -271,6 +273,8 @@ void add_pods(const View& view, const Observation& observation, const Readings& 
   }
   for (const Worker& worker : view.workers) {
     if (worker.is_terminating || is_reported_with_weights(view, worker)) continue;
+    // A Dynamo worker may be healthy for a moment, before it has registered all its endpoints.
+    if (worker.sickness == "down" && starting.contains({worker.ns, worker.name})) continue;
     if (!worker.sickness.empty()) {
       items.push_back(
           sick_item(view, worker, reading_of(readings, {worker.ns, worker.name}), style));
@@ -330,6 +334,7 @@ std::vector<Attention> attention_of(const View& view, const Observation& observa
   for (Attention& item : items) {
     if (!logs_command.empty() && item.command.starts_with("kubectl ")) item.command = logs_command;
   }
+  add_ignored_settings(view, observation, items);
   const auto traffic = traffic_by_model(view.traffic);
   std::map<NameInNamespace, double> rates;  // by the object's name
   for (const Model& model : view.models) {

@@ -43,7 +43,8 @@ struct BaseSums {
 
 struct Sums {
   std::map<Name, BaseSums> bases;
-  std::map<Name, ModelActivity> models;  // by the clients' name; without their own `name`
+  // These are by the clients' name, and then by the base model, which is "" if it is not known.
+  std::map<Name, std::map<std::string_view, ModelActivity>> models;
   std::map<Name, telemetry::TenantActivity> tenants;
   std::set<std::string_view> half_watched;  // namespaces with a gateway that gives no report
 };
@@ -58,6 +59,16 @@ void add_model(const ModelActivity& model, ModelActivity& sum) {
   sum.comparison->canary += model.comparison->canary;
 }
 
+ModelActivity activity_of(const Sums& sums, const Name& name, std::string_view base) {
+  ModelActivity sum;
+  const auto found = sums.models.find(name);
+  if (found == sums.models.end()) return sum;
+  for (const auto& [its_base, activity] : found->second) {
+    if (its_base.empty() || its_base == base) add_model(activity, sum);
+  }
+  return sum;
+}
+
 // A replica that has started later may have replaced one, whose knowledge is lost.
 void add_report(const telemetry::Activity& activity, Gateway& gateway, Sums& sums) {
   std::uint64_t named = 0;
@@ -65,13 +76,13 @@ void add_report(const telemetry::Activity& activity, Gateway& gateway, Sums& sum
     BaseSums& sum = sums.bases[{gateway.ns, base.name}];
     sum.watched_since = std::max(sum.watched_since.value_or(activity.since), activity.since);
     for (const ModelActivity& model : base.models) {
-      add_model(model, sums.models[{gateway.ns, model.name}]);
+      add_model(model, sums.models[{gateway.ns, model.name}][base.name]);
       sum.recent += model.recent;
       named += model.recent.total();
     }
   }
   for (const ModelActivity& model : activity.unknown)
-    add_model(model, sums.models[{gateway.ns, model.name}]);
+    add_model(model, sums.models[{gateway.ns, model.name}][""]);
   for (const telemetry::TenantActivity& tenant : activity.tenants) {
     telemetry::TenantActivity& sum = sums.tenants[{gateway.ns, tenant.name}];
     sum.recent += tenant.recent;
@@ -79,6 +90,11 @@ void add_report(const telemetry::Activity& activity, Gateway& gateway, Sums& sum
   }
   gateway.unnamed_errors = activity.unnamed.troubled() + activity.unnamed.rejected();
   gateway.symptom = find_unnamed_symptom(activity.unnamed, named);
+  if (!gateway.symptom || activity.unknown.empty()) return;
+  const auto& most = *std::ranges::max_element(
+      activity.unknown, {}, [](const ModelActivity& one) { return one.recent.total(); });
+  gateway.symptom->summary +=
+      fmt::format(" The most frequent unknown name is {:?}.", message_text(most.name));
 }
 
 RecentRequests recent_of(const ModelTraffic& traffic) {
@@ -110,7 +126,7 @@ void add_gateways(const Readings& readings, View& view, Sums& sums) {
   if (!view.traffic) return;
   for (const ModelTraffic& model : view.traffic->models) {
     if (!reporting.contains(model.ns))
-      sums.models[{model.ns, model.model_name}].recent = recent_of(model);
+      sums.models[{model.ns, model.model_name}][""].recent = recent_of(model);
   }
 }
 
@@ -140,9 +156,8 @@ void add_worker(const Worker& worker, const Reading& reading, BaseSums& sums) {
 
 void describe_use(const Sums& sums, const BaseSums& base, Model& model) {
   if (!sums.half_watched.contains(model.ns)) model.watched_since = base.watched_since;
-  const auto found = sums.models.find({model.ns, model.is_lora ? model.model_name : model.base});
-  if (found == sums.models.end()) return;
-  const ModelActivity& activity = found->second;
+  const ModelActivity activity =
+      activity_of(sums, {model.ns, model.is_lora ? model.model_name : model.base}, model.base);
   // An earlier use was that of a deleted model with the same name.
   if (activity.last_used > WallTime() && activity.last_used >= model.created.value_or(WallTime()))
     model.last_used = activity.last_used;
@@ -177,8 +192,8 @@ void add_activity(const Readings& readings, View& view) {
   for (Base& base : view.bases) {
     const BaseSums& sum = sums.bases[{base.ns, base.name}];
     if (sum.watched_since) base.load = load_of(sum.recent, sum.workers);
-    if (const auto own = sums.models.find({base.ns, base.name}); own != sums.models.end())
-      base.symptom = find_symptom(own->second.recent, sum.engines(sum.sick.size(), base.workers));
+    base.symptom = find_symptom(activity_of(sums, {base.ns, base.name}, base.name).recent,
+                                sum.engines(sum.sick.size(), base.workers));
   }
 }
 

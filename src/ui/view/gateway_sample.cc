@@ -22,7 +22,7 @@ using Version = Series::Version;
 using Values = std::map<Series, double>;
 
 constexpr std::size_t kReportedModelsMax = 100;  // by a gateway, apart from those with a canary
-constexpr std::size_t kSeriesMax = 20'000;       // a gateway has less than half of this
+constexpr std::size_t kSeriesMax = 20'000;       // a gateway has at most two thirds of this
 constexpr std::size_t kTenantsMax = 100'000;     // 12 MB in each sample
 constexpr double kCountMax = 1e18;               // so that sums and rates stay finite
 constexpr std::string_view kBucketSuffix = "_bucket";

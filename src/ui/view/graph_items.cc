@@ -10,7 +10,6 @@
 #include "kinds/names.h"
 #include "kinds/worker/dynamo_pod.h"
 #include "kinds/worker/worker_port.h"
-#include "protocol/lora/log_excerpt.h"
 #include "protocol/weights/pod_contract.h"
 #include "ui/view/pod_start.h"
 #include "ui/view/symptom_items.h"
@@ -98,18 +97,6 @@ void add_served_models(const View& view, const Observation& observation, PartsBy
       parts->models.push_back({row, is_due ? model->status.accepted->model_name : ""});
     }
   }
-}
-
-std::string error_of_pod(const kube::Pod& pod) {
-  for (const kube::ContainerStatus& container : pod.status.container_statuses) {
-    const auto& ended =
-        container.state.terminated ? container.state.terminated : container.last_state.terminated;
-    if (container.ready || !ended) continue;
-    return fmt::format("Container {} ended with exit code {}{}{}", container.name,
-                       ended->exit_code.value_or(0), ended->message.empty() ? "" : ": ",
-                       lora::log_excerpt(ended->message));
-  }
-  return kube::unready_text(pod);
 }
 
 // The pod's own item has the cause.

@@ -17,6 +17,7 @@
 #include "ui/view/graph_items.h"
 #include "ui/view/model_health.h"
 #include "ui/view/model_row.h"
+#include "ui/view/pod_start.h"
 
 namespace dynamod::view {
 
@@ -26,7 +27,8 @@ namespace {
 constexpr Duration kUnseenChangeLimit = std::chrono::seconds(10);
 
 std::string problem_of(const kube::Pod& pod, const Reading& reading) {
-  const std::string unready = kube::unready_text(pod);
+  const std::string unready =
+      kube::is_ready(pod) || kube::terminating(pod) ? kube::unready_text(pod) : error_of_pod(pod);
   return unready.empty() ? reading.problem : message_text(unready);
 }
 
@@ -285,6 +287,18 @@ std::vector<std::string> notices_of(const Observation& observation, const Readin
 
 }  // namespace
 
+bool has_api_keys(const kube::Pod& gateway) {
+  const auto is_flag = [](const std::string& word) { return word.starts_with("--api-keys-file"); };
+  const auto is_variable = [](const kube::EnvVar& each) {
+    return each.name == "DYNAMOD_API_KEYS_FILE";
+  };
+  return std::ranges::any_of(gateway.spec.containers, [&](const kube::Container& container) {
+    return std::ranges::any_of(container.args, is_flag) ||
+           std::ranges::any_of(container.command, is_flag) ||
+           std::ranges::any_of(container.env, is_variable);
+  });
+}
+
 const Reading& reading_of(const Readings& readings, const kube::ObjectKey& pod) {
   static const Reading kNone;
   const auto found = readings.find(pod);
@@ -307,7 +321,8 @@ View build_view(const Observation& observation, const Readings& readings) {
                              .name = pod->metadata.name,
                              .is_ready = kube::is_ready(*pod),
                              .problem = problem_of(*pod, reading),
-                             .is_forbidden = reading.state == Reading::State::kForbidden});
+                             .is_forbidden = reading.state == Reading::State::kForbidden,
+                             .requires_keys = has_api_keys(*pod)});
   }
   for (const Gateway& gateway : view.gateways) {
     const Reading& reading = reading_of(readings, {gateway.ns, gateway.name});

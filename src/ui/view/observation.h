@@ -43,6 +43,8 @@ using Readings = std::map<kube::ObjectKey, Reading>;
 using Graphs = std::vector<std::shared_ptr<const kinds::DynamoGraphDeployment>>;
 using Pods = std::vector<std::shared_ptr<const kube::Pod>>;
 
+[[nodiscard]] bool has_api_keys(const kube::Pod& gateway);
+
 // An empty one for a pod that is not asked.
 [[nodiscard]] const Reading& reading_of(const Readings& readings, const kube::ObjectKey& pod);
 

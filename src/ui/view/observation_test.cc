@@ -408,6 +408,9 @@ TEST_F(BuildView, APodThatStartsBesideAReadyOneNeedsNoAttentionUnlessItIsInTroub
               pod.metadata.labels.emplace(kinds::kComponentTypeLabel, "prefill");
             }),
             1);
+  readings[{"ns", "new"}].engine = {.is_down = true};
+  EXPECT_EQ(items_with([](Pod&) {}), 0);
+  EXPECT_EQ(items_with([](Pod& pod) { pod.status.container_statuses[0].restart_count = 1; }), 1);
 }
 
 TEST_F(BuildView, HoldsTenThousandModelsOnTwoHundredWorkers) {

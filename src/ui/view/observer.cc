@@ -78,18 +78,6 @@ std::optional<PollTarget> target_of(const kube::Pod& pod, PollTarget::Kind kind)
   return PollTarget{kind, port, pod.metadata.uid, kube::is_ready(pod)};
 }
 
-bool has_api_keys(const kube::Pod& gateway) {
-  const auto is_flag = [](const std::string& word) { return word.starts_with("--api-keys-file"); };
-  const auto is_variable = [](const kube::EnvVar& each) {
-    return each.name == "DYNAMOD_API_KEYS_FILE";
-  };
-  return std::ranges::any_of(gateway.spec.containers, [&](const kube::Container& container) {
-    return std::ranges::any_of(container.args, is_flag) ||
-           std::ranges::any_of(container.command, is_flag) ||
-           std::ranges::any_of(container.env, is_variable);
-  });
-}
-
 client::ListQuery model_query(const ObserverOptions& options) {
   return {
       .ns = options.ns,

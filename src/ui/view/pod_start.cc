@@ -2,6 +2,10 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
+#include "protocol/lora/log_excerpt.h"
+
 namespace dynamod::view {
 
 namespace {
@@ -32,6 +36,21 @@ bool is_starting_normally(const kube::Pod& pod, WallTime now) {
   return !has_been_ready(pod) &&
          std::ranges::none_of(pod.status.init_container_statuses, has_had_trouble) &&
          std::ranges::none_of(pod.status.container_statuses, has_had_trouble);
+}
+
+std::string error_of_pod(const kube::Pod& pod) {
+  std::vector<kube::ContainerStatus> containers = pod.status.init_container_statuses;
+  std::ranges::copy(pod.status.container_statuses, std::back_inserter(containers));
+  for (const kube::ContainerStatus& container : containers) {
+    const auto& ended =
+        container.state.terminated ? container.state.terminated : container.last_state.terminated;
+    if (container.ready || !ended) continue;
+    return fmt::format("Container {} ended with exit code {}{}{}{}", container.name,
+                       ended->exit_code.value_or(0),
+                       ended->reason == "OOMKilled" ? " (OOMKilled)" : "",
+                       ended->message.empty() ? "" : ": ", lora::log_excerpt(ended->message));
+  }
+  return kube::unready_text(pod);
 }
 
 }  // namespace dynamod::view

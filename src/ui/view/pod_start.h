@@ -13,4 +13,8 @@ inline constexpr Duration kUsualStartMax = std::chrono::minutes(5);
 // Whether the pod is new, has never been ready, and has had no failure.
 [[nodiscard]] bool is_starting_normally(const kube::Pod& pod, WallTime now);
 
+// Says why a pod is not ready. For a crash, Kubernetes' own text has only the length of the
+// back-off.
+[[nodiscard]] std::string error_of_pod(const kube::Pod& pod);
+
 }  // namespace dynamod::view

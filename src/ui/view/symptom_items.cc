@@ -8,6 +8,8 @@
 
 #include <fmt/format.h>
 
+#include "ui/view/model_health.h"
+
 namespace dynamod::view {
 
 namespace {
@@ -27,7 +29,7 @@ Attention symptom_item(const Symptom& symptom, Attention::Subject subject, const
 }
 
 std::string top_command(const std::string& ns, const CommandStyle& style) {
-  return fmt::format("{} top -n {}{}", style.plugin_name, ns, style.cluster_flags);
+  return fmt::format("{} top -n {}{}", style.plugin_name, ns, style.plugin_flags);
 }
 
 // `model` is null for the base model's own requests.
@@ -61,7 +63,8 @@ void add_base_items(const Base& base, std::vector<const Model*> models, const Co
     item.name = base.name;
     item.summary = fmt::format("Clients fail, give up or wait for {} of its adapters: {}.",
                                models.size(), names_text(models));
-    item.message = fmt::format("{}: {} {}", model->name, model->symptom->summary, item.message);
+    item.message = fmt::format("{}: {} {}", message_text(model->shown_name()),
+                               model->symptom->summary, item.message);
     return;
   }
 }
@@ -70,7 +73,7 @@ void add_base_items(const Base& base, std::vector<const Model*> models, const Co
 
 std::string why_command(const Model& model, const CommandStyle& style) {
   return fmt::format("{} why {} -n {}{}", style.plugin_name, model.name, model.ns,
-                     style.cluster_flags);
+                     style.plugin_flags);
 }
 
 std::string names_text(const std::vector<const Model*>& models) {
@@ -78,7 +81,7 @@ std::string names_text(const std::vector<const Model*>& models) {
   std::string text;
   for (std::size_t index = 0; index < named; ++index) {
     if (index > 0) text += index + 1 == models.size() ? " and " : ", ";
-    text += models[index]->name;
+    text += message_text(models[index]->shown_name());
   }
   return named == models.size() ? text : fmt::format("{} and {} more", text, models.size() - named);
 }

@@ -46,9 +46,12 @@ bool is_suffering(const RecentRequests& recent) {
   const std::uint64_t total = recent.total();
   const std::uint64_t troubled = recent.troubled();
   const std::uint64_t all = troubled + recent.rejected();
-  const bool is_one_departure = troubled == 1 && recent.ended[Outcome::kCancelled] == 1;
+  // People also press Stop on answers that are healthy.
+  const bool are_few_departures =
+      troubled == recent.ended[Outcome::kCancelled] &&
+      (troubled == 1 || (troubled < kRejectedRequestsMin && !exceeds(troubled, kMost, total)));
   return exceeds(recent.failed() + recent.refused(), kErrorsMax, total) ||
-         (exceeds(troubled, kTroubledMax, total) && !is_one_departure) ||
+         (exceeds(troubled, kTroubledMax, total) && !are_few_departures) ||
          (exceeds(all, kMost, total) && all >= kRejectedRequestsMin);
 }
 

@@ -93,6 +93,11 @@ struct Model {
   std::optional<WallTime> watched_since = {};
   std::optional<Weights> weights = {};  // of a base model with a source
 
+  // Several objects may hold one base model, and clients call none of them.
+  [[nodiscard]] const std::string& shown_name() const {
+    return is_lora && !model_name.empty() ? model_name : name;
+  }
+
   [[nodiscard]] bool is_unused() const { return is_lora && watched_since && !last_used; }
 
   friend bool operator==(const Model&, const Model&) = default;
@@ -128,6 +133,7 @@ struct Gateway {
   // Of its recent requests that ended before they had a model.
   std::uint64_t unnamed_errors = 0;
   std::optional<Symptom> symptom = {};
+  bool requires_keys = false;
 
   friend bool operator==(const Gateway&, const Gateway&) = default;
 };
@@ -161,8 +167,9 @@ struct RefusedTenant {
 // How the commands of Attention reach the cluster that is shown.
 struct CommandStyle {
   std::string plugin_name = "kubectl dynamo";
-  std::string cluster_flags = {};  // such as " --context prod", quoted for a shell
-  std::string logs_command = {};   // as in ui::ShellCommands
+  std::string cluster_flags = {};            // such as " --context prod", quoted for a shell
+  std::string logs_command = {};             // as in ui::ShellCommands
+  std::string plugin_flags = cluster_flags;  // dynamod's own commands may need fewer.
 };
 
 // What no model's status shows, and `why` and `doctor` therefore take from a view.

@@ -20,7 +20,6 @@ ANSWERS = {
     "my-lora": "Arr! It be Paris, matey!",
     "robot": "BEEP BOOP. Answer computed: Paris. BEEP.",
 }
-# The demo's workers have one batch slot, so any adapter in a batch fills it.
 ASK_AT_ONCE = """
 $DYNAMOD demo --engine=vllm --detach --data-dir together
 export KUBECONFIG=together/kubeconfig

@@ -65,6 +65,12 @@ def no_runtimes(tmp_path, monkeypatch):
     monkeypatch.setenv("DYNAMOD_RUNTIME_DIR", str(tmp_path / "runtimes"))
 
 
+@pytest.fixture(autouse=True)
+def no_other_instances(tmp_path, monkeypatch):
+    """Commands must neither find nor stop an instance of the user, or of another test."""
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
+
+
 @pytest.fixture
 def machine(tmp_path):
     made = Machine(tmp_path)

@@ -1,7 +1,6 @@
 """`dynamod demo` with the mock engine, `dynamod ask`, and the reasons for not running the real engine."""
 
 import json
-import os
 import shlex
 import signal
 import socket
@@ -11,7 +10,6 @@ import urllib.request
 import pytest
 
 from conftest import eventually
-from harness import workers
 from harness.paths import DYNAMOD
 
 
@@ -38,18 +36,18 @@ def test_the_steps_that_the_demo_suggests_work(machine):
     assert pirate != robot
     assert f"mock answer from adapter robot with digest {robot}" in machine.printed()
 
-    steps = machine.printed().partition("in another terminal:\n")[2].splitlines()
-    [ask] = [shlex.split(step)[1:] for step in steps if step.startswith("  dynamod ask")]
-    [update] = [shlex.split(step)[1:] for step in steps if step.startswith("  kubectl patch")]
-    [status] = [shlex.split(step)[1:] for step in steps if step.startswith("  dynamod kubectl")]
-    assert "my-lora" in machine.dynamod(*status).stdout
-    assert "  dynamod ui" in steps
+    printed = machine.printed()
+    assert "warning" not in printed.lower()
+    assert machine.get("events", "--field-selector=type=Warning,involvedObject.kind=DynamoModel")["items"] == []
+    ending = printed[printed.index("$ dynamod ask") :].splitlines()
+    assert sum(len(line) // 80 + 1 for line in ending) <= 24
+    steps = printed.partition("in another terminal:\n")[2].splitlines()
+    ask, listing, ui = (shlex.split(step)[1:] for step in steps[:3])
+    assert printed.partition("API at ")[2].split()[0] in machine.dynamod(*listing).stdout
+    assert ui[0] == "ui"
     assert f"adapter my-custom-lora with digest {pirate}" in machine.dynamod(*ask).stdout
-    sdk = {"PATH": f"{workers.ensure_environment('sdks') / 'bin'}:{os.environ['PATH']}"}
-    for client in ("curl", "python3"):
-        [request] = [step for step in steps if step.startswith(f"  {client} ")]
-        assert pirate in subprocess.check_output(request, shell=True, env=sdk, text=True)
-    machine.kubectl(*update)
+    assert machine.dynamod("top", "--once").returncode == 0
+    assert machine.dynamod("set", "my-lora", "s3://my-bucket/loras/my-lora-v2").returncode == 0
     eventually(lambda: digest_of(machine, "my-lora") == robot, "the update")
     eventually(lambda: robot in machine.dynamod(*ask).stdout, "the new version's answer")
 

@@ -41,8 +41,10 @@ def test_the_commands_of_a_page_work(machine, page, answer, count):
 
 def test_the_commands_of_the_readme_work_on_the_demo(machine):
     steps = steps_of(REPOSITORY / "README.md")
-    steps[0].commands[:0] = ["dynamod demo --detach --data-dir ~/demo", "export KUBECONFIG=~/demo/kubeconfig"]
-    assert "mock answer from adapter pirate" in Walkthrough(machine).follow(steps)
+    steps[0].commands[:0] = ["dynamod demo --detach"]
+    steps[1].commands.append("dynamod down")
+    printed = Walkthrough(machine).follow(steps)
+    assert "mock answer from adapter support" in printed and "mock answer from adapter pirate" in printed
 
 
 def test_the_commands_of_the_guides_work_on_the_demo(machine):
@@ -58,6 +60,8 @@ def test_the_commands_of_the_guides_work_on_the_demo(machine):
     starts = [guide[0].commands.pop(0) for guide in guides]
     stops = [guide[-1].commands.pop() for guide in guides]
     assert all(starts[0].startswith(start) for start in starts) and len(set(stops)) == 1
+    for guide in guides:
+        guide[0].commands.insert(0, "unset KUBECONFIG")
     steps = [step for guide in guides for step in guide]
     steps[0].commands.insert(0, starts[0])
     steps[-1].commands.append(stops[0])

@@ -32,7 +32,7 @@ _BLOCK = re.compile(
 # Other suites run these: tests/e2e/packages, cluster and demo.
 _RUN_ELSEWHERE = re.compile(r"make |helm |dynamod runtime install ")
 # Views follow a change after a moment, so a block of only these commands is repeated until it matches.
-_READS = re.compile(r"export |kubectl (get|logs) |(kubectl dynamo|dynamod kubectl) (status|why|doctor|rollout history)")
+_READS = re.compile(r"export |kubectl (get|logs) |(kubectl dynamo|dynamod( kubectl)?) (list|status|why|doctor|rollout history)")
 _READ_SECONDS = 30
 _STEP_SECONDS = 600  # only ends a command that hangs
 # The reader opens the printed address, and then stops the server.
@@ -108,7 +108,7 @@ class Walkthrough:
         checkout = shutil.copytree(REPOSITORY / "examples", home / "dynamod" / "examples").parent
         for name in ("deploy", "tools"):
             (checkout / name).symlink_to(REPOSITORY / name)
-        environment = {key: value for key, value in self._machine.environment().items() if not key.startswith("XDG_")}
+        environment = {key: value for key, value in self._machine.environment().items() if not key.startswith(("XDG_", "KUBECONFIG"))}
         environment |= {"HOME": str(home), "DYNAMOD_PORT": str(self._machine.port)}
         sdks = workers.ensure_environment("sdks") / "bin"
         environment["PATH"] = f"{install_plugin(home / 'bin')}:{sdks}:{environment['PATH']}"
@@ -142,6 +142,7 @@ class Walkthrough:
         ended = select.select([self._shell.stdout], [], [], _STEP_SECONDS)[0] and self._shell.stdout.readline()
         printed = log.read_text(errors="replace").replace(str(home), "/home/me")
         assert ended, f"{step.page}:{step.line} failed:\n{script.read_text()}\n{printed}"
+        printed = printed.replace(f"dynamod-serve/{self._port}", "dynamod-serve/8000")
         return printed.replace(f":{self._port}", ":8000").replace(f":{self._machine.port}", ":6443")
 
     def _localize(self, line: str) -> str:
@@ -152,6 +153,8 @@ class Walkthrough:
             re.sub(r"(.*?) +# exits with 1$", r'status=0; \1 || status=$?; test "$status" = 1', line)
             .replace("dynamod demo ", "dynamod demo --engine mock ")
             .replace("dynamod serve ", f"dynamod serve --engine mock --port {self._port} ")
+            .replace("dynamod-demo/vllm", "dynamod-demo/mock")
+            .replace("dynamod-serve/8000", f"dynamod-serve/{self._port}")
             .replace("dynamod ui ", _VISIT_UI)
             .replace("127.0.0.1:8000", f"127.0.0.1:{self._port}")
             .replace("127.0.0.1:9464", f"127.0.0.1:{self._port}")

@@ -149,6 +149,7 @@ void LiveStore::remove_cursor(const Collection& collection, Notifier& wake) {
 Async<std::unique_ptr<Store>> open_store(Executor executor, Clock& clock,
                                          std::unique_ptr<Journal> journal, StoreLimits limits) {
   CO_TRY(JournalContents contents, co_await journal->load());
+  if (contents.entries.empty()) contents.floor = std::max(contents.floor, limits.first_revision);
   auto store = std::make_unique<LiveStore>(std::move(executor), clock, std::move(journal), limits);
   CO_CHECK(store->restore(std::move(contents)));
   co_return store;

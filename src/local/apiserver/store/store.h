@@ -134,6 +134,7 @@ struct StoreLimits {
   // Decided and not durable yet: only a disk that hangs comes near these.
   std::size_t waiting_writes_max = 16'384;
   std::size_t waiting_bytes_max = std::size_t{64} << 20;
+  Revision first_revision = 0;  // An empty store begins here.
 };
 
 class Journal;

@@ -134,10 +134,10 @@ class SlotSizes {
 
 }  // namespace
 
-std::string SlotCost::text() const {
-  return fmt::format("{} batch {} {} on each GPU, beside about {} of weights", batch_slots,
+std::string SlotCost::text(std::string_view where) const {
+  return fmt::format("{} batch {} {} {}, beside about {} of weights", batch_slots,
                      batch_slots == 1 ? "slot takes" : "slots take", base::size_text(batch_bytes()),
-                     base::size_text(weight_bytes));
+                     where, base::size_text(weight_bytes));
 }
 
 SlotCost slot_cost(const SlotModel& model, const SlotSettings& settings, const SlotRules& rules) {

@@ -49,7 +49,7 @@ struct SlotCost {
   [[nodiscard]] std::uint64_t batch_bytes() const { return batch_slots * batch_slot_bytes; }
 
   // "8 batch slots take 13.5 GB on each GPU, beside about 61.1 GB of weights"
-  [[nodiscard]] std::string text() const;
+  [[nodiscard]] std::string text(std::string_view where = "on each GPU") const;
 
   friend bool operator==(const SlotCost&, const SlotCost&) = default;
 };

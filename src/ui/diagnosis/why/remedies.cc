@@ -59,7 +59,7 @@ Remedy name_conflict(const Scene& scene, const Problem& /*problem*/) {
 
 Remedy scaled_to_zero(const Scene& scene, const Problem& /*problem*/) {
   return {.advice = "Keep a copy of the adapter.",
-          .fix = {scene.commands.kubectl({"scale", scene.resource(), "--replicas=1"})}};
+          .fix = {scene.commands.plugin({"set", scene.model.metadata.name, "--replicas=1"})}};
 }
 
 Remedy pod_not_ready(const Scene& scene, const Problem& problem) {
@@ -77,6 +77,10 @@ Remedy unreachable(const Scene& scene, const Problem& problem) {
                     "and that no network policy blocks the operator.");
   }
   const WorkerProbe& probe = *found->second;
+  if (!probe.answers_on && has_agent(scene.worker(problem.pod)))
+    return read_log(scene, problem,
+                    "The pod's agent does not answer, so it has ended or hangs. Read its log, or "
+                    "replace the pod.");
   if (!probe.answers_on) {
     return read_log(
         scene, problem,
@@ -186,12 +190,33 @@ Remedy agent_required(const Scene& scene, const Problem& problem) {
   return remedy;
 }
 
+Remedy canary_unsupported(const Scene& scene, const Problem& problem) {
+  const kube::Pod* pod = scene.worker(problem.pod);
+  const Workload* graph = scene.workload(pod);
+  if (graph == nullptr || !graph->is_graph() ||
+      !pod->metadata.annotation(kinds::kVersionedNamesAnnotation).empty()) {
+    return {
+        "These workers cannot hold two versions of an adapter. Remove the canary, and release by "
+        "changing spec.source.",
+        {scene.patch_model(json::object{{"canary", nullptr}})}};
+  }
+  return {fmt::format(
+              R"(A canary on Dynamo needs a gateway, and {}: "true" on the graph. This replaces )"
+              "its workers, and the frontend's own clients lose the adapters' plain names.",
+              kinds::kVersionedNamesAnnotation),
+          {fmt::format("{} {}=true", add_gateway_command(scene, *graph),
+                       kinds::kVersionedNamesAnnotation)}};
+}
+
 Remedy no_gateway(const Scene& scene, const Problem& problem) {
   if (const Workload* graph = graph_without_gateway(scene, problem)) {
-    if (problem.version == Version::kCanary &&
-        engine_command_line(graph->engine()).launcher == engines::Launcher::kDynamo)
-      return remedy_for(scene, {.reason = word_of(kinds::Reason::kCanaryUnsupported),
-                                .version = Version::kCanary});
+    const bool runs_dynamo =
+        engine_command_line(graph->engine()).launcher == engines::Launcher::kDynamo ||
+        std::ranges::any_of(scene.workloads, [graph](const Workload& one) {
+          return one.name == graph->name && one.type == "frontend";
+        });
+    if (problem.version == Version::kCanary && runs_dynamo)
+      return canary_unsupported(scene, problem);
     return {.advice =
                 "Requests must reach a worker that holds the adapter. Give the graph a "
                 "gateway, which replaces its workers, and send requests there.",
@@ -232,8 +257,8 @@ Remedy frontend_misconfigured(const Scene& scene, const Problem& problem) {
 Remedy not_enough_workers(const Scene& scene, const Problem& /*problem*/) {
   const std::int32_t copies = std::max(scene.model.status.replicas, 1);
   return {.advice = "Add workers, or keep only as many copies as there are workers.",
-          .fix = {scene.commands.kubectl(
-              {"scale", scene.resource(), fmt::format("--replicas={}", copies)})}};
+          .fix = {scene.commands.plugin(
+              {"set", scene.model.metadata.name, fmt::format("--replicas={}", copies)})}};
 }
 
 Remedy capacity_exceeded(const Scene& scene, const Problem& problem) {
@@ -334,9 +359,6 @@ constexpr auto kFixedAdvice = std::to_array<FixedAdvice>({
      "The model is suspended, so nothing is loaded or updated. Resume it."},
     {kinds::Reason::kSameSource, remove_field,
      "The canary has the stable version's source. Remove it, or give it another URI."},
-    {kinds::Reason::kCanaryUnsupported, remove_field,
-     "These workers cannot hold two versions of an adapter. Remove the canary, and release by "
-     "changing spec.source."},
     {kinds::Reason::kEngineDenied, edit_workers,
      "Give the agent's container the engine's key that the message names."},
     {kinds::Reason::kSignatureInvalid, change_source,
@@ -366,6 +388,7 @@ constexpr auto kRemedies = std::to_array<ReasonRemedy>({
     {kinds::Reason::kLoraDisabled, lora_disabled},
     {kinds::Reason::kAgentDenied, agent_denied},
     {kinds::Reason::kAgentRequired, agent_required},
+    {kinds::Reason::kCanaryUnsupported, canary_unsupported},
     {kinds::Reason::kNoGateway, no_gateway},
     {kinds::Reason::kGatewayRequired, no_gateway},
     {kinds::Reason::kFrontendMisconfigured, frontend_misconfigured},

@@ -198,6 +198,10 @@ Remedy change_source(const Scene& scene, const Problem& problem, std::string adv
   if (problem.version == Version::kStable && is_update) {
     remedy.advice += " The update is paused, and the fix returns to the previous source.";
     remedy.fix = {scene.commands.plugin({"rollout", "undo", scene.model.metadata.name})};
+  } else if (problem.version == Version::kStable &&
+             scene.model.spec.model_type == kinds::ModelType::kLora) {
+    remedy.fix = {scene.commands.plugin({"set", scene.model.metadata.name}) + " " +
+                  remedy.need("URI")};
   } else {
     scene.patch_model_from(remedy, source_path(problem, "uri"), "URI");
   }

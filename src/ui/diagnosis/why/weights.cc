@@ -10,6 +10,7 @@
 
 #include "base/text/size.h"
 #include "kinds/model/weights_pin.h"
+#include "kinds/settings/ignored_settings.h"
 #include "kinds/weights_pod.h"
 #include "kube/quantity.h"
 #include "protocol/weights/layout_advice.h"
@@ -318,6 +319,14 @@ std::optional<Finding> check_unnamed_weights(const Scene& scene) {
   const kinds::DynamoModelSpec& spec = scene.model.spec;
   if (spec.model_type != kinds::ModelType::kBase || !spec.source) return std::nullopt;
   const std::string& name = scene.model.metadata.name;
+  if (kinds::may_lack_lora_type(scene.model)) {
+    return Finding{"weights",
+                   Verdict::kBroken,
+                   "WeightsUnused",
+                   "its modelType is base, so nothing loads its source",
+                   {fmt::format("{} If it is a whole model, name it in a workload's {}.",
+                                kinds::kLoraTypeAdvice, weights::kAnnotation)}};
+  }
   Remedy remedy{.advice = fmt::format(
                     "To start workers from these weights, give their graph the annotation {}: {}, "
                     "or use `dynamod inject --weights {}`. This replaces their pods.",

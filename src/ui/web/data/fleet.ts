@@ -95,3 +95,8 @@ export function spansNamespaces(fleet: Fleet): boolean {
 export function clientKey({ namespace, modelName }: { namespace: string; modelName: string }): string {
   return `${namespace}/${modelName}`;
 }
+
+/** An adapter goes by the name that clients call. Several objects may hold one base model. */
+export function shownName(model: Model): string {
+  return model.lora ? model.modelName : model.name;
+}

@@ -1,4 +1,5 @@
 // Below the matrix: the selected cell in words, and what the shapes mean.
+import { shownName } from "../data/fleet";
 import type { Model, Worker } from "../api";
 import { CopyIcon } from "../components/status";
 import { copiesByWorker, copyLabel, type CopyStatus } from "../text/copies";
@@ -17,7 +18,7 @@ export function Footer({ model, worker }: { model: Model | undefined; worker: Wo
       <p class="selection clip">
         {model ? (
           <>
-            <b>{model.name}</b>{" "}
+            <b>{shownName(model)}</b>{" "}
             {worker ? describeCell(model, worker, copiesByWorker(model).get(worker.id)) : model.summary}
             {worker && <span class="muted"> · {describeWorker(worker)}</span>}
           </>

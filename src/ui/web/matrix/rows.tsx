@@ -4,7 +4,7 @@ import type { Copy, Model, Worker } from "../api";
 import { Icon } from "../components/icon";
 import { Meter } from "../components/layout";
 import { CopyIcon, HealthIcon } from "../components/status";
-import { keyOf } from "../data/fleet";
+import { keyOf, shownName } from "../data/fleet";
 import { href } from "../route";
 import { copiesByWorker, copyLabel, downloaded } from "../text/copies";
 import { describeCell, describeWorker } from "./describe";
@@ -83,9 +83,9 @@ export function Row({ model, index, columns, active, qualified }: RowProps) {
           title={`${keyOf(model)}: ${model.summary}${lastUse(model)}`}
         >
           <HealthIcon health={model.health} />
-          <a class="clip" href={href.model(model)} tabIndex={-1}>
+          <a class="clip keeps-end" href={href.model(model)} tabIndex={-1}><bdi>
             {qualified && <span class="muted">{model.namespace}/</span>}
-            {model.name}
+            {shownName(model)}</bdi>
           </a>
           {model.canary && <span class="tag canary">canary {model.canary.weight}%</span>}
           <span class="reason clip">{model.health === "Ready" ? "Ready" : model.reason || model.health}</span>

@@ -4,7 +4,7 @@ import { Icon } from "../components/icon";
 import { Blank, Note } from "../components/layout";
 import { HealthBadge } from "../components/status";
 import type { Client } from "../data/client";
-import { type Fleet, keyOf, type Named } from "../data/fleet";
+import { type Fleet, keyOf, type Named, shownName } from "../data/fleet";
 import { href } from "../route";
 import { CanaryCard, CommandsCard, FactsCard } from "./facts";
 import { EventsCard, HistoryCard } from "./past";
@@ -41,7 +41,7 @@ function Page({ fleet, client, model }: Props & { model: Model }) {
       <div class="title">
         <div>
           <div class="inline">
-            <h1>{model.name}</h1>
+            <h1>{shownName(model)}</h1>
             <HealthBadge health={model.health} />
           </div>
           <p>{model.summary}</p>

@@ -3,7 +3,7 @@ import type { Attention } from "../api";
 import { Command } from "../components/command";
 import { Icon } from "../components/icon";
 import { Card, Paged } from "../components/layout";
-import { type Fleet, keyOf, spansNamespaces } from "../data/fleet";
+import { type Fleet, keyOf, spansNamespaces, shownName } from "../data/fleet";
 import { href } from "../route";
 import { count } from "../text/format";
 
@@ -45,8 +45,9 @@ export function AttentionCard({ fleet, isLive }: { fleet: Fleet; isLive: boolean
           <ul class="rows attention">
             {shown.map((item) => (
               <Item
-                key={`${item.subject} ${keyOf(item)} ${item.command}`}
+                key={`${item.subject} ${keyOf(item)} ${item.command} ${item.summary.replace(/\d+/g, "")}`}
                 item={item}
+fleet={fleet}
                 qualified={qualified}
               />
             ))}
@@ -57,7 +58,7 @@ export function AttentionCard({ fleet, isLive }: { fleet: Fleet; isLive: boolean
   );
 }
 
-function Item({ item, qualified }: { item: Attention; qualified: boolean }) {
+function Item({ item, fleet, qualified }: { item: Attention; fleet: Fleet; qualified: boolean }) {
   const target = {
     Model: href.model(item),
     Worker: href.matrix({ worker: item.name }),
@@ -67,7 +68,8 @@ function Item({ item, qualified }: { item: Attention; qualified: boolean }) {
     Tenant: undefined,
     Graph: undefined,
   }[item.subject];
-  const name = qualified ? keyOf(item) : item.name;
+  const model = item.subject === "Model" ? fleet.models.get(keyOf(item)) : undefined;
+  const name = (qualified ? `${item.namespace}/` : "") + (model ? shownName(model) : item.name);
   return (
     <li>
       {item.severity === "Error" ? <Icon name="failed" tone="bad" /> : <Icon name="warning" tone="warn" />}

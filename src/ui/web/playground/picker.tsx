@@ -1,7 +1,7 @@
 // Chooses an adapter among any number: a search narrows the list.
 import { useMemo, useState } from "preact/hooks";
 import type { Model } from "../api";
-import { keyOf } from "../data/fleet";
+import { keyOf, shownName } from "../data/fleet";
 import { searchModels } from "../matrix/filter";
 import { count } from "../text/format";
 
@@ -50,7 +50,7 @@ export function Picker({ adapters, chosen, qualified, onChoose }: Props) {
           {!chosen && <option value="">Choose an adapter</option>}
           {options.map((model) => (
             <option key={keyOf(model)} value={keyOf(model)}>
-              {`${qualified ? keyOf(model) : model.name}${model.canary ? " (with a canary)" : ""}`}
+              {`${qualified ? `${model.namespace}/` : ""}${shownName(model)}${model.canary ? " (with a canary)" : ""}`}
             </option>
           ))}
           {matches.length > OPTIONS_MAX && <option disabled>Search to find the others</option>}

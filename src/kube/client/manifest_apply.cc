@@ -1,5 +1,4 @@
-// One server-side apply an object.
-#include "local/up/apply_manifests.h"
+#include "kube/client/manifest_apply.h"
 
 #include <iomanip>
 #include <sstream>
@@ -10,13 +9,11 @@
 #include "base/text/ascii.h"
 #include "kube/documents.h"
 
-namespace dynamod::cli {
+namespace dynamod::client {
 
 namespace {
 
 constexpr std::string_view kLastApplied = "kubectl.kubernetes.io/last-applied-configuration";
-constexpr Duration kKindLimit = std::chrono::seconds(10);
-constexpr Duration kKindPeriod = std::chrono::milliseconds(5);
 
 // Collects the Warning headers that kubectl would print.
 class WarningCollector final : public http::Transport {
@@ -29,7 +26,7 @@ class WarningCollector final : public http::Transport {
     for (const auto& [name, value] : response.headers.fields()) {
       std::string code;
       std::string agent;
-      if (name == "Warning")
+      if (lower(name) == "warning")
         std::istringstream(value) >> code >> agent >> std::quoted(warnings.emplace_back());
     }
     co_return response;
@@ -41,34 +38,7 @@ class WarningCollector final : public http::Transport {
   http::Transport& next_;
 };
 
-std::string unknown_kind_advice(const apiserver::Registry& registry, const std::string& kind) {
-  std::string served;
-  for (const apiserver::ResourcePtr& resource : registry.all()) {
-    if (lower(resource->kind) != lower(kind)) continue;
-    const kube::ResourceType type{resource->group, resource->version};
-    served += (served.empty() ? "use " : " or ") + resource->kind + " in " + type.api_version();
-  }
-  return served.empty() ? "check the spelling, or add its CustomResourceDefinition with -f"
-                        : served;
-}
-
-Async<apiserver::ResourcePtr> find_resource(ApplyDoors doors, std::string api_version,
-                                            std::string kind) {
-  // A definition may bring it any moment, but not a kind of Kubernetes' own.
-  const bool may_come = api_version.substr(0, api_version.find('/')).contains('.');
-  const SteadyTime limit = doors.clock.now() + (may_come ? kKindLimit : Duration::zero());
-  for (;;) {
-    apiserver::ResourcePtr resource = doors.registry.find_kind(api_version, kind);
-    if (resource) co_return resource;
-    if (doors.clock.now() >= limit)
-      co_return fail(Error::Kind::kInvalid,
-                     "no kind " + kind + " in " + api_version +
-                         " is served: " + unknown_kind_advice(doors.registry, kind));
-    co_await doors.clock.sleep_for(kKindPeriod);
-  }
-}
-
-Async<> ensure_namespace(client::KubeClient* client, std::string ns) {
+Async<> ensure_namespace(KubeClient* client, std::string ns) {
   const kube::ObjectKey key{.name = ns};
   const auto known = co_await client->get(kube::kNamespaces, key);
   if (known || known.error().kind != Error::Kind::kNotFound) co_return Result<>();
@@ -80,30 +50,34 @@ Async<> ensure_namespace(client::KubeClient* client, std::string ns) {
 
 // Server-side apply refuses a list that repeats a key, such as a variable's name in `env`, which
 // kubectl's client-side apply accepts.
-Async<json::value> create_or_patch(client::KubeClient* client, kube::ResourceType type,
+Async<json::value> create_or_patch(KubeClient* client, kube::ResourceType type,
                                    json::value object) {
   const kube::ObjectKey key{string_at(object, "metadata.namespace"),
                             string_at(object, "metadata.name")};
-  const client::RawCall create{
+  const RawCall create{
       .method = "POST",
       .target = type.collection_path(key.ns) + "?fieldManager=dynamod-up&fieldValidation=Strict",
       .body = encode_json(object)};
   auto created = co_await client->call(create);
   if (created || created.error().kind != Error::Kind::kAlreadyExists) co_return created;
-  const client::PatchOptions options;
+  const PatchOptions options;
   co_return co_await client->merge_patch(type, key, std::move(object), options);
 }
 
-Async<json::value> apply_object(ApplyDoors doors, client::KubeClient* client, json::object object,
+Async<json::value> apply_object(ApplyTarget target, KubeClient* client, json::object object,
                                 std::string default_namespace) {
   const std::string api_version(text_in(object, "apiVersion"));
   const std::string kind(text_in(object, "kind"));
-  CO_TRY(const apiserver::ResourcePtr resource, co_await find_resource(doors, api_version, kind));
+  CO_TRY(const ServedKind resource,
+         co_await target.kinds.find(client, &target.clock, api_version, kind));
   json::object& metadata = make_object(object, "metadata");
-  if (resource->namespaced) {
+  if (resource.is_namespaced) {
     if (text_in(metadata, "namespace").empty()) metadata["namespace"] = default_namespace;
     std::string ns(text_in(metadata, "namespace"));
-    CO_CHECK(co_await ensure_namespace(client, std::move(ns)));
+    if (!target.only_namespace.empty() && ns != target.only_namespace)
+      co_return fail(Error::Kind::kInvalid,
+                     "it is in the namespace " + ns + ", and -n names another: remove -n");
+    if (target.creates_namespaces) CO_CHECK(co_await ensure_namespace(client, std::move(ns)));
   } else {
     metadata.erase("namespace");
   }
@@ -111,10 +85,10 @@ Async<json::value> apply_object(ApplyDoors doors, client::KubeClient* client, js
   annotations.erase(kLastApplied);
   // Text for text what kubectl writes, so that it finds nothing to change.
   annotations[kLastApplied] = encode_json(in_key_order(object)) + "\n";
-  const kube::ResourceType type{resource->group, resource->version, resource->plural,
-                                resource->kind, resource->namespaced};
+  const kube::ResourceType type{resource.group, resource.version, resource.plural, kind,
+                                resource.is_namespaced};
   json::value wanted(std::move(object));
-  const client::ApplyOptions options{.field_manager = "dynamod-up"};
+  const ApplyOptions options{.field_manager = "dynamod-up"};
   auto applied = co_await client->apply(type, wanted, options);
   if (applied || !applied.error().message.contains("duplicate entries for key")) co_return applied;
   co_return co_await create_or_patch(client, type, std::move(wanted));
@@ -122,16 +96,19 @@ Async<json::value> apply_object(ApplyDoors doors, client::KubeClient* client, js
 
 }  // namespace
 
-Async<AppliedManifest> apply_manifest(ApplyDoors doors, local::Manifest manifest,
+Async<AppliedManifest> apply_manifest(ApplyTarget target, std::string file, json::object object,
                                       std::string default_namespace) {
-  const std::string what = manifest.file + ": " + std::string(text_in(manifest.object, "kind")) +
-                           " " + std::string(text_at(manifest.object, "metadata.name"));
-  WarningCollector collector(doors.transport);
-  client::KubeClient client(collector, doors.clock, doors.access);
-  auto applied = co_await apply_object(doors, &client, std::move(manifest.object),
-                                       std::move(default_namespace));
+  const std::string what = file + ": " + std::string(text_in(object, "kind")) + " " +
+                           std::string(text_at(object, "metadata.name"));
+  WarningCollector collector(target.transport);
+  KubeClient client(collector, target.clock, target.access);
+  auto applied =
+      co_await apply_object(target, &client, std::move(object), std::move(default_namespace));
   if (!applied) co_return std::unexpected(std::move(applied).error().within(what));
-  co_return AppliedManifest{*std::move(applied), std::move(collector.warnings)};
+  const kube::ObjectKey key{string_at(*applied, "metadata.namespace"),
+                            string_at(*applied, "metadata.name")};
+  co_return AppliedManifest{
+      {string_at(*applied, "kind"), key}, *std::move(applied), std::move(collector.warnings)};
 }
 
-}  // namespace dynamod::cli
+}  // namespace dynamod::client

@@ -82,7 +82,7 @@ TEST(ObjectState, AModelIsReadyWhenItsEndpointsAre) {
   EXPECT_EQ(
       state(R"({"kind":"DynamoModel","metadata":{"generation":1},"status":{"observedGeneration":1,
       "conditions":[{"type":"Stalled","status":"True","message":"rename one of them"}]}})"),
-      (ObjectState{Progress::kFailed, "rename one of them", 0, "", true}));
+      (ObjectState{Progress::kFailed, "rename one of them"}));
 }
 
 TEST(ObjectState, AModelThatIsIdleOnPurposeIsNotAwaited) {

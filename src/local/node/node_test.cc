@@ -206,6 +206,8 @@ TEST_F(NodeTest, ReadinessFollowsItsProbe) {
   create(R"("command":["serve"],"readinessProbe":{"httpGet":{"path":"/health","port":9090},
       "periodSeconds":2,"failureThreshold":2})");
   EXPECT_EQ(condition("Ready"), "False ContainersNotReady");
+  EXPECT_THAT(event_notes(), ::testing::Not(Contains(::testing::StartsWith("Unhealthy"))));
+  loop_.run_for(std::chrono::minutes(5));
   EXPECT_THAT(event_notes(), Contains("Unhealthy: Readiness probe failed: HTTP probe failed with "
                                       "statuscode: 503"));
   health.status = 200;

@@ -11,6 +11,7 @@ namespace dynamod::node {
 namespace {
 
 constexpr Duration kSoonFirst = std::chrono::milliseconds(50);
+constexpr Duration kQuietStart = std::chrono::minutes(4);
 constexpr Duration kSoonMax = std::chrono::seconds(1);
 constexpr Duration kStartedPeriod = std::chrono::milliseconds(100);
 
@@ -34,6 +35,7 @@ Async<> PodProbes::run(std::size_t container, ProbeKind kind, Probe probe, Probe
   // to listen does not wait for a long period. There only a success counts.
   bool succeeded = kind == ProbeKind::kLiveness;
   Duration soon = kSoonFirst;
+  bool has_passed = false;
   int successes = 0;
   int failures = 0;
   while (callbacks_.running(container, target.run_id)) {
@@ -51,7 +53,11 @@ Async<> PodProbes::run(std::size_t container, ProbeKind kind, Probe probe, Probe
     if (!between || answer.success) {
       successes = answer.success ? successes + 1 : 0;
       failures = answer.success ? 0 : failures + 1;
-      if (!answer.success) callbacks_.failed(container, kind, answer.output);
+      has_passed = has_passed || answer.success;
+      // Every program needs time to listen, and that deserves no warning.
+      const bool is_starting = !has_passed && now - started_at < kQuietStart &&
+                               (kind == ProbeKind::kReadiness || failures < probe.failures);
+      if (!answer.success && !is_starting) callbacks_.failed(container, kind, answer.output);
       if (successes == probe.successes || failures == probe.failures) {
         callbacks_.decided({container, target.run_id, kind, answer.success});
         // A container that must go is not asked again; neither is one that has started.

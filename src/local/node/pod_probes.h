@@ -26,7 +26,7 @@ class PodProbes {
     std::function<bool(std::size_t container)> started;
     // A probe has reached its threshold.
     std::function<void(const Verdict& verdict)> decided;
-    // Each failure, for an event.
+    // Each failure after a usual start, for an event.
     std::function<void(std::size_t container, ProbeKind kind, const std::string& output)> failed;
   };
 

@@ -453,9 +453,12 @@ spec:
                     reason:
                       type: string
                       description: Why it is or is not ready, in one word.
+                    cause:
+                      type: string
+                      description: What is behind a reason that has several remedies, such as Rule, Credentials or DiskFull.
                     message:
                       type: string
-                      description: 'The same for people: the worker''s own words, cut and redacted.'
+                      description: The details of the reason, in the worker's own words, shortened and redacted.
                     source:
                       type: string
                       description: The source that is loaded there, redacted.
@@ -508,6 +511,9 @@ spec:
               selector:
                 type: string
                 description: For the scale subresource. It selects no pod, because autoscalers that select the same pods disable each other.
+              sourceCause:
+                type: string
+                description: Why the check of the source, or else of the canary's, has failed. The values are those of an endpoint's cause.
               totalEndpoints:
                 type: integer
                 format: int32
@@ -581,6 +587,9 @@ spec:
                           type: integer
                           format: int64
                           description: How much of the model is on the worker's volume.
+                        cause:
+                          type: string
+                          description: What is behind the reason, such as Rule or Credentials.
                         message:
                           type: string
                           description: What it waits for, or the cause of its failure.

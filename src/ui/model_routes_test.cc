@@ -122,7 +122,7 @@ TEST(PlanRoutes, LeavesAnAgentThatRequiresTokensToItsGateway) {
 
 TEST(PlanRoutes, SaysWhyThereIsNoPodToAsk) {
   const kube::Pod starting = pod("p", "g", "{name: main}", "False");
-  EXPECT_THAT(planned("x", {}), HasSubstr("no pod serves base model x. `kubectl get"));
+  EXPECT_THAT(planned("x", {}), HasSubstr("no pod serves base model x. `dynamod list"));
   EXPECT_THAT(planned("b", {starting}), HasSubstr("worker p is not ready"));
   EXPECT_THAT(planned("b", {pod("w0", "g")}, {starting}), HasSubstr("frontend p is not ready"));
   EXPECT_THAT(planned("b", {pod("w0", "g")}), HasSubstr("have no frontend"));

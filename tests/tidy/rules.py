@@ -169,7 +169,7 @@ def _to_statement_end(code: str, start: int) -> str:
 MESSAGE_READERS = {
     # Our own text, from another release or process. Rewording it needs a change here.
     "protocol/placement/legacy_refusal.cc": (1, "the refusals of released agents"),
-    "ui/diagnosis/why/status_message.cc": (3, "a stored status, which has no field for these details"),
+    "ui/diagnosis/why/status_message.cc": (4, "a stored status that has no cause, as those of older releases"),
     "ui/rollout/edits.cc": (1, "the reason that begins a stored message"),
     "controllers/model/status/degraded.cc": (1, "the reason that begins a stored message"),
     "controllers/model/status/endpoint_status.cc": (1, "a warning that an earlier operator stored"),
@@ -182,7 +182,7 @@ MESSAGE_READERS = {
     "kinds/graph/graph_admission.cc": (2, "the path that begins a warning"),
     "kinds/model/canary_validation.cc": (1, "warnings that a canary does not need"),
     "kinds/schema.cc": (2, "the grammar of a rule, for the reference"),
-    "local/up/instance.cc": (1, "the flag that begins an error"),
+    "local/up/instance.cc": (2, "the flag that begins an error"),
     # Another program's text.
     "adapter/sources/cloud/azure_source.cc": (1, "Azure"),
     "adapter/sources/cloud/cloud_source.cc": (1, "a cloud's store"),

@@ -94,7 +94,7 @@ m0      Ready    All         1        -
 
 Needs attention (1):
   error: model m0: Broken.
-    )" + std::string(152, 'x') +
+    )" + std::string(136, 'x') +
                 "...\n    run: why\n");
 }
 

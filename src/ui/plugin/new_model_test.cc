@@ -41,8 +41,7 @@ TEST(NameTakenText, SuggestsAnUpdateOnlyForTheSameModel) {
   const auto text = [&existing](const std::string& base, const std::string& uri) {
     return name_taken_text({.name = "m", .base = base, .source = {.uri = uri}}, existing, {});
   };
-  EXPECT_THAT(text("base", "s3://b/2"),
-              HasSubstr(R"(-p '{"spec":{"source":{"uri":"s3://b/2"}}}')"));
+  EXPECT_THAT(text("base", "s3://b/2"), HasSubstr("dynamo set m s3://b/2"));
   EXPECT_THAT(text("base", "s3://b/1"), HasSubstr("with this source"));
   EXPECT_THAT(text("other", "s3://b/2"), HasSubstr("Choose another NAME"));
   EXPECT_THAT(text("base", "https://h/a?token=hidden"), ::testing::Not(HasSubstr("hidden")));

@@ -285,7 +285,7 @@ TEST_F(BuildView, OrdersAttentionByUrgency) {
     add_model(model);
   add_worker("w0", "");
   add_worker("w1", "", false);
-  observation.commands.cluster_flags = " --context prod";
+  observation.commands = {.cluster_flags = " --context prod"};
   observation.traffic = Traffic{.models = {{"ns", "c-busy", {9}}, {"ns", "d-errors", {10, 2}}}};
   const View view = build();
   Lines names;

@@ -123,3 +123,13 @@ def test_a_hangup_stops_the_pods(machine):
     eventually(lambda: machine.process.exit_code is not None, "the end")
     assert machine.process.exit_code == 0
     machine.assert_no_pod_runs()
+
+
+def test_an_agent_states_the_cause_of_a_refusal(plugin):
+    plugin.dynamo("add", "db-administrator", "http://127.0.0.1:9/db-administrator", "--secret=absent", status=1)
+    try:
+        endpoints = plugin.get("dynamomodel/db-administrator")["status"]["endpoints"]
+        assert {one["cause"] for one in endpoints if one["reason"] == "SourceDenied"} == {"SecretAccess"}
+        assert "let the workers read it" in plugin.dynamo("why", "db-administrator", status=1).stdout
+    finally:
+        plugin.dynamo("delete", "db-administrator")

@@ -125,15 +125,15 @@ Async<> StatusCheck::run() {
     const std::set<std::string> suffering = suffering_models();
     if (suffering.empty()) continue;
     const std::string text = co_await status();
-    std::map<std::string, std::string> shown{{kBaseModel, kBaseModel}};
+    std::set<std::string> shown{kBaseModel};
     for (const std::string& name : models_.live_names()) {
       const kinds::DynamoModel model = models_.get(name);
-      shown[model.spec.model_name] = model.metadata.name;
+      shown.insert(model.spec.model_name);
     }
     for (const std::string& name : suffering) {
       if (!shown.contains(name)) continue;  // it is deleted or renamed
       checked_.insert(name);
-      if (!is_named(text, shown[name]))
+      if (!is_named(text, name))
         environment_.violate("the clients of " + name + " suffer, and the status says: " + text);
     }
   }

@@ -289,7 +289,7 @@ TEST(Why, ExplainsLoadFailures) {
       {"network, stock", [](World& w) { w.endpoint("SourceUnavailable", "error sending request"); },
        kBroken, "source", "SourceUnavailable", {"DNS", "get networkpolicies"}},
       {"not found", [](World& w) { w.endpoint("SourceNotFound"); },
-       kBroken, "source", "SourceNotFound", {R"(-p '{"spec":{"source":{"uri":"'"${URI:?}"'"}}}')"}},
+       kBroken, "source", "SourceNotFound", {R"(dynamo set my-lora "${URI:?}")"}},
       {"format", [](World& w) { w.endpoint("InvalidAdapter"); },
        kBroken, "adapter", "InvalidAdapter", {"adapter_config.json", R"(dynamod check "$(kubectl get)"}},
       {"failed update", [](World& w) { w.endpoint("InvalidAdapter"); w.model().status.outdated_endpoints = 1; },
@@ -583,8 +583,17 @@ TEST(Why, ExplainsBaseWeights) {
        "deletion",
        "WeightsInUse",
        {"w-0, w-1"}},
-      {"unused",
+      {"an adapter without its type",
        [](World& w) { w.model().spec.model_type = kinds::ModelType::kBase; },
+       kBroken,
+       "weights",
+       "WeightsUnused",
+       {"modelType: lora"}},
+      {"unused",
+       [](World& w) {
+         w.model().spec.model_type = kinds::ModelType::kBase;
+         w.model().spec.model_name = w.model().spec.base_model_name;
+       },
        kWarning,
        "weights",
        "WeightsUnused",

@@ -42,6 +42,8 @@ class Machine:
             self.kubectl("default", "delete", "namespace", *self._spaces, "--timeout=300s")
         for process in self._processes:
             process.stop()
+        # A node leaves its pods running, and the next one would give their addresses to others.
+        subprocess.run([DYNAMOD, "down", "--data-dir", self._folder], check=True, stdout=subprocess.DEVNULL)
         self._cluster.api.delete("/api/v1/nodes/machine")
 
     def _is_ready(self) -> bool:

@@ -34,7 +34,7 @@ Qwen/Qwen3-0.6B   base      Ready
 support           adapter   Ready
 URL: http://127.0.0.1:8000/v1
 This is a mock answer from adapter support...
-(hit: ...)
+(...stable version...)
 DynamoModel dynamo-system/support
 ...
   ok   adapter      loaded on ... workers

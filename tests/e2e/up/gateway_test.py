@@ -241,7 +241,5 @@ def test_the_demo_loads_one_of_a_thousand_adapters_and_finds_it(machine):
     assert first.stderr.startswith("(miss: ")
     assert "; worker my-fleet-worker-" in first.stderr
     assert machine.dynamod(*ask).stderr.startswith("(hit: ")
-    for step in steps:
-        if step[:1] == ["kubectl"]:
-            machine.kubectl(*step[1:])
+    machine.kubectl("scale", "dynamomodel/customer-0001", "--replicas=1")
     machine.kubectl("wait", "--for=jsonpath={.status.readyEndpoints}=1", WAIT, "dynamomodel/customer-0001")

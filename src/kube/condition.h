@@ -35,16 +35,17 @@ struct Condition {
   static constexpr void fields(auto&& field) {
     field("lastTransitionTime", &Condition::last_transition_time, kRequired,
           "When the status last changed.");
-    field("message", &Condition::message, kRequired, "What is so, for people.",
-          {.length_max = kConditionMessageMax});
+    field("message", &Condition::message, kRequired,
+          "A human-readable explanation of the condition.", {.length_max = kConditionMessageMax});
     field("observedGeneration", &Condition::observed_generation, kOptional,
           "The metadata.generation that the condition is about.", {.minimum = 0});
-    field("reason", &Condition::reason, kRequired, "Why, in one word for programs.",
+    field("reason", &Condition::reason, kRequired,
+          "A CamelCase identifier of the condition's cause.",
           {.pattern = "^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$",
            .length_min = 1,
            .length_max = 1024});
     field("status", &Condition::status, kRequired, "True, False or Unknown.");
-    field("type", &Condition::type, kRequired, "The aspect of the object that this is about.",
+    field("type", &Condition::type, kRequired, "The name of the condition.",
           {.pattern = "^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?"
                       "(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$",
            .length_max = 316});

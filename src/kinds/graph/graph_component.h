@@ -46,7 +46,8 @@ struct ModelRef {
     field("name", &ModelRef::name, kube::kRequired,
           "The base model that the component serves. DynamoModels find it by their baseModelName.",
           {.length_min = 1});
-    field("revision", &ModelRef::revision, kube::kOptional, "Its revision, for people.");
+    field("revision", &ModelRef::revision, kube::kOptional,
+          "The revision of the base model. It is only informational.");
   }
 
   friend bool operator==(const ModelRef&, const ModelRef&) = default;
@@ -60,7 +61,8 @@ struct CompilationCache {
     field("pvcName", &CompilationCache::pvc_name, kube::kRequired,
           "The PersistentVolumeClaim that keeps compiled kernels.", {.length_min = 1});
     field("mountPath", &CompilationCache::mount_path, kube::kOptional,
-          "Where the engine looks for them; vLLM's own place when it is absent.");
+          "The directory in which the engine looks for compiled kernels. The default is vLLM's "
+          "cache directory.");
   }
 
   friend bool operator==(const CompilationCache&, const CompilationCache&) = default;
@@ -118,42 +120,51 @@ struct Component {
 
 constexpr void Component::fields(auto&& field) {
   field("name", &Component::name, kube::kOptional,
-        "Its name in the graph. In lower case, after the graph's own name, it names its objects.",
+        "The component's name in the graph. Its objects are named after the graph, followed by "
+        "this name in lower case.",
         {.pattern = kComponentNamePattern, .length_min = 1, .length_max = 63});
   field("type", &Component::type, kube::kOptional,
-        "What it does: decides its default command, ports and probes.",
+        "The component's role, which determines its default command, ports and probes.",
         {.more_json = R"({"enum":["frontend","worker","prefill","decode","planner","epp","lpx",
                                   "default","main"]})"});
   field("runtimeVersionOverride", &Component::runtime_version_override, kube::kOptional,
         "The version of Dynamo in the image, when the image's tag does not say it.",
         {.pattern = kRuntimeVersionPattern});
-  field("podTemplate", &Component::pod_template, kube::kOptional,
-        "The pods. The container `main` runs the component and needs only what differs from the "
-        "defaults of its type; others are sidecars.",
-        {.holds = "PodTemplateSpec"});
-  field("replicas", &Component::replicas, kube::kOptional, "How many pods; 1 when it is absent.",
-        {.minimum = 0});
+  field(
+      "podTemplate", &Component::pod_template, kube::kOptional,
+      "The template of the component's pods. The container `main` runs the component, and needs "
+      "only the settings that differ from the defaults of its type. Other containers are sidecars.",
+      {.holds = "PodTemplateSpec"});
+  field("replicas", &Component::replicas, kube::kOptional,
+        "The number of replicas. The default is 1.", {.minimum = 0});
   field("globalDynamoNamespace", &Component::global_dynamo_namespace, kube::kOptional,
-        "Whether it joins the namespace `dynamo`, which graphs share.");
+        "Whether the component joins the discovery namespace `dynamo`, which all graphs share.");
   field("sharedMemorySize", &Component::shared_memory_size, kube::kOptional,
-        "Size of /dev/shm; 8Gi when it is absent, none at 0.", {.holds = "Quantity"});
-  field("modelRef", &Component::model_ref, kube::kOptional, "The link to DynamoModels.");
+        "The size of /dev/shm. The default is 8Gi, and 0 adds no volume.", {.holds = "Quantity"});
+  field("modelRef", &Component::model_ref, kube::kOptional,
+        "The base model that this component serves, which links it to DynamoModels.");
   field("scalingAdapter", &Component::scaling_adapter, kube::kOptional,
         "`{}` makes a DynamoGraphDeploymentScalingAdapter, which alone sets the replicas then.");
   field("frontendSidecar", &Component::frontend_sidecar, kube::kOptional,
         "The container of podTemplate that is a frontend beside the component.");
   field("compilationCache", &Component::compilation_cache, kube::kOptional,
-        "Keeps what the engine compiles.");
-  field("minAvailable", &Component::min_available, kube::kOptional, "Grove only.", {.minimum = 1});
-  field("multinode", &Component::multinode, kube::kOptional, "Replicas of several nodes.");
-  field("topologyConstraint", &Component::topology_constraint, kube::kOptional, "Grove only.");
-  field("providerOverride", &Component::provider_override, kube::kOptional, "Grove only.");
-  field("eppConfig", &Component::epp_config, kube::kOptional, "For the type `epp`.");
-  field("experimental", &Component::experimental, kube::kOptional, "Previews.");
+        "A volume that caches the kernels that the engine compiles.");
+  field("minAvailable", &Component::min_available, kube::kOptional,
+        "The minimum number of available replicas. Only Grove uses it.", {.minimum = 1});
+  field("multinode", &Component::multinode, kube::kOptional,
+        "Makes each replica span several nodes.");
+  field("topologyConstraint", &Component::topology_constraint, kube::kOptional,
+        "The minimum number of available replicas. Only Grove uses it.");
+  field("providerOverride", &Component::provider_override, kube::kOptional,
+        "The minimum number of available replicas. Only Grove uses it.");
+  field("eppConfig", &Component::epp_config, kube::kOptional,
+        "The configuration of a component of the type `epp`, the endpoint picker.");
+  field("experimental", &Component::experimental, kube::kOptional, "Experimental features.");
   field("extraPodSpecMergeStrategy", &Component::extra_pod_spec_merge_strategy, kube::kOptional,
         "Only `override` is supported.", {.more_json = kMergeStrategies});
   field("roles", &Component::roles, kube::kOptional, "The pods of a multinode replica.");
-  field("lpx", &Component::lpx, kube::kOptional, "For the type `lpx`.", {.more_json = kFreeObject});
+  field("lpx", &Component::lpx, kube::kOptional,
+        "The configuration of a component of the type `lpx`.", {.more_json = kFreeObject});
 }
 
 }  // namespace dynamod::kinds

@@ -34,8 +34,10 @@ struct ComponentDeploymentStatus {
     field("observedGeneration", &ComponentDeploymentStatus::observed_generation, kube::kOptional,
           "The metadata.generation this status is about.");
     field("conditions", &ComponentDeploymentStatus::conditions, kube::kOptional,
-          "Available, Ready and DynamoComponentReady.", {.more_json = kConditionList});
-    field("component", &ComponentDeploymentStatus::component, kube::kOptional, "The pods.");
+          "The conditions Available, Ready and DynamoComponentReady.",
+          {.more_json = kConditionList});
+    field("component", &ComponentDeploymentStatus::component, kube::kOptional,
+          "The status of the component's replicas.");
   }
 
   friend bool operator==(const ComponentDeploymentStatus&,
@@ -52,8 +54,9 @@ struct DynamoComponentDeployment {
 
   static constexpr void fields(auto&& field) {
     field("metadata", &DynamoComponentDeployment::metadata);
-    field("spec", &DynamoComponentDeployment::spec, kube::kOptional, "What is wanted.");
-    field("status", &DynamoComponentDeployment::status, kube::kOptional, "What was observed last.");
+    field("spec", &DynamoComponentDeployment::spec, kube::kOptional, "The desired state.");
+    field("status", &DynamoComponentDeployment::status, kube::kOptional,
+          "The most recently observed state.");
   }
 
   friend bool operator==(const DynamoComponentDeployment&,

@@ -17,10 +17,11 @@ struct ConfigMapKey {
   std::optional<bool> optional = {};
 
   static constexpr void fields(auto&& field) {
-    field("name", &ConfigMapKey::name, kube::kOptional, "The ConfigMap.",
+    field("name", &ConfigMapKey::name, kube::kOptional, "The name of the ConfigMap.",
           {.default_json = R"("")"});
-    field("key", &ConfigMapKey::key, kube::kRequired, "The key in it.");
-    field("optional", &ConfigMapKey::optional, kube::kOptional, "Whether it may be absent.");
+    field("key", &ConfigMapKey::key, kube::kRequired, "The key in the ConfigMap.");
+    field("optional", &ConfigMapKey::optional, kube::kOptional,
+          "Whether the ConfigMap or its key may be missing.");
   }
 
   friend bool operator==(const ConfigMapKey&, const ConfigMapKey&) = default;
@@ -38,8 +39,8 @@ struct EppConfig {
 
   static constexpr void fields(auto&& field) {
     field("configMapRef", &EppConfig::config_map_ref, kube::kOptional,
-          "Where the configuration is.");
-    field("config", &EppConfig::config, kube::kOptional, "The configuration itself.",
+          "The ConfigMap key that holds the configuration.");
+    field("config", &EppConfig::config, kube::kOptional, "The configuration, given inline.",
           {.more_json = R"({"type":"object","required":["plugins","schedulingProfiles"],
              "properties":{
                "plugins":{"x-kubernetes-preserve-unknown-fields":true},
@@ -73,12 +74,13 @@ struct GpuMemoryService {
   };
 
   static constexpr void fields(auto&& field) {
-    field("mode", &GpuMemoryService::mode, kube::kOptional, "Who shares the memory of a GPU.",
+    field("mode", &GpuMemoryService::mode, kube::kOptional,
+          "Whether GPU memory is shared within a pod or between pods.",
           {.default_json = R"("IntraPod")", .more_json = kGpuMemoryModes});
     field("deviceClassName", &GpuMemoryService::device_class_name, kube::kOptional,
           "The DeviceClass of the GPUs.", {.default_json = R"("gpu.nvidia.com")"});
     field("extraClientContainers", &GpuMemoryService::extra_client_containers, kube::kOptional,
-          "Further containers that use it.",
+          "Additional containers that use the GPU memory service.",
           {.more_json = R"({"x-kubernetes-list-type":"set","items":{"maxLength":63,
                             "pattern":"^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"}})"});
     field("extraClientPods", &GpuMemoryService::extra_client_pods, kube::kOptional, "Reserved.",
@@ -93,9 +95,10 @@ struct Failover {
   std::int32_t num_shadows = 1;
 
   static constexpr void fields(auto&& field) {
-    field("mode", &Failover::mode, kube::kOptional, "Where shadows run.",
+    field("mode", &Failover::mode, kube::kOptional,
+          "Whether standby engines run in the same pod or in other pods.",
           {.default_json = R"("IntraPod")", .more_json = kGpuMemoryModes});
-    field("numShadows", &Failover::num_shadows, kube::kOptional, "How many stand by.",
+    field("numShadows", &Failover::num_shadows, kube::kOptional, "The number of standby engines.",
           {.default_json = "1", .minimum = 1, .more_json = R"({"maximum":1})"});
   }
 
@@ -109,8 +112,8 @@ struct CheckpointJob {
   static constexpr void fields(auto&& field) {
     field("gmsClientContainers", &CheckpointJob::gms_client_containers, kube::kOptional,
           "Containers that use the GPU memory service.", {.more_json = kStringSet});
-    field("podTemplate", &CheckpointJob::pod_template, kube::kOptional, "The job's pod.",
-          {.more_json = kFreeObject});
+    field("podTemplate", &CheckpointJob::pod_template, kube::kOptional,
+          "The pod template of the job that creates the checkpoint.", {.more_json = kFreeObject});
   }
 
   friend bool operator==(const CheckpointJob&, const CheckpointJob&) = default;
@@ -132,22 +135,25 @@ struct Checkpoint {
   };
 
   static constexpr void fields(auto&& field) {
-    field("enabled", &Checkpoint::enabled, kube::kRequired, "Whether pods start from one.");
-    field("mode", &Checkpoint::mode, kube::kOptional, "Who makes it.",
+    field("enabled", &Checkpoint::enabled, kube::kRequired,
+          "Whether pods start from a checkpoint.");
+    field("mode", &Checkpoint::mode, kube::kOptional,
+          "Whether the checkpoint is created automatically or by the user.",
           {.more_json = R"({"enum":["Auto","Manual"]})"});
     field("startupPolicy", &Checkpoint::startup_policy, kube::kOptional,
-          "Whether pods wait for it.",
+          "Whether pods wait for the checkpoint before they start.",
           {.default_json = R"("Immediate")",
            .more_json = R"({"enum":["Immediate","WaitForCheckpoint"]})"});
     field("deletionPolicy", &Checkpoint::deletion_policy, kube::kOptional,
-          "What becomes of it with the graph.",
+          "Whether the checkpoint is deleted with the graph.",
           {.default_json = R"("Delete")", .more_json = R"({"enum":["Delete","Retain"]})"});
-    field("checkpointRef", &Checkpoint::checkpoint_ref, kube::kOptional, "One that exists.");
-    field("identity", &Checkpoint::identity, kube::kOptional, "What it holds.",
-          {.more_json = kFreeObject});
+    field("checkpointRef", &Checkpoint::checkpoint_ref, kube::kOptional,
+          "The name of an existing checkpoint.");
+    field("identity", &Checkpoint::identity, kube::kOptional,
+          "The model and the settings that identify the checkpoint.", {.more_json = kFreeObject});
     field("targetContainerName", &Checkpoint::target_container_name, kube::kOptional,
-          "The container it is of.", {.default_json = R"("main")"});
-    field("job", &Checkpoint::job, kube::kOptional, "How it is made.");
+          "The container whose state the checkpoint saves.", {.default_json = R"("main")"});
+    field("job", &Checkpoint::job, kube::kOptional, "The job that creates the checkpoint.");
   }
 
   friend bool operator==(const Checkpoint&, const Checkpoint&) = default;
@@ -157,7 +163,8 @@ struct GroveOptions {
   std::optional<bool> force_scaling_group = {};
 
   static constexpr void fields(auto&& field) {
-    field("forceScalingGroup", &GroveOptions::force_scaling_group, kube::kOptional, "Grove only.");
+    field("forceScalingGroup", &GroveOptions::force_scaling_group, kube::kOptional,
+          "The minimum number of available replicas. Only Grove uses it.");
   }
 
   friend bool operator==(const GroveOptions&, const GroveOptions&) = default;
@@ -172,10 +179,12 @@ struct ComponentExperimental {
   static constexpr void fields(auto&& field) {
     field("gpuMemoryService", &ComponentExperimental::gpu_memory_service, kube::kOptional,
           "GPU memory that outlives its process.");
-    field("failover", &ComponentExperimental::failover, kube::kOptional, "Shadow engines.");
+    field("failover", &ComponentExperimental::failover, kube::kOptional,
+          "Standby engines that take over after a failure.");
     field("checkpoint", &ComponentExperimental::checkpoint, kube::kOptional,
-          "Starting from the memory of another process.");
-    field("grove", &ComponentExperimental::grove, kube::kOptional, "Grove only.");
+          "Starts pods from a saved process state.");
+    field("grove", &ComponentExperimental::grove, kube::kOptional,
+          "The minimum number of available replicas. Only Grove uses it.");
   }
 
   friend bool operator==(const ComponentExperimental&, const ComponentExperimental&) = default;

@@ -34,9 +34,10 @@ struct RestartStrategy {
 
   static constexpr void fields(auto&& field) {
     field("type", &RestartStrategy::type, kube::kOptional,
-          "One component after the other, or all at once.", {.default_json = R"("Sequential")"});
+          "Whether the components restart one after another or all at once.",
+          {.default_json = R"("Sequential")"});
     field("order", &RestartStrategy::order, kube::kOptional,
-          "All components, in the order in which they restart; by name when it is absent.");
+          "All components, in the order in which they restart. The default is alphabetical order.");
   }
 
   friend bool operator==(const RestartStrategy&, const RestartStrategy&) = default;
@@ -47,9 +48,10 @@ struct Restart {
   std::optional<RestartStrategy> strategy = {};
 
   static constexpr void fields(auto&& field) {
-    field("id", &Restart::id, kube::kRequired, "Any text; a new one restarts the pods.",
-          {.length_min = 1});
-    field("strategy", &Restart::strategy, kube::kOptional, "In which order.");
+    field("id", &Restart::id, kube::kRequired,
+          "An arbitrary identifier. Changing it restarts the pods.", {.length_min = 1});
+    field("strategy", &Restart::strategy, kube::kOptional,
+          "The order in which the components restart.");
   }
 
   friend bool operator==(const Restart&, const Restart&) = default;
@@ -90,32 +92,34 @@ struct GraphDeploymentSpec {
   static constexpr void fields(auto&& field) {
     field(
         "components", &GraphDeploymentSpec::components, kube::kOptional,
-        "What the graph is made of; at least one.",
+        "The components of the graph. At least one is required.",
         {.rules = kComponentListRules,
          .more_json =
              R"({"maxItems":25,"items":{"required":["name"],"properties":{"replicas":{"default":1}}},
              "x-kubernetes-list-type":"map","x-kubernetes-list-map-keys":["name"]})"});
     field("env", &GraphDeploymentSpec::env, kube::kOptional,
-          "Environment of every component; what a component sets itself wins.",
+          "Environment variables for every component. A component's own values take precedence.",
           {.holds = "[]EnvVar", .more_json = kNoListMap});
     field("backendFramework", &GraphDeploymentSpec::backend_framework, kube::kOptional,
           "The engine of the workers. It cannot be changed later.",
           {.more_json = kBackendFrameworks});
     field("annotations", &GraphDeploymentSpec::annotations, kube::kOptional,
-          "Annotations of every component's pods; what a component sets itself wins.");
+          "Annotations for the pods of every component. A component's own values take precedence.");
     field("labels", &GraphDeploymentSpec::labels, kube::kOptional,
-          "Labels of every component's pods; what a component sets itself wins.");
+          "Labels for the pods of every component. A component's own values take precedence.");
     field("restart", &GraphDeploymentSpec::restart, kube::kOptional,
-          "Restarts the pods without another change; not when the graph is created.");
+          "Restarts the pods without changing anything else. A graph that is created with this "
+          "field is not restarted.");
     field("priorityClassName", &GraphDeploymentSpec::priority_class_name, kube::kOptional,
-          "Grove only.");
+          "The minimum number of available replicas. Only Grove uses it.");
     field("topologyConstraint", &GraphDeploymentSpec::topology_constraint, kube::kOptional,
-          "Grove only.");
+          "The minimum number of available replicas. Only Grove uses it.");
     field("providerOverride", &GraphDeploymentSpec::provider_override, kube::kOptional,
-          "Grove only.");
-    field("experimental", &GraphDeploymentSpec::experimental, kube::kOptional, "Previews.");
+          "The minimum number of available replicas. Only Grove uses it.");
+    field("experimental", &GraphDeploymentSpec::experimental, kube::kOptional,
+          "Experimental features.");
     field("scheduling", &GraphDeploymentSpec::scheduling, kube::kOptional,
-          "For components of the type `lpx`.", {.more_json = kFreeObject});
+          "Scheduling settings for components of the type `lpx`.", {.more_json = kFreeObject});
   }
 
   friend bool operator==(const GraphDeploymentSpec&, const GraphDeploymentSpec&) = default;
@@ -131,8 +135,9 @@ struct DynamoGraphDeployment {
 
   static constexpr void fields(auto&& field) {
     field("metadata", &DynamoGraphDeployment::metadata);
-    field("spec", &DynamoGraphDeployment::spec, kube::kOptional, "What is wanted.");
-    field("status", &DynamoGraphDeployment::status, kube::kOptional, "What was observed last.");
+    field("spec", &DynamoGraphDeployment::spec, kube::kOptional, "The desired state.");
+    field("status", &DynamoGraphDeployment::status, kube::kOptional,
+          "The most recently observed state.");
   }
 
   friend bool operator==(const DynamoGraphDeployment&, const DynamoGraphDeployment&) = default;

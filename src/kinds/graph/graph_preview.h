@@ -27,8 +27,8 @@ struct ProviderOverride {
     field("apiVersion", &ProviderOverride::api_version, kube::kRequired,
           "The version of the provider's API.", {.length_min = 1});
     field("target", &ProviderOverride::target, kube::kOptional, "The object that is changed.");
-    field("value", &ProviderOverride::value, kube::kRequired, "What is merged into it.",
-          {.more_json = kFreeObject});
+    field("value", &ProviderOverride::value, kube::kRequired,
+          "The fields that are merged into the target.", {.more_json = kFreeObject});
   }
 
   friend bool operator==(const ProviderOverride&, const ProviderOverride&) = default;
@@ -43,11 +43,14 @@ struct ComponentRole {
   std::optional<ProviderOverride> provider_override = {};
 
   static constexpr void fields(auto&& field) {
-    field("name", &ComponentRole::name, kube::kRequired, "Such as `leader` or `worker`.");
-    field("replicas", &ComponentRole::replicas, kube::kOptional, "Pods in each replica.");
-    field("podTemplate", &ComponentRole::pod_template, kube::kOptional, "Those pods.",
-          {.more_json = kFreeObject});
-    field("providerOverride", &ComponentRole::provider_override, kube::kOptional, "Grove only.");
+    field("name", &ComponentRole::name, kube::kRequired,
+          "The name of the role, such as `leader` or `worker`.");
+    field("replicas", &ComponentRole::replicas, kube::kOptional,
+          "The number of pods with this role in each replica.");
+    field("podTemplate", &ComponentRole::pod_template, kube::kOptional,
+          "The template of the pods with this role.", {.more_json = kFreeObject});
+    field("providerOverride", &ComponentRole::provider_override, kube::kOptional,
+          "The minimum number of available replicas. Only Grove uses it.");
   }
 
   friend bool operator==(const ComponentRole&, const ComponentRole&) = default;
@@ -57,7 +60,8 @@ struct MultinodeRole {
   std::optional<ProviderOverride> provider_override = {};
 
   static constexpr void fields(auto&& field) {
-    field("providerOverride", &MultinodeRole::provider_override, kube::kOptional, "Grove only.");
+    field("providerOverride", &MultinodeRole::provider_override, kube::kOptional,
+          "The minimum number of available replicas. Only Grove uses it.");
   }
 
   friend bool operator==(const MultinodeRole&, const MultinodeRole&) = default;
@@ -71,8 +75,10 @@ struct Multinode {
   static constexpr void fields(auto&& field) {
     field("nodeCount", &Multinode::node_count, kube::kOptional, "How many nodes one replica spans.",
           {.default_json = "2", .minimum = 2});
-    field("leader", &Multinode::leader, kube::kOptional, "Grove only.");
-    field("worker", &Multinode::worker, kube::kOptional, "Grove only.");
+    field("leader", &Multinode::leader, kube::kOptional,
+          "The minimum number of available replicas. Only Grove uses it.");
+    field("worker", &Multinode::worker, kube::kOptional,
+          "The minimum number of available replicas. Only Grove uses it.");
   }
 
   friend bool operator==(const Multinode&, const Multinode&) = default;
@@ -138,7 +144,8 @@ struct KvTransferPolicy {
            .length_max = 317,
            .rules = kLabelKeyRules});
     field("domain", &KvTransferPolicy::domain, kube::kRequired,
-          "Within which KV blocks are transferred.", {.pattern = kTopologyDomainPattern});
+          "The topology domain within which KV blocks are transferred.",
+          {.pattern = kTopologyDomainPattern});
     field("enforcement", &KvTransferPolicy::enforcement, kube::kOptional,
           "Whether other domains are excluded or only avoided.",
           {.default_json = R"("required")", .more_json = R"({"enum":["required","preferred"]})"});
@@ -156,7 +163,7 @@ struct GraphExperimental {
 
   static constexpr void fields(auto&& field) {
     field("kvTransferPolicy", &GraphExperimental::kv_transfer_policy, kube::kOptional,
-          "Where KV blocks may go.");
+          "Limits the transfer of KV blocks to a topology domain.");
   }
 
   friend bool operator==(const GraphExperimental&, const GraphExperimental&) = default;

@@ -16,10 +16,10 @@ struct ScaledComponentRef {
   std::string component_name = {};
 
   static constexpr void fields(auto&& field) {
-    field("name", &ScaledComponentRef::name, kube::kRequired, "The DynamoGraphDeployment.",
-          {.length_min = 1});
+    field("name", &ScaledComponentRef::name, kube::kRequired,
+          "The name of the DynamoGraphDeployment.", {.length_min = 1});
     field("componentName", &ScaledComponentRef::component_name, kube::kRequired,
-          "The component in it.", {.length_min = 1});
+          "The name of the component in that graph.", {.length_min = 1});
   }
 
   friend bool operator==(const ScaledComponentRef&, const ScaledComponentRef&) = default;
@@ -32,7 +32,8 @@ struct ScalingAdapterSpec {
   static constexpr void fields(auto&& field) {
     field("replicas", &ScalingAdapterSpec::replicas, kube::kRequired,
           "How many pods the component has.", {.minimum = 0});
-    field("dgdRef", &ScalingAdapterSpec::dgd_ref, kube::kRequired, "Whose replicas these are.");
+    field("dgdRef", &ScalingAdapterSpec::dgd_ref, kube::kRequired,
+          "The component that this object scales.");
   }
 
   friend bool operator==(const ScalingAdapterSpec&, const ScalingAdapterSpec&) = default;
@@ -45,7 +46,8 @@ struct ScalingAdapterStatus {
   std::int64_t observed_generation = 0;
 
   static constexpr void fields(auto&& field) {
-    field("replicas", &ScalingAdapterStatus::replicas, kube::kRequired, "Pods there are.");
+    field("replicas", &ScalingAdapterStatus::replicas, kube::kRequired,
+          "The current number of replicas.");
     field("selector", &ScalingAdapterStatus::selector, kube::kOptional,
           "Selects the pods, for autoscalers.");
     field("lastScaleTime", &ScalingAdapterStatus::last_scale_time, kube::kOptional,
@@ -68,9 +70,10 @@ struct DynamoGraphDeploymentScalingAdapter {
 
   static constexpr void fields(auto&& field) {
     field("metadata", &DynamoGraphDeploymentScalingAdapter::metadata);
-    field("spec", &DynamoGraphDeploymentScalingAdapter::spec, kube::kOptional, "What is wanted.");
+    field("spec", &DynamoGraphDeploymentScalingAdapter::spec, kube::kOptional,
+          "The desired state.");
     field("status", &DynamoGraphDeploymentScalingAdapter::status, kube::kOptional,
-          "What was observed last.");
+          "The most recently observed state.");
   }
 
   friend bool operator==(const DynamoGraphDeploymentScalingAdapter&,

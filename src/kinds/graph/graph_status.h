@@ -47,25 +47,29 @@ struct ReplicaStatus {
   std::optional<bool> ready = {};
 
   static constexpr void fields(auto&& field) {
-    field("componentKind", &ReplicaStatus::component_kind, kube::kRequired, "What runs the pods.");
+    field("componentKind", &ReplicaStatus::component_kind, kube::kRequired,
+          "The kind of workload that runs the pods, such as Deployment.");
     field("componentNames", &ReplicaStatus::component_names, kube::kOptional,
-          "The objects of that kind; during a rollout of Dynamo's own operator there are two.");
+          "The names of those workloads. There can be several during a rollout.");
     field("runtimeNamespace", &ReplicaStatus::runtime_namespace, kube::kOptional,
           "The namespace of Dynamo's discovery that the pods join.");
-    field("replicas", &ReplicaStatus::replicas, kube::kRequired, "Pods there are.", {.minimum = 0});
-    field("updatedReplicas", &ReplicaStatus::updated_replicas, kube::kRequired,
-          "Pods of the newest template.", {.minimum = 0});
-    field("readyReplicas", &ReplicaStatus::ready_replicas, kube::kOptional, "Pods that are ready.",
+    field("replicas", &ReplicaStatus::replicas, kube::kRequired, "The current number of replicas.",
           {.minimum = 0});
+    field("updatedReplicas", &ReplicaStatus::updated_replicas, kube::kRequired,
+          "The number of replicas that have the newest template.", {.minimum = 0});
+    field("readyReplicas", &ReplicaStatus::ready_replicas, kube::kOptional,
+          "The number of ready replicas.", {.minimum = 0});
     field("availableReplicas", &ReplicaStatus::available_replicas, kube::kOptional,
-          "Pods that have been ready for long enough.", {.minimum = 0});
+          "The number of replicas that have been ready for long enough to be available.",
+          {.minimum = 0});
     field("scheduledReplicas", &ReplicaStatus::scheduled_replicas, kube::kOptional,
-          "Pods that have a node.", {.minimum = 0});
+          "The number of replicas that are scheduled to a node.", {.minimum = 0});
     field("gpusPerEngine", &ReplicaStatus::gpus_per_engine, kube::kOptional,
-          "Written by Dynamo's operator alone.", {.minimum = 0});
+          "Only Dynamo's operator writes this field.", {.minimum = 0});
     field("gpusPerReplica", &ReplicaStatus::gpus_per_replica, kube::kOptional,
-          "Written by Dynamo's operator alone.", {.minimum = 0});
-    field("ready", &ReplicaStatus::ready, kube::kOptional, "Written by Dynamo's operator alone.");
+          "Only Dynamo's operator writes this field.", {.minimum = 0});
+    field("ready", &ReplicaStatus::ready, kube::kOptional,
+          "Only Dynamo's operator writes this field.");
   }
 
   friend bool operator==(const ReplicaStatus&, const ReplicaStatus&) = default;
@@ -92,7 +96,8 @@ struct RestartStatus {
   std::vector<std::string> in_progress = {};
 
   static constexpr void fields(auto&& field) {
-    field("observedID", &RestartStatus::observed_id, kube::kOptional, "The restart this is about.");
+    field("observedID", &RestartStatus::observed_id, kube::kOptional,
+          "The spec.restart.id that this status describes.");
     field("phase", &RestartStatus::phase, kube::kOptional,
           "Pending, Restarting, Completed, Failed or Superseded.");
     field("inProgress", &RestartStatus::in_progress, kube::kOptional,
@@ -110,10 +115,12 @@ struct RollingUpdateStatus {
   std::string progress = {};
 
   static constexpr void fields(auto&& field) {
-    field("phase", &RollingUpdateStatus::phase, kube::kOptional, "How far it is.",
+    field("phase", &RollingUpdateStatus::phase, kube::kOptional, "The phase of the update.",
           {.more_json = R"({"enum":["Pending","InProgress","Completed","Failed",""]})"});
-    field("startTime", &RollingUpdateStatus::start_time, kube::kOptional, "When it began.");
-    field("endTime", &RollingUpdateStatus::end_time, kube::kOptional, "When it ended.");
+    field("startTime", &RollingUpdateStatus::start_time, kube::kOptional,
+          "The time at which the update began.");
+    field("endTime", &RollingUpdateStatus::end_time, kube::kOptional,
+          "The time at which the update ended.");
     field("updatedComponents", &RollingUpdateStatus::updated_components, kube::kOptional,
           "Components whose pods are all new.");
     field("progress", &RollingUpdateStatus::progress, kube::kOptional,
@@ -147,25 +154,27 @@ constexpr void GraphDeploymentStatus::fields(auto&& field) {
         "`successful` when all pods of this generation serve.",
         {.default_json = R"("initializing")"});
   field("conditions", &GraphDeploymentStatus::conditions, kube::kOptional,
-        "Ready, and what stands in its way.", {.more_json = kConditionList});
+        "The Ready condition, and other conditions that explain it.",
+        {.more_json = kConditionList});
   field("components", &GraphDeploymentStatus::components, kube::kOptional,
-        "The pods of each component, by its name.");
-  field("restart", &GraphDeploymentStatus::restart, kube::kOptional, "Of spec.restart.");
+        "The status of each component's replicas, by component name.");
+  field("restart", &GraphDeploymentStatus::restart, kube::kOptional,
+        "The progress of the restart that spec.restart has requested.");
   field("rollingUpdate", &GraphDeploymentStatus::rolling_update, kube::kOptional,
-        "Of the last change of the workers.");
+        "The progress of the latest update of the workers.");
   field("checkpoints", &GraphDeploymentStatus::checkpoints, kube::kOptional,
-        "Written by Dynamo's operator alone.",
+        "Only Dynamo's operator writes this field.",
         {.more_json = R"({"type":"object","x-kubernetes-preserve-unknown-fields":null,
            "additionalProperties":{"type":"object","properties":{
              "checkpointName":{"type":"string"},"checkpointID":{"type":"string"},
              "identityHash":{"type":"string"},"ready":{"type":"boolean"}}}})"});
   field("placement", &GraphDeploymentStatus::placement, kube::kOptional,
-        "Written by Dynamo's operator alone.",
+        "Only Dynamo's operator writes this field.",
         {.more_json = R"({"type":"object","x-kubernetes-preserve-unknown-fields":null,
            "properties":{"score":{"type":"number","minimum":0,"maximum":1},
              "state":{"type":"string","enum":["Reported","Partial","Unsupported","Unknown"]}}})"});
-  field("lpx", &GraphDeploymentStatus::lpx, kube::kOptional, "Written by Dynamo's operator alone.",
-        {.more_json = R"({"type":"object"})"});
+  field("lpx", &GraphDeploymentStatus::lpx, kube::kOptional,
+        "Only Dynamo's operator writes this field.", {.more_json = R"({"type":"object"})"});
 }
 
 }  // namespace dynamod::kinds

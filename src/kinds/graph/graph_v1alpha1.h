@@ -62,33 +62,38 @@ constexpr void Component::fields(auto&& field) {
   field("subComponentType", &Component::sub_component_type, kube::kOptional,
         "`prefill` or `decode`, of a worker.");
   field("serviceName", &Component::service_name, kube::kOptional,
-        "The component's name in a DynamoComponentDeployment; in a graph its key counts.");
+        "The component's name in a DynamoComponentDeployment. In a graph, its key in services is "
+        "used instead.");
   field("dynamoNamespace", &Component::dynamo_namespace, kube::kOptional, "Ignored.");
   field("runtimeVersionOverride", &Component::runtime_version_override, kube::kOptional,
-        "As in v1beta1.", {.pattern = kRuntimeVersionPattern});
+        "This field has the same meaning as in v1beta1.", {.pattern = kRuntimeVersionPattern});
   field("globalDynamoNamespace", &Component::global_dynamo_namespace, kube::kOptional,
-        "As in v1beta1.");
-  field("replicas", &Component::replicas, kube::kOptional, "How many pods; 1 when it is absent.",
-        {.minimum = 0});
-  field("minAvailable", &Component::min_available, kube::kOptional, "Grove only.", {.minimum = 1});
-  field("resources", &Component::resources, kube::kOptional, "What the main container needs.");
-  field("envs", &Component::envs, kube::kOptional, "Environment of the main container.",
+        "This field has the same meaning as in v1beta1.");
+  field("replicas", &Component::replicas, kube::kOptional,
+        "The number of replicas. The default is 1.", {.minimum = 0});
+  field("minAvailable", &Component::min_available, kube::kOptional,
+        "The minimum number of available replicas. Only Grove uses it.", {.minimum = 1});
+  field("resources", &Component::resources, kube::kOptional,
+        "The compute resources of the main container.");
+  field("envs", &Component::envs, kube::kOptional, "Environment variables for the main container.",
         {.holds = "[]EnvVar"});
   field("envFromSecret", &Component::env_from_secret, kube::kOptional,
-        "A Secret whose keys become environment of the main container.");
+        "A Secret whose keys become environment variables of the main container.");
   field("volumeMounts", &Component::volume_mounts, kube::kOptional,
-        "PersistentVolumeClaims in the main container.");
-  field("modelRef", &Component::model_ref, kube::kOptional, "The link to DynamoModels.");
-  field("sharedMemory", &Component::shared_memory, kube::kOptional, "Size of /dev/shm, or none.");
+        "PersistentVolumeClaims to mount in the main container.");
+  field("modelRef", &Component::model_ref, kube::kOptional,
+        "The base model that this component serves, which links it to DynamoModels.");
+  field("sharedMemory", &Component::shared_memory, kube::kOptional,
+        "The settings of the /dev/shm volume.");
   field("extraPodSpec", &Component::extra_pod_spec, kube::kOptional,
-        "The pod beyond the fields above: a PodSpec, and `mainContainer`.",
+        "Further settings of the pod, as a PodSpec with the additional field `mainContainer`.",
         {.holds = "ExtraPodSpec"});
   field("extraPodMetadata", &Component::extra_pod_metadata, kube::kOptional,
         "Labels and annotations of the pods.");
   field("livenessProbe", &Component::liveness_probe, kube::kOptional,
-        "Replaces that of the component's type.", {.holds = "Probe"});
+        "Replaces the default probe of the component's type.", {.holds = "Probe"});
   field("readinessProbe", &Component::readiness_probe, kube::kOptional,
-        "Replaces that of the component's type.", {.holds = "Probe"});
+        "Replaces the default probe of the component's type.", {.holds = "Probe"});
   field("annotations", &Component::annotations, kube::kOptional,
         "Annotations of the objects made for the component.");
   field("labels", &Component::labels, kube::kOptional,
@@ -98,19 +103,25 @@ constexpr void Component::fields(auto&& field) {
         "Whether a DynamoGraphDeploymentScalingAdapter sets the replicas.");
   field("autoscaling", &Component::autoscaling, kube::kOptional, "Ignored.");
   field("frontendSidecar", &Component::frontend_sidecar, kube::kOptional,
-        "A frontend beside the component.");
-  field("multinode", &Component::multinode, kube::kOptional, "Replicas of several nodes.");
-  field("topologyConstraint", &Component::topology_constraint, kube::kOptional, "Grove only.");
-  field("providerOverride", &Component::provider_override, kube::kOptional, "Grove only.");
-  field("eppConfig", &Component::epp_config, kube::kOptional, "For the type `epp`.");
-  field("checkpoint", &Component::checkpoint, kube::kOptional, "A preview.",
+        "A frontend that runs as a sidecar in the component's pods.");
+  field("multinode", &Component::multinode, kube::kOptional,
+        "Makes each replica span several nodes.");
+  field("topologyConstraint", &Component::topology_constraint, kube::kOptional,
+        "The minimum number of available replicas. Only Grove uses it.");
+  field("providerOverride", &Component::provider_override, kube::kOptional,
+        "The minimum number of available replicas. Only Grove uses it.");
+  field("eppConfig", &Component::epp_config, kube::kOptional,
+        "The configuration of a component of the type `epp`, the endpoint picker.");
+  field("checkpoint", &Component::checkpoint, kube::kOptional, "This field is experimental.",
         {.more_json = R"({"required":null,"properties":{"enabled":{"default":false}}})"});
-  field("gpuMemoryService", &Component::gpu_memory_service, kube::kOptional, "A preview.");
-  field("failover", &Component::failover, kube::kOptional, "A preview.");
+  field("gpuMemoryService", &Component::gpu_memory_service, kube::kOptional,
+        "This field is experimental.");
+  field("failover", &Component::failover, kube::kOptional, "This field is experimental.");
   field("extraPodSpecMergeStrategy", &Component::extra_pod_spec_merge_strategy, kube::kOptional,
         "Only `override` is supported.", {.more_json = kMergeStrategies});
   field("roles", &Component::roles, kube::kOptional, "The pods of a multinode replica.");
-  field("lpx", &Component::lpx, kube::kOptional, "For the type `lpx`.", {.more_json = kFreeObject});
+  field("lpx", &Component::lpx, kube::kOptional,
+        "The configuration of a component of the type `lpx`.", {.more_json = kFreeObject});
 }
 
 struct GraphSpec {
@@ -135,23 +146,28 @@ struct GraphSpec {
           {.more_json = kBackendFrameworks});
     field(
         "services", &GraphSpec::services, kube::kOptional,
-        "What the graph is made of, by name; at least one.",
+        "The components of the graph, by name. At least one is required.",
         {.more_json =
              R"({"maxProperties":25,"additionalProperties":{"nullable":true,"properties":{"replicas":{"default":1}}}})"});
-    field("envs", &GraphSpec::envs, kube::kOptional, "Environment of every component.",
+    field("envs", &GraphSpec::envs, kube::kOptional, "Environment variables for every component.",
           {.holds = "[]EnvVar", .more_json = kNoListMap});
     field("pvcs", &GraphSpec::pvcs, kube::kOptional,
-          "PersistentVolumeClaims, made unless they exist.", {.more_json = R"({"maxItems":100})"});
+          "The PersistentVolumeClaims that the components use.",
+          {.more_json = R"({"maxItems":100})"});
     field("annotations", &GraphSpec::annotations, kube::kOptional,
           "Annotations of every component's pods.");
     field("labels", &GraphSpec::labels, kube::kOptional, "Labels of every component's pods.");
-    field("restart", &GraphSpec::restart, kube::kOptional, "As in v1beta1.");
-    field("priorityClassName", &GraphSpec::priority_class_name, kube::kOptional, "Grove only.");
-    field("topologyConstraint", &GraphSpec::topology_constraint, kube::kOptional, "Grove only.");
-    field("providerOverride", &GraphSpec::provider_override, kube::kOptional, "Grove only.");
-    field("experimental", &GraphSpec::experimental, kube::kOptional, "Previews.");
+    field("restart", &GraphSpec::restart, kube::kOptional,
+          "This field has the same meaning as in v1beta1.");
+    field("priorityClassName", &GraphSpec::priority_class_name, kube::kOptional,
+          "The minimum number of available replicas. Only Grove uses it.");
+    field("topologyConstraint", &GraphSpec::topology_constraint, kube::kOptional,
+          "The minimum number of available replicas. Only Grove uses it.");
+    field("providerOverride", &GraphSpec::provider_override, kube::kOptional,
+          "The minimum number of available replicas. Only Grove uses it.");
+    field("experimental", &GraphSpec::experimental, kube::kOptional, "Experimental features.");
     field("scheduling", &GraphSpec::scheduling, kube::kOptional,
-          "For components of the type `lpx`.", {.more_json = kFreeObject});
+          "Scheduling settings for components of the type `lpx`.", {.more_json = kFreeObject});
   }
 };
 

@@ -26,9 +26,9 @@ struct ResourceAmounts {
   static constexpr void fields(auto&& field) {
     field("cpu", &ResourceAmounts::cpu, kube::kOptional, "A quantity such as `500m`.");
     field("memory", &ResourceAmounts::memory, kube::kOptional, "A quantity such as `32Gi`.");
-    field("gpu", &ResourceAmounts::gpu, kube::kOptional, "How many GPUs.");
+    field("gpu", &ResourceAmounts::gpu, kube::kOptional, "The number of GPUs.");
     field("gpuType", &ResourceAmounts::gpu_type, kube::kOptional,
-          "The resource that counts them; `nvidia.com/gpu` when it is absent.");
+          "The resource name of the GPUs. The default is `nvidia.com/gpu`.");
     field("custom", &ResourceAmounts::custom, kube::kOptional, "Any other resource, by its name.");
   }
 };
@@ -39,10 +39,12 @@ struct Resources {
   json::value claims = {};
 
   static constexpr void fields(auto&& field) {
-    field("requests", &Resources::requests, kube::kOptional, "What a pod is sure to get.");
-    field("limits", &Resources::limits, kube::kOptional, "What it cannot exceed.");
-    field("claims", &Resources::claims, kube::kOptional, "Dynamic resources.",
-          {.holds = "[]ResourceClaim"});
+    field("requests", &Resources::requests, kube::kOptional,
+          "The resources that are reserved for the container.");
+    field("limits", &Resources::limits, kube::kOptional,
+          "The most resources that the container may use.");
+    field("claims", &Resources::claims, kube::kOptional,
+          "The container's claims for dynamic resource allocation.", {.holds = "[]ResourceClaim"});
   }
 };
 
@@ -52,11 +54,11 @@ struct VolumeMount {
   bool use_as_compilation_cache = false;
 
   static constexpr void fields(auto&& field) {
-    field("name", &VolumeMount::name, kube::kRequired, "The PersistentVolumeClaim.");
+    field("name", &VolumeMount::name, kube::kRequired, "The name of the PersistentVolumeClaim.");
     field("mountPoint", &VolumeMount::mount_point, kube::kOptional,
-          "Where it is in the container.");
+          "The path at which the volume is mounted in the container.");
     field("useAsCompilationCache", &VolumeMount::use_as_compilation_cache, kube::kOptional,
-          "Whether it keeps what the engine compiles.");
+          "Whether the volume caches the kernels that the engine compiles.");
   }
 };
 
@@ -70,8 +72,10 @@ struct SharedMemory {
        "size is required when disabled is false"}};
 
   static constexpr void fields(auto&& field) {
-    field("disabled", &SharedMemory::disabled, kube::kOptional, "Whether there is none.");
-    field("size", &SharedMemory::size, kube::kOptional, "How large it is.", {.holds = "Quantity"});
+    field("disabled", &SharedMemory::disabled, kube::kOptional,
+          "If true, no volume is mounted at /dev/shm.");
+    field("size", &SharedMemory::size, kube::kOptional, "The size of the volume.",
+          {.holds = "Quantity"});
   }
 };
 
@@ -80,8 +84,10 @@ struct ExtraPodMetadata {
   Texts labels = {};
 
   static constexpr void fields(auto&& field) {
-    field("annotations", &ExtraPodMetadata::annotations, kube::kOptional, "Of the pods.");
-    field("labels", &ExtraPodMetadata::labels, kube::kOptional, "Of the pods.");
+    field("annotations", &ExtraPodMetadata::annotations, kube::kOptional,
+          "Entries to add to the metadata of the pods.");
+    field("labels", &ExtraPodMetadata::labels, kube::kOptional,
+          "Entries to add to the metadata of the pods.");
   }
 };
 
@@ -89,7 +95,8 @@ struct IngressTls {
   std::string secret_name = {};
 
   static constexpr void fields(auto&& field) {
-    field("secretName", &IngressTls::secret_name, kube::kOptional, "The Secret with certificate.");
+    field("secretName", &IngressTls::secret_name, kube::kOptional,
+          "The Secret that holds the TLS certificate and key.");
   }
 };
 
@@ -106,18 +113,23 @@ struct Ingress {
   std::string ingress_controller_class_name = {};
 
   static constexpr void fields(auto&& field) {
-    field("enabled", &Ingress::enabled, kube::kOptional, "Whether there is one.");
-    field("host", &Ingress::host, kube::kOptional, "Its host name, without the suffix.");
-    field("useVirtualService", &Ingress::use_virtual_service, kube::kOptional, "Istio only.");
+    field("enabled", &Ingress::enabled, kube::kOptional, "Whether this feature is enabled.");
+    field("host", &Ingress::host, kube::kOptional, "The host name, without its prefix and suffix.");
+    field("useVirtualService", &Ingress::use_virtual_service, kube::kOptional,
+          "This field applies only to Istio.");
     field("virtualServiceGateway", &Ingress::virtual_service_gateway, kube::kOptional,
-          "Istio only.");
-    field("hostPrefix", &Ingress::host_prefix, kube::kOptional, "What stands before the host.");
-    field("annotations", &Ingress::annotations, kube::kOptional, "Of the Ingress.");
-    field("labels", &Ingress::labels, kube::kOptional, "Of the Ingress.");
-    field("tls", &Ingress::tls, kube::kOptional, "For https.");
-    field("hostSuffix", &Ingress::host_suffix, kube::kOptional, "What stands behind the host.");
+          "This field applies only to Istio.");
+    field("hostPrefix", &Ingress::host_prefix, kube::kOptional,
+          "The text that is put before the host name.");
+    field("annotations", &Ingress::annotations, kube::kOptional,
+          "Entries to add to the metadata of the Ingress.");
+    field("labels", &Ingress::labels, kube::kOptional,
+          "Entries to add to the metadata of the Ingress.");
+    field("tls", &Ingress::tls, kube::kOptional, "The TLS settings of the Ingress.");
+    field("hostSuffix", &Ingress::host_suffix, kube::kOptional,
+          "The domain that is appended to the host name.");
     field("ingressControllerClassName", &Ingress::ingress_controller_class_name, kube::kOptional,
-          "The IngressClass; without it there is no Ingress.");
+          "The name of the IngressClass. Without it, no Ingress is created.");
   }
 };
 
@@ -125,7 +137,7 @@ struct Switch {
   bool enabled = false;
 
   static constexpr void fields(auto&& field) {
-    field("enabled", &Switch::enabled, kube::kOptional, "Whether there is one.");
+    field("enabled", &Switch::enabled, kube::kOptional, "Whether this feature is enabled.");
   }
 };
 
@@ -142,12 +154,14 @@ struct GpuMemoryService {
 
   static constexpr void fields(auto&& field) {
     field("enabled", &GpuMemoryService::enabled, kube::kOptional, "Only `false` is supported.");
-    field("mode", &GpuMemoryService::mode, kube::kOptional, "As in v1beta1.",
+    field("mode", &GpuMemoryService::mode, kube::kOptional,
+          "This field has the same meaning as in v1beta1.",
           {.default_json = R"("intraPod")", .more_json = kPreviewModes});
     field("deviceClassName", &GpuMemoryService::device_class_name, kube::kOptional,
-          "As in v1beta1.", {.default_json = R"("gpu.nvidia.com")"});
+          "This field has the same meaning as in v1beta1.",
+          {.default_json = R"("gpu.nvidia.com")"});
     field("extraClientContainers", &GpuMemoryService::extra_client_containers, kube::kOptional,
-          "As in v1beta1.", {.more_json = kStringSet});
+          "This field has the same meaning as in v1beta1.", {.more_json = kStringSet});
     field("extraClientPods", &GpuMemoryService::extra_client_pods, kube::kOptional, "Reserved.",
           {.more_json = kClientPods});
   }
@@ -160,10 +174,11 @@ struct Failover {
 
   static constexpr void fields(auto&& field) {
     field("enabled", &Failover::enabled, kube::kOptional, "Only `false` is supported.");
-    field("mode", &Failover::mode, kube::kOptional, "As in v1beta1.",
+    field("mode", &Failover::mode, kube::kOptional,
+          "This field has the same meaning as in v1beta1.",
           {.default_json = R"("intraPod")", .more_json = kPreviewModes});
-    field("numShadows", &Failover::num_shadows, kube::kOptional, "As in v1beta1.",
-          {.default_json = "1", .minimum = 1});
+    field("numShadows", &Failover::num_shadows, kube::kOptional,
+          "This field has the same meaning as in v1beta1.", {.default_json = "1", .minimum = 1});
   }
 };
 
@@ -191,12 +206,12 @@ struct FrontendSidecar {
   std::string env_from_secret = {};
 
   static constexpr void fields(auto&& field) {
-    field("image", &FrontendSidecar::image, kube::kOptional, "Its image.");
-    field("args", &FrontendSidecar::args, kube::kOptional, "Its arguments.");
-    field("envs", &FrontendSidecar::envs, kube::kOptional, "Its environment.",
+    field("image", &FrontendSidecar::image, kube::kOptional, "The sidecar's image.");
+    field("args", &FrontendSidecar::args, kube::kOptional, "The sidecar's arguments.");
+    field("envs", &FrontendSidecar::envs, kube::kOptional, "Environment variables for the sidecar.",
           {.holds = "[]EnvVar"});
     field("envFromSecret", &FrontendSidecar::env_from_secret, kube::kOptional,
-          "A Secret whose keys become its environment.");
+          "A Secret whose keys become environment variables of the sidecar.");
   }
 };
 
@@ -213,10 +228,12 @@ struct Pvc {
        "When create is true, size, storageClass, and volumeAccessMode are required."}};
 
   static constexpr void fields(auto&& field) {
-    field("create", &Pvc::create, kube::kOptional, "Whether it is made when it does not exist.");
-    field("name", &Pvc::name, kube::kRequired, "Its name.");
-    field("storageClass", &Pvc::storage_class, kube::kOptional, "Its StorageClass.");
-    field("size", &Pvc::size, kube::kOptional, "Its size.", {.holds = "Quantity"});
+    field("create", &Pvc::create, kube::kOptional,
+          "Whether the claim is created if it does not exist.");
+    field("name", &Pvc::name, kube::kRequired, "The name of the claim.");
+    field("storageClass", &Pvc::storage_class, kube::kOptional, "The StorageClass of the claim.");
+    field("size", &Pvc::size, kube::kOptional, "The requested size of the claim.",
+          {.holds = "Quantity"});
     field("volumeAccessMode", &Pvc::volume_access_mode, kube::kOptional,
           "`ReadWriteOnce`, `ReadWriteMany`, ...");
   }

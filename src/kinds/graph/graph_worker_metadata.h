@@ -29,7 +29,8 @@ struct DynamoWorkerMetadata {
 
   static constexpr void fields(auto&& field) {
     field("metadata", &DynamoWorkerMetadata::metadata);
-    field("spec", &DynamoWorkerMetadata::spec, kube::kOptional, "What the process offers.");
+    field("spec", &DynamoWorkerMetadata::spec, kube::kOptional,
+          "The discovery data that the worker publishes.");
   }
 
   friend bool operator==(const DynamoWorkerMetadata&, const DynamoWorkerMetadata&) = default;

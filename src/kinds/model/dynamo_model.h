@@ -57,16 +57,17 @@ struct DynamoModelSpec {
         "The base model. Must equal modelRef.name of the deployment that serves it, byte for byte.",
         {.immutable = kImmutableText});
     field("modelName", &DynamoModelSpec::model_name, kube::kRequired,
-          "The name clients use, loaded on the workers as it is; for example my-org/my-adapter.");
+          "The name that clients ask for, such as my-org/my-adapter.");
     field("modelType", &DynamoModelSpec::model_type, kube::kOptional,
-          "What this model is. lora is loaded on the workers of the base model. base gives its "
-          "weights to workloads that name it, and is otherwise only tracked, as adapter is.",
+          "The type of the model. A lora is loaded on the workers of its base model. A base model "
+          "provides weights to the workloads that name it, and is otherwise only tracked. The type "
+          "adapter is only tracked.",
           {.default_json = "\"base\"", .immutable = kImmutableText});
     field("source", &DynamoModelSpec::source, kube::kOptional,
           "Where the files are. Required for a lora; for a base model, used once a workload "
           "names it in dynamod.dev/weights.");
     field("placement", &DynamoModelSpec::placement, kube::kOptional,
-          "On which workers a lora is loaded. Without it: on every worker.");
+          "The workers on which a lora is loaded. By default it is loaded on every worker.");
     field("canary", &DynamoModelSpec::canary, kube::kOptional,
           "A second version of a lora that gets a share of its requests. Needs a gateway.");
     field("suspend", &DynamoModelSpec::suspend, kube::kOptional,
@@ -116,7 +117,7 @@ struct ModelEndpoint {
     field("containerID", &ModelEndpoint::container_id, kube::kOptional,
           "The container that was observed; it changes with every restart.");
     field("since", &ModelEndpoint::since, kube::kOptional,
-          "Since when ready and reason are as they are.");
+          "The time at which ready or reason last changed.");
     field("loraFallbackCovered", &ModelEndpoint::lora_fallback_covered, kube::kOptional,
           "True for a prefill worker that cannot load adapters and whose sibling serves this one.");
   }
@@ -171,10 +172,10 @@ struct DynamoModelStatus {
           "Why the check of the source, or else of the canary's, has failed. The values are those "
           "of an endpoint's cause.");
     field("totalEndpoints", &DynamoModelStatus::total_endpoints, kube::kRequired,
-          "How many endpoints there are.");
+          "The total number of endpoints.");
     field("weights", &DynamoModelStatus::weights, kube::kOptional,
-          "Of a base model that a workload names in dynamod.dev/weights: its pin, and the "
-          "progress of starting workers.");
+          "The pin of a base model that a workload names in dynamod.dev/weights, and the download "
+          "progress of its workers.");
   }
 
   friend bool operator==(const DynamoModelStatus&, const DynamoModelStatus&) = default;
@@ -189,8 +190,8 @@ struct DynamoModel {
 
   static constexpr void fields(auto&& field) {
     field("metadata", &DynamoModel::metadata);
-    field("spec", &DynamoModel::spec, kube::kOptional, "What is wanted.");
-    field("status", &DynamoModel::status, kube::kOptional, "What was observed last.");
+    field("spec", &DynamoModel::spec, kube::kOptional, "The desired state.");
+    field("status", &DynamoModel::status, kube::kOptional, "The most recently observed state.");
   }
 
   friend bool operator==(const DynamoModel&, const DynamoModel&) = default;

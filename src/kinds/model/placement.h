@@ -107,7 +107,8 @@ struct AcceptedVersion {
           "SHA-256 of the source policy's signers, if the content was checked against them.");
     field("sourceHash", &AcceptedVersion::source_hash, kube::kRequired,
           "SHA-256 of the source's URI.");
-    field("within", &AcceptedVersion::within, kube::kOptional, "The source's own prefixes.");
+    field("within", &AcceptedVersion::within, kube::kOptional,
+          "The prefixes of spec.source.within that apply to this version.");
   }
 
   friend bool operator==(const AcceptedVersion&, const AcceptedVersion&) = default;

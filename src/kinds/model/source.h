@@ -55,7 +55,8 @@ struct ModelSource {
           "The only content that may be loaded: the DIGEST that dynamod check prints. Needs the "
           "agent.");
     field("include", &ModelSource::include, kube::kOptional,
-          "Of a base model: patterns of further files, such as \"*.md\" or \"1_Pooling/*\".");
+          "For a base model, patterns of additional files to download, such as \"*.md\" or "
+          "\"1_Pooling/*\".");
     field("interval", &ModelSource::interval, kube::kOptional,
           "How often a moving source is resolved again, such as 10m; at least 5s. New content is "
           "rolled out. Needs the agent.",

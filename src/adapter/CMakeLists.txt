@@ -16,7 +16,7 @@ dynamod_layer(adapter
     sources/aws/credential_fetcher.cc sources/aws/credential_plan.cc sources/aws/s3_digest.cc
     sources/aws/s3_source.cc sources/aws/s3_xml.cc sources/aws/sigv4.cc sources/expand_path.cc
     sources/file_source.cc sources/hf_source.cc sources/http_source.cc sources/hub_access.cc
-    sources/crc.cc sources/hub_config.cc sources/hub_layout.cc sources/secrecy/quoted_secrets.cc
+    sources/crc.cc sources/hub_config.cc sources/hub_layout.cc sources/quoted_secrets.cc
     sources/offered_digest.cc sources/rate_limit.cc sources/server_text.cc sources/source.cc sources/web.cc
     sources/address_range.cc sources/confined_tree.cc sources/source_guard.cc
     verify/adapter_config.cc verify/architectures.cc verify/engine_rules.cc verify/findings.cc verify/inspect.cc
@@ -35,7 +35,7 @@ dynamod_layer(adapter
     weights/file_choice_test.cc weights/model_store_test.cc weights/transfer_states_test.cc
     copies/model_record_test.cc copies/peers_test.cc store_copies_test.cc
     signature/fetch_signature_test.cc verify/integrity_test.cc
-    sources/secrecy/quoted_secrets_test.cc
+    sources/quoted_secrets_test.cc
     sources/address_range_test.cc sources/confined_tree_test.cc sources/source_guard_test.cc secrets/source_setup_test.cc
     cache/sharing_test.cc download/archive_signs_test.cc download/layers_test.cc
     revision_test.cc store_test.cc cache/cache_test.cc cache/disk_space_test.cc download/archive_layout_test.cc

@@ -13,7 +13,7 @@
 #include "adapter/verify/inspect.h"
 #include "adapter/verify/integrity.h"
 #include "base/notifier.h"
-#include "base/tasks/task_scope.h"
+#include "base/task_scope.h"
 #include "base/text/hash.h"
 #include "base/with_timeout.h"
 

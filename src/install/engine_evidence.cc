@@ -11,7 +11,7 @@
 #include "controllers/graph/render/pod_parts.h"
 #include "install/workload_layout.h"
 #include "protocol/engines/command_line.h"
-#include "protocol/engines/kernels/cpu_lora.h"
+#include "protocol/engines/cpu_lora.h"
 #include "protocol/engines/startup_rules.h"
 
 namespace dynamod::install {

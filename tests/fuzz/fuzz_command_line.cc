@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "protocol/engines/command_edit.h"
-#include "protocol/engines/kernels/cpu_lora.h"
+#include "protocol/engines/cpu_lora.h"
 #include "protocol/engines/slot_settings.h"
 
 namespace dynamod::engines {

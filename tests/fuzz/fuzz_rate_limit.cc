@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "adapter/sources/quoted_secrets.h"
 #include "adapter/sources/rate_limit.h"
-#include "adapter/sources/secrecy/quoted_secrets.h"
 #include "adapter/sources/server_text.h"
 #include "base/result.h"
 #include "base/text/utf8.h"

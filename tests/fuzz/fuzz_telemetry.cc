@@ -8,7 +8,7 @@
 
 #include "base/text/retry_after.h"
 #include "base/text/utf8.h"
-#include "protocol/inference/answers/finish_reader.h"
+#include "protocol/inference/finish_reader.h"
 #include "protocol/telemetry/agent_reports.h"
 #include "protocol/telemetry/otlp.h"
 #include "ui/view/capacity.h"

@@ -9,7 +9,7 @@
 #include "adapter/download/archive.h"
 #include "adapter/download/archive_signs.h"
 #include "adapter/verify/inspect.h"
-#include "base/tasks/task_scope.h"
+#include "base/task_scope.h"
 #include "base/text/hash.h"
 
 namespace dynamod::adapter {

@@ -8,8 +8,8 @@
 
 #include <fmt/format.h>
 
+#include "adapter/sources/quoted_secrets.h"
 #include "adapter/sources/rate_limit.h"
-#include "adapter/sources/secrecy/quoted_secrets.h"
 #include "base/text/ascii.h"
 #include "base/text/hash.h"
 #include "base/text/retry_after.h"

@@ -10,7 +10,7 @@
 #include "adapter/verify/formats/safetensors.h"
 #include "adapter/weights/file_choice.h"
 #include "base/document/json_fields.h"
-#include "base/tasks/task_scope.h"
+#include "base/task_scope.h"
 #include "base/text/number.h"
 
 namespace dynamod::adapter {

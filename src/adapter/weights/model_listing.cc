@@ -10,7 +10,7 @@
 #include "adapter/cache/digest.h"
 #include "adapter/revision.h"
 #include "adapter/weights/file_choice.h"
-#include "base/tasks/task_scope.h"
+#include "base/task_scope.h"
 #include "base/text/hash.h"
 #include "base/text/size.h"
 

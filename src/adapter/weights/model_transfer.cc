@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "base/tasks/task_scope.h"
+#include "base/task_scope.h"
 #include "base/text/hash.h"
 #include "base/with_timeout.h"
 #include "protocol/weights/pod_contract.h"

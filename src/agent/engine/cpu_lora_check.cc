@@ -5,7 +5,7 @@
 #include <array>
 
 #include "base/text/host_names.h"
-#include "protocol/engines/kernels/cpu_lora.h"
+#include "protocol/engines/cpu_lora.h"
 
 namespace dynamod::engine {
 

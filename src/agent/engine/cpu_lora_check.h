@@ -1,5 +1,5 @@
 // Collects the evidence on whether a running vLLM has the fault of
-// protocol/engines/kernels/cpu_lora.h.
+// protocol/engines/cpu_lora.h.
 #pragma once
 
 #include <string>

@@ -19,7 +19,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/system/compat/descriptors.h"
+#include "base/system/descriptors.h"
 #include "base/system/unique_fd.h"
 
 namespace dynamod::base {

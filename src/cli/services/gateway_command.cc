@@ -8,7 +8,7 @@
 
 #include <unistd.h>
 
-#include "base/logging/log_writer.h"
+#include "base/log_writer.h"
 #include "base/system/cores.h"
 #include "base/system/loop_thread.h"
 #include "cli/framework/trace_export.h"

@@ -12,7 +12,7 @@
 #include "gateway/records/timeline.h"
 #include "gateway/shared_state.h"
 #include "http/message.h"
-#include "protocol/inference/answers/finish_reader.h"
+#include "protocol/inference/finish_reader.h"
 #include "protocol/placement/queue/fair_queue.h"
 #include "protocol/placement/stage.h"
 

@@ -1,6 +1,6 @@
 // Puts cpu_lora/dynamod_cpu_lora.py where the Python of the CPU runtime imports it at its start.
 // Without it, that vLLM gives the base model an adapter's weights
-// (protocol/engines/kernels/cpu_lora.h).
+// (protocol/engines/cpu_lora.h).
 #pragma once
 
 #include <string>

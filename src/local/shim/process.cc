@@ -20,7 +20,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/system/compat/descriptors.h"
+#include "base/system/descriptors.h"
 #include "local/shim/descendants.h"
 #include "local/shim/mounts.h"
 

@@ -9,8 +9,8 @@ dynamod_layer(local/up
     apiserver_folder.cc background.cc control_plane.cc demo_guide.cc demo_preparation.cc
     graph_answers.cc manifest_input.cc node_host.cc one_machine.cc operator_mirror.cc running_file.cc runtime_tools.cc
     device_choice.cc gpus.cc rendered_admission.cc served_kinds.cc
-    directories.cc instance.cc instance_screen.cc launch.cc settings/pod_network.cc settings/remembered_flags.cc
+    directories.cc instance.cc instance_screen.cc launch.cc pod_network.cc remembered_flags.cc
   TESTS
     apiserver_folder_test.cc device_choice_test.cc gpus_test.cc graph_answers_test.cc running_file_test.cc
-    served_kinds_test.cc settings/pod_network_test.cc settings/remembered_flags_test.cc
+    served_kinds_test.cc pod_network_test.cc remembered_flags_test.cc
   TEST_USES testing)

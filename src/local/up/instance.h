@@ -11,7 +11,7 @@
 #include "kube/client/manifest_apply.h"
 #include "local/manifests/manifest_objects.h"
 #include "local/up/one_machine.h"
-#include "local/up/settings/remembered_flags.h"
+#include "local/up/remembered_flags.h"
 #include "ui/readiness.h"
 
 namespace dynamod::cli {

@@ -15,7 +15,7 @@
 #include "local/node/node.h"
 #include "local/node/shim_runtime.h"
 #include "local/up/gpus.h"
-#include "local/up/settings/pod_network.h"
+#include "local/up/pod_network.h"
 
 namespace dynamod::cli {
 

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "base/document/json_fields.h"
-#include "base/system/compat/descriptors.h"
+#include "base/system/descriptors.h"
 #include "base/system/unique_fd.h"
 
 namespace dynamod::cli {

@@ -10,7 +10,7 @@
 #include <fmt/format.h>
 
 #include "base/text/ascii.h"
-#include "protocol/engines/kernels/cpu_lora.h"
+#include "protocol/engines/cpu_lora.h"
 #include "protocol/engines/watch_rules.h"
 
 namespace dynamod::worker {

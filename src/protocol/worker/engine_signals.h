@@ -40,7 +40,7 @@ struct EngineSignals {
   double full_cache_usage = 1;     // the engine counts a share, or else tokens
   CacheMetrics prefix_cache = {};
   std::uint64_t worker_id = 0;  // of a Dynamo worker from 1.0 on
-  // See protocol/engines/kernels/cpu_lora.h.
+  // See protocol/engines/cpu_lora.h.
   bool has_cpu_block_size = false;
   bool has_cpu_correction = false;
 

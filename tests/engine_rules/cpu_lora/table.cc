@@ -1,7 +1,7 @@
 // Prints whether an engine's kernels for CPUs give the base model an adapter's weights, and the
 // labels by which an agent recognises such an engine.
 #include "print_table.h"
-#include "protocol/engines/kernels/cpu_lora.h"
+#include "protocol/engines/cpu_lora.h"
 
 namespace dynamod::engines {
 namespace {

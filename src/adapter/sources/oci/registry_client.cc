@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "adapter/sources/secrecy/quoted_secrets.h"
+#include "adapter/sources/quoted_secrets.h"
 #include "adapter/sources/server_text.h"
 #include "base/document/json.h"
 #include "base/text/ascii.h"

@@ -14,7 +14,7 @@
 #include "controllers/graph/weights/weights_choice.h"
 #include "kinds/graph/pod_template.h"
 #include "protocol/engines/command_edit.h"
-#include "protocol/engines/hub/hub_cache.h"
+#include "protocol/engines/hub_cache.h"
 
 namespace dynamod::controllers::graph {
 

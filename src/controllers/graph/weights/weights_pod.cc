@@ -23,7 +23,7 @@
 #include "kube/quantity.h"
 #include "protocol/engines/dynamo_runtime.h"
 #include "protocol/engines/engine_environment.h"
-#include "protocol/engines/hub/hub_cache.h"
+#include "protocol/engines/hub_cache.h"
 
 namespace dynamod::controllers::graph {
 

@@ -13,7 +13,7 @@
 #include "kinds/model/dynamo_model_validation.h"
 #include "kinds/worker/dynamo_pod.h"
 #include "kinds/worker/worker_port.h"
-#include "protocol/engines/hub/hub_cache.h"
+#include "protocol/engines/hub_cache.h"
 #include "protocol/lora/source_uri.h"
 #include "protocol/lora/worker_text.h"
 

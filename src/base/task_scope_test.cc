@@ -1,5 +1,5 @@
 // The limit, the first error, and cancellation.
-#include "base/tasks/task_scope.h"
+#include "base/task_scope.h"
 
 #include <algorithm>
 

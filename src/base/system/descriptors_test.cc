@@ -1,5 +1,5 @@
 // Listing and closing this process's descriptors.
-#include "base/system/compat/descriptors.h"
+#include "base/system/descriptors.h"
 
 #include <vector>
 

@@ -1,5 +1,5 @@
 // From the sources of vLLM, SGLang, Dynamo, transformers and huggingface_hub.
-#include "protocol/engines/hub/hub_cache.h"
+#include "protocol/engines/hub_cache.h"
 
 #include <algorithm>
 #include <array>

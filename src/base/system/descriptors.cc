@@ -1,6 +1,6 @@
 // System calls by number, because old kernel headers do not name them. The numbers of calls added
 // since Linux 5.1 are the same on x86-64 and arm64.
-#include "base/system/compat/descriptors.h"
+#include "base/system/descriptors.h"
 
 #include <charconv>
 #include <filesystem>

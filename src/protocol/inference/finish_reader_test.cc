@@ -1,5 +1,5 @@
 // The finish reason of each API, wherever the answer is split.
-#include "protocol/inference/answers/finish_reader.h"
+#include "protocol/inference/finish_reader.h"
 
 #include <gtest/gtest.h>
 

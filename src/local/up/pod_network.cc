@@ -1,6 +1,6 @@
 // A claim is an abstract Unix socket: it is visible to all users of a network namespace, needs no
 // shared directory, and ends with its process.
-#include "local/up/settings/pod_network.h"
+#include "local/up/pod_network.h"
 
 #include <cerrno>
 #include <charconv>

@@ -1,4 +1,4 @@
-#include "protocol/engines/hub/hub_cache.h"
+#include "protocol/engines/hub_cache.h"
 
 #include <gtest/gtest.h>
 

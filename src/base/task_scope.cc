@@ -1,5 +1,5 @@
 // A cancelled coroutine cannot await, so that is turned off while its tasks are stopped.
-#include "base/tasks/task_scope.h"
+#include "base/task_scope.h"
 
 #include <algorithm>
 #include <exception>

@@ -1,5 +1,5 @@
 // When to warn that vLLM on CPUs mixes an adapter into the base model's answers.
-#include "protocol/engines/kernels/cpu_lora.h"
+#include "protocol/engines/cpu_lora.h"
 
 #include <cstddef>
 

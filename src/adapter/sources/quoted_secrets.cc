@@ -1,6 +1,6 @@
 // Secrets are searched for in the unescaped text and replaced in the original, which stays valid
 // JSON or XML.
-#include "adapter/sources/secrecy/quoted_secrets.h"
+#include "adapter/sources/quoted_secrets.h"
 
 #include <algorithm>
 #include <array>

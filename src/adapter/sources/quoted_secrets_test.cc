@@ -1,5 +1,5 @@
 // What counts as a request's secret, and the spellings in which a server may quote it.
-#include "adapter/sources/secrecy/quoted_secrets.h"
+#include "adapter/sources/quoted_secrets.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // The log's writer, on a pipe whose reader pauses.
-#include "base/logging/log_writer.h"
+#include "base/log_writer.h"
 
 #include <array>
 #include <string>

@@ -1,6 +1,6 @@
 // spdlog's asynchronous logger bounds lines instead of bytes, and waits for a paused reader at
 // exit.
-#include "base/logging/log_writer.h"
+#include "base/log_writer.h"
 
 #include <algorithm>
 #include <atomic>

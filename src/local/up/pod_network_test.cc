@@ -1,5 +1,5 @@
 // Nodes whose directories select the same network.
-#include "local/up/settings/pod_network.h"
+#include "local/up/pod_network.h"
 
 #include <cstdlib>
 #include <filesystem>

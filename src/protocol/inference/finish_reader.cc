@@ -1,5 +1,5 @@
 // A search for the key suffices: within a generated text, its quotes are escaped.
-#include "protocol/inference/answers/finish_reader.h"
+#include "protocol/inference/finish_reader.h"
 
 #include <algorithm>
 #include <cstddef>

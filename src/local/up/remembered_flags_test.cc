@@ -1,5 +1,5 @@
 // Several starts on one data directory.
-#include "local/up/settings/remembered_flags.h"
+#include "local/up/remembered_flags.h"
 
 #include <cstdlib>
 #include <filesystem>

@@ -1,5 +1,5 @@
 // Which engines and images get the warning about vLLM's kernels for CPUs.
-#include "protocol/engines/kernels/cpu_lora.h"
+#include "protocol/engines/cpu_lora.h"
 
 #include <string_view>
 #include <utility>

@@ -1,5 +1,5 @@
 // DATA_DIR/flags.json, and how it combines with a command line.
-#include "local/up/settings/remembered_flags.h"
+#include "local/up/remembered_flags.h"
 
 #include <filesystem>
 #include <limits>

@@ -1,4 +1,3 @@
-// Revisions are listed when a source changes, and not watched, so they cost no memory.
 #include "controllers/model/history_recorder.h"
 
 #include <algorithm>

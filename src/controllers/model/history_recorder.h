@@ -1,5 +1,6 @@
-// Writes the ControllerRevisions of replaced sources, and paces the first annotation of models that
-// an older operator has left.
+// Stores each source that a model replaces as a ControllerRevision, so that a rollback can find it.
+// Revisions are listed when needed and not watched, so they cost no memory. For existing models
+// that lack the history annotation, the recorder also spreads the writes that add it over time.
 #pragma once
 
 #include <chrono>
@@ -15,14 +16,14 @@
 
 namespace dynamod::controllers::model {
 
-// Between the first annotations of two such models: 10,000 take under 9 minutes.
+// The pause between adding the annotation to two existing models. 10,000 take under 9 minutes.
 inline constexpr Duration kAdoptionPause = std::chrono::milliseconds(50);
-// An update waits for so many attempts to record the source that it replaces.
+// After this many failed attempts to record the replaced source, an update proceeds without it.
 inline constexpr unsigned kRecordAttemptsMax = 5;
 
 class HistoryRecorder {
  public:
-  // All outlive the recorder.
+  // The services must outlive the recorder.
   struct Services : Context {
     Faults& faults;
     client::KubeClient& client;
@@ -31,7 +32,7 @@ class HistoryRecorder {
 
   explicit HistoryRecorder(Services services) : services_(services) {}
 
-  // `world` is complete but for its history.
+  // Returns the value for world.history. The rest of `world` must already be observed.
   [[nodiscard]] HistoryView observe(const ModelWorld& world, const kinds::SourcePolicy& policy);
 
   // Records `replaced`; call it before the annotation forgets that source. Repeating it is safe.
@@ -39,7 +40,7 @@ class HistoryRecorder {
   // a model that a backup has restored takes over the revisions of the UID in its annotation.
   [[nodiscard]] Async<> record(ModelPtr model, std::optional<kinds::PastSource> replaced);
 
-  // The model is gone.
+  // Drops the state of a model that no longer exists.
   void forget(const kube::ObjectKey& key);
 
  private:

@@ -1,4 +1,3 @@
-// The workers come from the base model's shared fleet. Only the model's own copies are read here.
 #include "controllers/model/observer.h"
 
 #include <algorithm>
@@ -75,6 +74,8 @@ std::shared_ptr<const ServedModels> Observer::served_in(const std::string& name_
   return known;
 }
 
+// Decides which of `names` the model owns, and whether another model owns its current name. Without
+// one owner for each name, two models would replace or unload each other's copies.
 void Observer::observe_names(const PlacedBase& base, const std::vector<std::string>& names,
                              ModelWorld& world) const {
   const auto& models = services_.caches.models;
@@ -151,7 +152,7 @@ ModelWorld Observer::observe(ModelPtr object) {
   const DynamoModel& model = *world.model;
   world.applied = applied_of(model);
   const bool deleting = model.metadata.deleting();
-  // What is to be unloaded is found by the pods alone.
+  // A deletion finds its copies through the pods, so it does not depend on EndpointSlices.
   world.discovery_failure = deleting ? pods_failure() : discovery_failure();
   if (!deleting) world.problems = kinds::validate_spec(model.spec).problems;
   const PlacedBase& base = services_.placer.base_of(model);
@@ -160,7 +161,8 @@ ModelWorld Observer::observe(ModelPtr object) {
   world.may_have_dynamo = base.summary.has_dynamo || !base.summary.has_answer;
   world.shares_batch_slot = world.is_lora() && !is_on_demand(model) && base.has_one_batch_slot &&
                             services_.caches.models.count(kAdaptersByBase, base.key) > 1;
-  std::vector<std::string> names = {world.name()};  // that it may have on workers
+  // These are all the names under which workers may hold the adapter.
+  std::vector<std::string> names = {world.name()};
   if (world.applied)
     std::ranges::remove_copy(world.applied->names, std::back_inserter(names), world.name());
   if (world.is_lora()) {

@@ -1,4 +1,6 @@
-// Reads the caches and the worker pool into the ModelWorld of one reconcile. It never waits.
+// The first step of a reconcile. The Observer collects what is known about one model into a
+// ModelWorld, which is the planner's input. It reads only memory (the informers' caches and the
+// workers' latest lists), so it never waits, and it ignores the event that caused the reconcile.
 #pragma once
 
 #include <map>
@@ -16,13 +18,13 @@ namespace dynamod::controllers::model {
 
 struct ObserveOptions {
   PortOverride worker_port = std::nullopt;
-  // After a longer time without contact to the API server, discovery has failed.
+  // Discovery counts as failed after this long without contact with the API server.
   Duration contact_limit = std::chrono::seconds(60);
 };
 
 class Observer {
  public:
-  // All outlive the observer.
+  // The services must outlive the observer.
   struct Services : Context {
     const Caches& caches;
     const WorkerPool& pool;
@@ -33,13 +35,17 @@ class Observer {
 
   Observer(Services services, ObserveOptions options) : services_(services), options_(options) {}
 
-  // Everything but `history` and `known_since_creation`.
+  // Returns the model's world, and has the Placer assign its workers. The description of the
+  // workers is shared by all models of a base model. The caller fills in `history` and
+  // `known_since_creation`.
   [[nodiscard]] ModelWorld observe(ModelPtr model);
 
-  // A component or a labelled pod of the namespace came, went or changed its base model.
+  // Drops the cached list of the namespace's base models. Call it when a component or a labelled
+  // pod appears, disappears or changes its base model.
   void forget_served(const std::string& name_space) { served_.erase(name_space); }
 
-  // Why the cached pods, or the pods and slices, are unreliable; nothing while they are current.
+  // These return why the cache cannot be trusted, or nothing while it is current. The first checks
+  // only pods, and the second also EndpointSlices.
   [[nodiscard]] std::optional<DiscoveryFailure> pods_failure() const;
   [[nodiscard]] std::optional<DiscoveryFailure> discovery_failure() const;
 

@@ -25,6 +25,8 @@ namespace {
 
 using kinds::PlacementPolicy;
 
+// Returns whether gateways can switch from `old` to the wanted version. Switching too early would
+// send all requests to a few new copies, or to a name that a frontend does not route yet.
 bool new_version_serves(const ModelWorld& world, const ModelPlan& plan,
                         const kinds::AcceptedVersion& old) {
   if (is_on_demand(*world.model) && !world.has_assigned_copy()) return !plan.update.holds_back();
@@ -65,7 +67,7 @@ bool new_version_serves(const ModelWorld& world, const ModelPlan& plan,
   return new_copies >= std::max<std::size_t>(old_copies, 1);
 }
 
-// The stored version, under the current source policy.
+// Returns the stored version, with its permissions updated to the current source policy.
 std::optional<kinds::AcceptedVersion> kept_version(const ModelWorld& world) {
   std::optional<kinds::AcceptedVersion> kept = world.status().accepted;
   if (!kept) return kept;
@@ -90,8 +92,9 @@ kinds::AcceptedVersion next_version(const ModelWorld& world, const ModelPlan& pl
   return next;
 }
 
-// The accepted version may be gone, or may never have been loaded: a tested canary can be promoted
-// while no copy is wanted, and release 0.2.0 accepted any source then.
+// Returns the last good version if the accepted one fails to load and ready workers hold only the
+// last good one. The accepted version may never have been loaded: a tested canary can be promoted
+// while no copy is wanted, and a status from release 0.2.0 may accept any source in that case.
 std::optional<kinds::AcceptedVersion> restored_version(const ModelWorld& world,
                                                        const ModelPlan& plan) {
   const auto& stored = world.status().accepted;
@@ -112,6 +115,9 @@ std::optional<kinds::AcceptedVersion> restored_version(const ModelWorld& world,
   return has_copy ? std::optional(to_status(*good, stored->model_name)) : std::nullopt;
 }
 
+// Chooses among three versions, in this order: the last good one if workers have fallen back to it,
+// the wanted one if it is verified and can take over, and otherwise the stored one. A first version
+// need not wait for copies, because it takes requests away from no other.
 std::optional<kinds::AcceptedVersion> choose_version(const ModelWorld& world,
                                                      const ModelPlan& plan) {
   if (auto restored = restored_version(world, plan)) return restored;
@@ -129,6 +135,8 @@ std::optional<kinds::AcceptedVersion> choose_version(const ModelWorld& world,
   // An autoscaler scales up on the requests for the new name.
   if (kept && kinds::wants_no_copies(model.spec)) kept->model_name = world.name();
   if (!kept || !kept->revision.empty()) return kept;
+  // The stored version has no revision, so gateways would take any content of its source. Where the
+  // source may have changed, pin the version to the revision that has been serving.
   const auto& last_good = world.history.last_good;
   if (versions.inherits_revision) {
     kept->revision = versions.wanted.revision;
@@ -140,7 +148,8 @@ std::optional<kinds::AcceptedVersion> choose_version(const ModelWorld& world,
   return kept;
 }
 
-// An operator before this field wrote no policy, so the rest of its status has to tell.
+// Returns accepted.policy, or infers it if the status comes from an operator that does not write
+// it.
 PlacementPolicy stored_policy(const kinds::DynamoModel& model) {
   const kinds::DynamoModelStatus& status = model.status;
   if (status.accepted->policy) return *status.accepted->policy;
@@ -150,6 +159,8 @@ PlacementPolicy stored_policy(const kinds::DynamoModel& model) {
   return is_on_demand ? PlacementPolicy::kOnDemand : model.spec.policy();
 }
 
+// Returns whether gateways can serve `next` under the spec's placement policy. Loads on demand need
+// a revision, and a model that stops being OnDemand needs a kept copy first.
 bool can_follow_placement(const ModelWorld& world, const ModelPlan& plan,
                           const kinds::AcceptedVersion& next) {
   if (is_on_demand(*world.model)) return !next.revision.empty();

@@ -1,5 +1,3 @@
-// The next process believes dynamod.dev/applied, so it never claims more than every worker has
-// shown.
 #include <algorithm>
 
 #include "controllers/model/planning/copy_rules.h"

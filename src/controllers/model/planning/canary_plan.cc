@@ -1,4 +1,3 @@
-// A canary's state: first what keeps it from the workers, then what its copies say.
 #include <algorithm>
 #include <set>
 #include <utility>
@@ -76,7 +75,7 @@ CanaryResult active_result(const ModelWorld& world, const ModelPlan& plan,
   return {CanaryState::kLoading};
 }
 
-// Nothing if the canary is active.
+// Returns the result for a canary that calls no workers, or nothing if the canary is active.
 std::optional<CanaryResult> inactive_result(const ModelWorld& world, const ModelPlan& plan) {
   const kinds::DynamoModel& model = *world.model;
   const kinds::DynamoModelSpec& spec = model.spec;

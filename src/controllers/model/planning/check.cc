@@ -1,5 +1,3 @@
-// The check of the accepted version. One worker's fault is not the model's, so others are asked
-// too.
 #include <algorithm>
 
 #include "controllers/model/planning/plan_parts.h"
@@ -13,9 +11,9 @@ namespace dynamod::controllers::model {
 
 namespace {
 
-// For a worker's own fault, which does not show in the model's status.
+// The time between checks while only single workers fail, which the model's status does not show.
 constexpr Duration kIdleCheckPeriod = std::chrono::minutes(2);
-// Of the workers that list failures, and of those that a copy leaves because of them.
+// Limits both the suspected workers that a check asks and the workers that failing_engines() names.
 constexpr std::size_t kSuspectsMax = 3;
 
 bool is_reported(const kinds::DynamoModelStatus& status) {

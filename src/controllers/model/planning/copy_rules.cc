@@ -1,4 +1,3 @@
-// Nothing is unloaded on a guess, and a worker that does not answer is never done.
 #include "controllers/model/planning/copy_rules.h"
 
 #include <functional>

@@ -9,18 +9,21 @@
 
 namespace dynamod::controllers::model {
 
-// Whether the adapter is certainly not on this worker, and cannot come to be there.
+// Returns whether the adapter is certainly not on this worker, and no pending load can put it
+// there. A running worker that does not answer may still hold it.
 [[nodiscard]] bool surely_absent(const WorkerView& worker, const AdapterView& adapter);
 
-// Delays the unload of a copy after a failure, and wakes the model when an unseen load has ended.
+// Blocks an unload until its retry is due. If an unanswered load may still make the adapter appear,
+// it schedules a reconcile for that load's deadline.
 void pace_unload(CopyPlan& copy, SteadyTime now);
 
-// What keeps a worker from taking this version under this name; kMissing if nothing does.
+// Returns the state that keeps the worker from loading this version under this name, or kMissing if
+// nothing does.
 [[nodiscard]] CopyState obstacle_to(const ModelWorld& world, const EndpointView& view,
                                     const std::string& name, const ModelVersion& version);
 
-// A former name that Dynamo confuses with `name`, while the worker may have it; null if there is
-// none. Both have one entry in its discovery, which goes with the first that is unloaded.
+// Returns a former name that the worker may still hold and that Dynamo confuses with `name`, or
+// null. Such names share one discovery entry, which disappears when either is unloaded.
 [[nodiscard]] const std::string* colliding_former_name(const ModelWorld& world,
                                                        const EndpointView& view,
                                                        const std::string& name);
@@ -28,11 +31,12 @@ void pace_unload(CopyPlan& copy, SteadyTime now);
 // A frontend or a gateway learns of a new copy later than the operator does: Dynamo's frontend took
 // up to 0.7 s. The stored times have whole seconds, so the actual wait is 1 to 2 s.
 inline constexpr Duration kHandoverDelay = std::chrono::seconds(2);
-// The successor of a deleted pod has an address by then, unless there is none or it has no node.
+// How long a terminating worker keeps its copy while no other worker is loading a replacement. A
+// successor pod has an address within this time, unless it cannot be scheduled.
 inline constexpr Duration kReplacementWait = std::chrono::seconds(10);
 
-// handover.cc: blocks the unloads and reloads that would leave a group with too few copies of the
-// version that clients are sent to.
+// Blocks the unloads and reloads that would leave a group with too few copies of the version that
+// clients are sent to. Defined in handover.cc.
 void await_handovers(const ModelWorld& world, const Goal& goal, std::span<EndpointPlan> endpoints,
                      PlanTime now);
 
@@ -42,13 +46,15 @@ void await_handovers(const ModelWorld& world, const Goal& goal, std::span<Endpoi
 // Whether the worker got the last good version back after a failure, and a retry would unload it.
 [[nodiscard]] bool retry_is_disruptive(const AdapterView& adapter);
 
-// Changes with each new source and each handled dynamod.dev/reconcile; see Operation::update.
+// Returns an ID that changes with each new source and each handled dynamod.dev/reconcile. It
+// distinguishes the failures of this update from those of an earlier one.
 [[nodiscard]] std::size_t update_id(const ModelWorld& world);
 
-// The terms of a load of `version` on this worker.
+// Returns the terms to send with a load of `version` on this worker.
 [[nodiscard]] CopyTerms copy_terms(const ModelWorld& world, const ModelVersion& version,
                                    const WorkerView& worker);
-// The same for a copy that the agent has. It reloads that only if the revision differs.
+// Returns the terms to send for a copy that the agent already has. The agent reloads the copy only
+// if the revision differs. Requires copy.adapter.told.
 [[nodiscard]] CopyTerms amended_terms(const ModelWorld& world, const ModelVersion& version,
                                       const CopyPlan& copy);
 

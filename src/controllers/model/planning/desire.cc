@@ -1,5 +1,3 @@
-// What each worker should hold under each of the model's names: the wanted version, the last good
-// one, what it has, or nothing.
 #include <algorithm>
 #include <map>
 

@@ -1,4 +1,3 @@
-// Turns the steps that are due into operations.
 #include <memory>
 
 #include "controllers/model/planning/copy_rules.h"

@@ -1,4 +1,5 @@
-// The plan for a model's copies on one worker, and the steps that make it. Pure.
+// The plan for a model's copies on one worker, and the four pure steps that make it. A copy is an
+// adapter that is loaded on one worker under one name.
 //
 //   inspect()   what the worker holds         sets `state`, `loaded` and the failure
 //   desire()    what it should hold           sets `desired`
@@ -29,57 +30,65 @@ inline void wake_at(std::optional<SteadyTime>& recheck_at, std::optional<SteadyT
   if (when && (!recheck_at || *when < *recheck_at)) recheck_at = when;
 }
 
-// What a reconcile works towards.
+// What a reconcile works towards. It is the same for all workers of the model.
 struct Goal {
   Mode mode = Mode::kActive;
   Versions versions = {};
-  std::optional<std::string> from = {};  // set while listed copies may be of another source
-  bool handles_request = false;          // it completes a pending dynamod.dev/reconcile
+  // The hash of the source that a rollout replaces, or "" if that source is unknown. It is set for
+  // as long as a listed copy may come from another source than the wanted one.
+  std::optional<std::string> from = {};
+  bool handles_request = false;  // This reconcile completes a pending dynamod.dev/reconcile.
 };
 
+// Which version a worker lists under the model's name.
 enum class Loaded : std::uint8_t {
   kNo,
-  kWanted,  // of the wanted source, revision and integrity
-  kOther,   // of another source, or of an unknown one
+  kWanted,  // The copy has the wanted source, revision and integrity.
+  kOther,   // The copy has another version, or an unknown one.
 };
 
-// In the order in which inspect() tests them, which comparisons rely on. A copy's terms are what a
-// load says beside its source: the model's UID, the revision, `moves` and the fetch constraints.
+// What inspect() found on a worker. The states before kBusy rule out a load. Code compares states
+// with < and >, so their order matters. A copy's terms (CopyTerms) are what a load sends besides
+// the name and the source.
 enum class CopyState : std::uint8_t {
-  kUnexamined,  // a former name, or a mode that loads nothing
+  kUnexamined,  // The name is a former one, or the model's mode loads nothing.
   kPodNotReady,
   kNoContact,
   kNotListedYet,
-  kAgentRequired,
-  kLeftoverCollision,    // Dynamo confuses the name with one that a deleted model has left,
-  kFormerNameCollision,  // with a former name of this model,
-  kIdCollision,          // or with another listed one
-  kBusy,                 // an operation is queued or running
-  kSuperseded,           // the same, but the agent would cancel it for the wanted load
+  kAgentRequired,        // The worker cannot enforce what the version requires.
+  kLeftoverCollision,    // Dynamo confuses the name with one that a deleted model left behind.
+  kFormerNameCollision,  // Dynamo confuses the name with a former name of this model.
+  kIdCollision,          // Another listed name has the same lora_id in Dynamo.
+  kBusy,                 // An operation is queued or running.
+  kSuperseded,           // An obsolete load is pending, which the wanted load would cancel.
   kMissing,
   kOutdated,
-  kContradicted,  // the agent confirmed the load, and reports other terms
-  kOtherTerms,    // it is the wanted version, but the agent keeps it under outdated terms
+  kContradicted,  // The agent confirmed the load, but reports other terms.
+  kOtherTerms,    // The agent has the wanted version, but under outdated terms.
   kCurrent,
 };
 
+// What a worker should hold. kKeep leaves it with whatever it has.
 enum class Desired : std::uint8_t { kKeep, kWanted, kLastGood, kNothing };
 
+// The call that a copy needs. kAmend changes only the terms of a loaded copy, and kRestore loads
+// the last good version.
 enum class Step : std::uint8_t { kNone, kLoad, kReload, kAmend, kRestore, kUnload };
 
+// Why a call that is needed must not be sent yet.
 enum class Blocker : std::uint8_t {
   kNone,
-  kHalted,
-  kUnresolved,      // the source's revision is not known
-  kStatusWrite,     // the stored status must first record that a load may run; see witness.h
-  kBackoff,         // after a failure
-  kHandover,        // clients cannot reach the copies that replace this one yet
-  kHandoverStatus,  // the same, and those copies wait for a status write
-  kRollout,         // other workers are updated first, or the update has failed on one
-  kFirstCopy,       // another worker reads the source, and this one will copy from it
+  kHalted,          // The model is suspended, or the policy denies its source.
+  kUnresolved,      // The source's revision is not known yet.
+  kStatusWrite,     // The stored status must first record that a load may run; see witness.h.
+  kBackoff,         // The last call failed, and its retry is not due.
+  kHandover,        // Clients cannot reach the copies that replace this one yet.
+  kHandoverStatus,  // The stored status does not show those replacements as ready yet.
+  kRollout,         // Other workers are updated first, or the update has failed on one.
+  kFirstCopy,       // Another worker reads the source, and this one will copy from it.
 };
 
-// One adapter name on one worker. It refers to the world from which it was made.
+// The plan for one adapter name on one worker. The ModelWorld must outlive it.
 struct CopyPlan {
   const WorkerView& worker;
   const std::string& name;
@@ -89,7 +98,7 @@ struct CopyPlan {
   Blocker blocker = Blocker::kNone;
   std::optional<SteadyTime> recheck_at = {};
 
-  // The call that leads from `state` to `desired`.
+  // Returns the call that leads from `state` to `desired`, even if it is blocked.
   [[nodiscard]] Step step() const;
 
   [[nodiscard]] Step due() const { return blocker == Blocker::kNone ? step() : Step::kNone; }
@@ -104,16 +113,19 @@ struct CopyPlan {
   }
 };
 
-// The copy under spec.modelName, and those under the model's former names.
+// The plan for one worker. The base class describes the copy under spec.modelName, and `former`
+// describes those under the names that the model had before a rename.
 struct EndpointPlan : CopyPlan {
   const EndpointView& view;
   std::vector<CopyPlan> former = {};
   Loaded loaded = Loaded::kNo;
-  const FailedOperation* last_failed = nullptr;  // the call after which a load backs off
-  const Failure* failure = nullptr;        // why the wanted version fails; it stays during a retry
-  const WorkerView* covered_by = nullptr;  // it serves for a prefill worker without LoRA
+  const FailedOperation* last_failed = nullptr;  // The next load waits for this call's retry time.
+  const Failure* failure = nullptr;  // Why the wanted version fails. It stays set during a retry.
+  // If this is a prefill worker without LoRA support, the sibling that serves the adapter for it.
+  const WorkerView* covered_by = nullptr;
   bool needs_last_good = false;
-  const FailedOperation* failed_fallback = nullptr;  // it keeps the last good version away
+  // A failed load of the last good version whose retry is not due yet.
+  const FailedOperation* failed_fallback = nullptr;
 
   [[nodiscard]] bool has_failed() const {
     return failure != nullptr || state == CopyState::kContradicted;
@@ -121,7 +133,7 @@ struct EndpointPlan : CopyPlan {
 
   [[nodiscard]] bool is_in_rollout() const { return view.should_hold && worker.is_reachable(); }
 
-  // These leave out a copy that is being unloaded.
+  // The next three functions treat a copy that is being unloaded as already gone.
   [[nodiscard]] bool is_covered() const { return covered_by != nullptr && !is_leaving(); }
 
   [[nodiscard]] Loaded remaining() const { return is_leaving() ? Loaded::kNo : loaded; }
@@ -131,13 +143,20 @@ struct EndpointPlan : CopyPlan {
   }
 };
 
-// One plan for each of world.endpoints.
+// Returns one plan for each of world.endpoints, in the same order, with what the worker holds and
+// how its last load of the wanted version ended.
 [[nodiscard]] std::vector<EndpointPlan> inspect(const ModelWorld& world, const Goal& goal);
+// Decides what each worker should hold under each of the model's names. If an update fails, workers
+// that hold nothing get the last good version, so that the model keeps serving.
 void desire(const ModelWorld& world, const Goal& goal, std::span<EndpointPlan> endpoints,
             SteadyTime now);
-// `is_rolling_out`: the annotation says that copies may be of a previous source (Applied::from).
+// Blocks each call that has to wait, and sets `recheck_at` if time alone can end the wait.
+// `is_rolling_out` means that the next annotation has Applied::from, so copies may come from a
+// previous source.
 void pace(const ModelWorld& world, const Goal& goal, bool is_rolling_out,
           std::span<EndpointPlan> endpoints, PlanTime now);
+// Returns one operation for each copy that needs a call and is not blocked. A load names the peers
+// that already have its files.
 [[nodiscard]] std::vector<Operation> diff(const ModelWorld& world, const Goal& goal,
                                           std::span<const EndpointPlan> endpoints);
 

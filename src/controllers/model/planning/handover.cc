@@ -14,10 +14,11 @@ namespace {
 // A status time this far ahead means that the clock was set back.
 constexpr Duration kSetBackMin = std::chrono::seconds(30);
 
-// A copy is established once the stored status has called it ready for kHandoverDelay.
+// Counts the copies in one group of workers. A copy is established once the stored status has shown
+// it as ready for kHandoverDelay.
 struct Group {
   std::size_t assigned = 0;
-  std::size_t established = 0;  // of those
+  std::size_t established = 0;  // counts only assigned workers
   std::size_t reachable = 0;    // copies that stay, of the version that clients are sent to
   std::size_t idle_old = 0;     // copies of another version that no operation is replacing
   bool expects_new = false;     // a worker without an old copy is to get the wanted version
@@ -64,7 +65,8 @@ bool keeps_every_copy(const ModelWorld& world) {
           !kinds::is_served_on_demand(world.model->spec, world.status().accepted));
 }
 
-// A terminating worker of an All model needs one successor.
+// Blocks an unload until enough other copies are reachable: as many as the placement wants, or one
+// for an All model. A blocked copy may count as reachable itself, so that no more stay than needed.
 void delay_unload(const ModelWorld& world, const Goal& goal, Group& group, EndpointPlan& one,
                   SteadyTime now) {
   const WorkerView& worker = one.worker;
@@ -81,7 +83,9 @@ void delay_unload(const ModelWorld& world, const Goal& goal, Group& group, Endpo
   if (!worker.terminating && worker.pod_ready && one.loaded == accepted) ++group.reachable;
 }
 
-// Without room for a spare, the first reload cannot wait for anything.
+// A reload takes its copy out of service, so it waits until a spare worker serves the new version.
+// The last old copy also waits for gateways to switch. Without a spare there is nothing to wait
+// for.
 void delay_reload(const Goal& goal, const Group& group, EndpointPlan& one) {
   const bool is_last_old = group.idle_old == (is_idle_old(one) ? 1 : 0);
   if (group.expects_new && (group.established == 0 || (is_last_old && goal.versions.is_update)))

@@ -1,4 +1,3 @@
-// What each worker holds under the model's name, and how its last load of the wanted version ended.
 #include <algorithm>
 
 #include "controllers/model/planning/copy_rules.h"
@@ -23,6 +22,8 @@ bool meets_terms(const ModelWorld& world, const Versions& versions, const CopyPl
          (wanted.secret().empty() || told->uid == world.model->metadata.uid);
 }
 
+// A worker without the agent lists only names. Unless this process loaded the copy, its source has
+// to be inferred from the annotation and the stored status.
 bool has_wanted_source(const ModelWorld& world, const Goal& goal, const CopyPlan& copy) {
   const AdapterView& adapter = copy.adapter;
   if (adapter.source) return *adapter.source == goal.versions.wanted.source;

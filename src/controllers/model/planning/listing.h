@@ -10,8 +10,9 @@ namespace dynamod::controllers::model {
 
 class TrialRound;
 
-// A frontend that cannot be asked holds nothing back. Nor does one that serves no other version of
-// the model, since its clients have nothing to lose.
+// Returns the frontends that do not list the new version yet, and whether they are overdue. A
+// frontend that cannot be asked does not delay the update. Nor does one that serves no other
+// version of the model, since its clients have nothing to lose.
 [[nodiscard]] Listing check_listing(const ModelWorld& world, const Goal& goal,
                                     std::span<const EndpointPlan> endpoints, WallTime now);
 

@@ -1,4 +1,3 @@
-// The order of the planner's parts, and the end of a deleted model.
 #include "controllers/model/planning/model_plan.h"
 
 #include <utility>
@@ -14,8 +13,9 @@ namespace {
 // By then an agent has confirmed a deletion or failed to, and the status can name it.
 constexpr Duration kRevocationRecheck = std::chrono::seconds(10);
 
-// An answer of a frontend wakes the model, but the loss of one does not.
+// The longest that the deletion of a published model waits for its unloads.
 constexpr Duration kPublishedGiveUp = std::chrono::seconds(5);
+// A frontend's answer triggers a reconcile, but the loss of a frontend does not, so the plan polls.
 constexpr Duration kListingRecheck = std::chrono::seconds(1);
 
 Goal goal_of(const ModelWorld& world) {
@@ -39,7 +39,7 @@ bool is_rolled_out(const ModelWorld& world, const ModelPlan& plan) {
   return has_copy || (is_on_demand(*world.model) && world.placement->copies == 0);
 }
 
-// No operator has sent the name to this pod, so a deletion does not need its answer.
+// Returns true if no operator has sent the name to this pod, so a deletion need not wait for it.
 bool never_received(const ModelWorld& world, const WorkerView& worker, const AdapterView& adapter) {
   if (adapter.listed || adapter.running) return false;
   if (world.applied && world.applied->unsent) return true;
@@ -47,6 +47,8 @@ bool never_received(const ModelWorld& world, const WorkerView& worker, const Ada
   return !worker.has_answered && (!worker.predates_process || world.known_since_creation);
 }
 
+// A deletion ends when no worker can hold the adapter any more, or at a time limit, so that a hung
+// worker cannot block it forever.
 Deletion plan_deletion(const ModelWorld& world, PlanTime now, const PlanOptions& options,
                        Agenda& agenda) {
   if (world.owned_names.empty()) return {.is_over = true};
@@ -63,7 +65,8 @@ Deletion plan_deletion(const ModelWorld& world, PlanTime now, const PlanOptions&
   const bool is_revoked = !world.placement || !world.placement->unrevoked;
   if (!is_revoked && world.placement->unrevoked->empty())
     wake_at(agenda.recheck_at, now.steady + kRevocationRecheck);
-  // What was seen last may be old. An OnDemand model reaches workers without being sent.
+  // While discovery fails, there may be workers that we do not know. That is harmless only if no
+  // load was ever sent and no request can have loaded the model on demand.
   const bool is_certain = !world.discovery_failure ||
                           (world.applied && world.applied->unsent && !is_on_demand(*world.model));
   const bool is_done = deletion.debts.empty() && is_revoked && is_certain;
@@ -84,7 +87,8 @@ void note_wait(const CopyPlan& copy, ModelPlan& plan) {
   plan.awaits_status |= copy.blocker == Blocker::kHandoverStatus;
 }
 
-// The copies that the operator keeps, and the annotation that records them.
+// Plans the kept copies and the annotation that records them. The annotation is decided before
+// pace(), because it says whether a rollout is in progress.
 void plan_copies(const ModelWorld& world, PlanTime now, ModelPlan& plan) {
   plan.endpoints = inspect(world, plan);
   if (plan.mode == Mode::kActive)

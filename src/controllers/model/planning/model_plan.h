@@ -1,4 +1,6 @@
-// Everything that one reconcile decides about a model. Pure: no I/O, no clock, no log, no text.
+// The planner's entry point. plan_model() turns what the observer saw (a ModelWorld) into
+// everything that one reconcile decides (a ModelPlan). It does no I/O, reads no clock and writes no
+// text. The controller carries out the plan, and status/ derives the model's status from it.
 #pragma once
 
 #include <cstdint>
@@ -13,13 +15,14 @@
 namespace dynamod::controllers::model {
 
 struct PlanOptions {
-  // After this time a deleted model goes, and its pods record what is still to be unloaded.
+  // A deleted model loses its finalizer after this time, even if workers may still hold its
+  // adapter. The pending unloads are then recorded on their pods.
   Duration unload_give_up = std::chrono::minutes(5);
 };
 
 enum class FinalizerChange : std::uint8_t { kKeep, kAdd, kRemove };
 
-// The names of a deleted model that a pod may still hold.
+// The pending unloads of one pod: the adapter names of a deleted model that it may still hold.
 struct Debt {
   Text pod_name;
   Text pod_uid;
@@ -28,41 +31,46 @@ struct Debt {
   friend bool operator==(const Debt&, const Debt&) = default;
 };
 
+// The progress of a model's deletion.
 struct Deletion {
-  std::vector<Debt> debts = {};  // by pod name
-  bool is_over = false;
-  bool gave_up = false;  // it is over although debts or revocations remain
+  std::vector<Debt> debts = {};  // Ordered by pod name.
+  bool is_over = false;          // The finalizer can be removed.
+  bool gave_up = false;          // The time limit has passed before the cleanup was confirmed.
 };
 
-// Calls to agents other than those for kept copies. The parts of the planner only add to it.
+// The resolves and trial loads to request from agents, and the time of the next reconcile. The
+// parts of the planner only add to it.
 struct Agenda {
   std::vector<ResolveCall> resolves = {};
   std::vector<TrialPlan> trials = {};
-  std::optional<SteadyTime> recheck_at = {};  // no event announces what is due then
+  std::optional<SteadyTime> recheck_at = {};  // The earliest deadline that no event will announce.
 };
 
-// It refers to the world from which it was made.
+// The decisions of one reconcile. It has references into its ModelWorld, which must outlive it.
 struct ModelPlan : Goal, Agenda {
   std::vector<EndpointPlan> endpoints = {};
-  // The annotations and the finalizer are on the object before any of the actions starts.
+  // The controller must store the annotations and add the finalizer before it starts any of the
+  // actions, so that a restarted operator knows what to clean up. An empty optional means no write.
   std::optional<Applied> write_applied = {};
   std::optional<HistoryRecord> write_history = {};
   FinalizerChange finalizer = FinalizerChange::kKeep;
   std::vector<Operation> actions = {};
-  bool awaits_witness = false;  // a load waits for a status write: Blocker::kStatusWrite
-  bool awaits_status = false;   // an unload or a reload does: Blocker::kHandoverStatus
+  bool awaits_witness = false;  // A load is blocked by Blocker::kStatusWrite.
+  bool awaits_status = false;   // An unload or reload is blocked by Blocker::kHandoverStatus.
 
   UpdateTrial update = {};
   Listing listing = {};
-  // Every worker that answers and should hold the wanted version does, and there is one. An
-  // OnDemand model without kept copies is resolved, and has passed its trial.
+  // True if every reachable worker that should hold the wanted version does, and at least one
+  // exists. An OnDemand model without kept copies only has to be resolved and to pass its trial.
   bool is_rolled_out = false;
-  std::optional<kinds::AcceptedVersion> accepted = {};  // of the next status
+  std::optional<kinds::AcceptedVersion> accepted = {};  // The next value of status.accepted.
   CanaryResult canary = {};
   CheckResult check = {};
   Deletion deletion = {};
 };
 
+// Plans one reconcile. The result depends only on the arguments. Deletion, suspension and failed
+// calls are cases of the plan, so planning itself cannot fail.
 [[nodiscard]] ModelPlan plan_model(const ModelWorld& world, PlanTime now,
                                    const PlanOptions& options = {});
 ModelPlan plan_model(ModelWorld&& world, PlanTime now, const PlanOptions& options = {}) = delete;

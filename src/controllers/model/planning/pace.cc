@@ -16,7 +16,7 @@ namespace {
 constexpr std::ptrdiff_t kRolloutDivisor = 4;  // 25 % of the endpoints at a time, at least one
 // Others wait this long for a worker's load, because the worker may hang in it.
 constexpr Duration kLoadWaitLimit = std::chrono::minutes(5);
-// Between two loads that an agent has confirmed without then reporting their terms.
+// The pause before repeating a load that the agent confirmed, but then reported with other terms.
 constexpr Duration kContradictionPause = std::chrono::seconds(30);
 // A stock worker must unload the last good version to try the new one again, which fails requests.
 // So it waits this long, doubled after each failure.
@@ -52,7 +52,8 @@ class Pacer {
   }
 
  private:
-  // When the endpoint got the state that `is_in_state` tests, as far as the stored status tells.
+  // Returns when the endpoint entered the state that `is_in_state` tests, according to the stored
+  // status. Returns the current time if the status does not show that state.
   [[nodiscard]] SteadyTime since(const CopyPlan& copy, const auto& is_in_state) const {
     const kinds::ModelEndpoint* seen = find_seen(world_.status(), copy.worker);
     const bool is_recorded = seen != nullptr && is_in_state(*seen) && seen->since;
@@ -81,7 +82,8 @@ class Pacer {
     if (!may_load) copy.blocker = Blocker::kStatusWrite;
   }
 
-  // Empty unless the load follows a failure.
+  // Returns the earliest time of the next attempt, or nothing if no backoff applies. `success` is
+  // when a worker last loaded the new source.
   [[nodiscard]] std::optional<SteadyTime> retry_at(const EndpointPlan& one,
                                                    SteadyTime success) const {
     const auto& failed = one.adapter.failed;
@@ -120,7 +122,8 @@ class Pacer {
     }
   }
 
-  // Until when reloads wait for the loads on workers that serve nothing; empty if there is none.
+  // Returns the time until which reloads wait for loads on empty workers, or nothing if there are
+  // no such loads. Those go first because they try the new version without risking a serving copy.
   [[nodiscard]] std::optional<SteadyTime> first_loads_end() const {
     std::optional<SteadyTime> end;
     for (const EndpointPlan& one : all_) {
@@ -135,7 +138,8 @@ class Pacer {
     return end;
   }
 
-  // A failure pauses the rollout. Retries go on outside its budget, unless they disrupt requests.
+  // Limits how many workers reload at once, so that a bad version cannot replace every copy. A
+  // failure pauses the rollout. Retries continue outside the budget, unless they disrupt requests.
   void limit_rollout() {
     std::ptrdiff_t in_progress = 0;
     bool is_paused = false;
@@ -154,7 +158,8 @@ class Pacer {
     const auto budget = std::max<std::ptrdiff_t>(1, has_one_spare ? 1 : total / kRolloutDivisor);
     const std::optional<SteadyTime> loads_end = first_loads_end();
     for (EndpointPlan& one : all_) {
-      if (one.due() != Step::kReload || one.adapter.unload_may_run) continue;  // that has begun
+      if (one.due() != Step::kReload || one.adapter.unload_may_run)
+        continue;  // A reload that has begun goes on.
       const bool waits = one.has_failed() ? retry_is_disruptive(one.adapter) &&
                                                 (loads_end || in_progress > 0 || starts_load)
                                           : is_paused || loads_end || in_progress >= budget;

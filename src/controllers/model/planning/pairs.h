@@ -1,4 +1,5 @@
-// Finds out whether some copies can serve together, across the roles of a graph.
+// Finds out whether the copies in a disaggregated graph can serve a request. That takes a prefill
+// worker and a decode worker of the same generation, both of which hold the adapter.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +11,7 @@
 
 namespace dynamod::controllers::model {
 
-// The workers that it is given must outlive it.
+// The workers passed to add() must outlive this object.
 class Pairs {
  public:
   void add(const WorkerView& holder) {

@@ -1,4 +1,3 @@
-// Hints prove nothing: the agent that gets them checks what it copies.
 #include "controllers/model/planning/peers.h"
 
 #include <algorithm>

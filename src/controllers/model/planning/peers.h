@@ -1,4 +1,5 @@
-// Which agents have the files of a version, so that others need not read its source. Pure.
+// Finds the agents that have the files of a version, so that others can copy them instead of
+// reading the source. The results are only hints: an agent verifies what it copies. Pure.
 #pragma once
 
 #include <string>
@@ -13,9 +14,12 @@ struct Holders {
   std::vector<const WorkerView*> agents = {};
 };
 
+// Returns the reachable agents that report `version` and share files with peers. All have the same
+// digest. The pointers refer into `world`.
 [[nodiscard]] Holders holders_of(const ModelWorld& world, const ModelVersion& version);
 
-// Each worker gets other peers first, which spreads the copies over the holders.
+// Returns the peers that `worker` should try, never including itself. The first peer depends on the
+// worker, which spreads the transfers over the holders.
 [[nodiscard]] PeerHints hints_for(const Holders& holders, const WorkerView& worker);
 
 // Whether an edit depends on a copy that a request may have loaded since the agents' last lists:

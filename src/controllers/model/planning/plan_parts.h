@@ -1,5 +1,5 @@
-// The parts of plan_model() beside those of endpoint_plan.h, in the order in which it calls them.
-// Each returns its result, and may add calls to the agenda. Pure.
+// The parts of plan_model() that decide about the model as a whole; endpoint_plan.h has those that
+// decide about each worker. All are pure. A part that takes an Agenda may add calls to it.
 #pragma once
 
 #include <optional>
@@ -11,45 +11,58 @@
 
 namespace dynamod::controllers::model {
 
-// annotation.cc: Applied::from before the copies are examined. "" stands for an unknown source.
+// Returns the hash of the source that the workers' copies may still come from, "" if that source is
+// unknown, or nothing if no rollout is in progress. Defined in annotation.cc.
 [[nodiscard]] std::optional<std::string> replaced_source(const ModelWorld& world,
                                                          const Versions& versions);
-// The next dynamod.dev/applied. The caller clears `unsent` if it sends an operation.
+// Returns the next value of the annotation dynamod.dev/applied. A restarted operator trusts it, so
+// it records the end of a rollout only when every worker has confirmed it. The caller clears
+// `unsent` if it sends an operation.
 [[nodiscard]] std::optional<Applied> next_applied(const ModelWorld& world, const Goal& goal,
                                                   std::span<const EndpointPlan> endpoints);
 
-// source_plan.cc: whether a pending dynamod.dev/reconcile needs no further resolve.
+// Returns whether a dynamod.dev/reconcile request is pending and needs no further resolve. This
+// function and the next three are defined in source_plan.cc.
 [[nodiscard]] bool completes_request(const ModelWorld& world, const Versions& versions);
-// The digest of the wanted version. A current copy tells it if no resolve has.
+// Returns the verified digest of the wanted version, or "" if there is none. If no resolve has
+// supplied it, it is taken from an agent that has loaded the version.
 [[nodiscard]] std::string verified_digest(const Versions& versions,
                                           std::span<const EndpointPlan> endpoints);
-// A resolve is due at once for a new reason, and otherwise at the time that the resolver has set.
+// Asks an agent for the source's revision, if the model needs it. A new reason, such as a user's
+// request, makes the call due at once. Retries and polls wait for the time that the resolver set.
 void plan_resolve(const ModelWorld& world, const Goal& goal, SteadyTime now, Agenda& agenda);
-// An update of which no copy is kept is loaded once before gateways switch to it.
+// Plans a trial load for the update of an OnDemand model without kept copies. Otherwise gateways
+// would switch to a version that no worker has tried to load.
 [[nodiscard]] UpdateTrial plan_update_trial(const ModelWorld& world, const Versions& versions,
                                             SteadyTime now, Agenda& agenda);
 
-// accepted.cc: the one place that decides which version gateways serve.
+// Returns the next status.accepted, which is the version that gateways serve, or nothing if they
+// must not serve the model. During an update the stored version stays until the new one can serve
+// in its place. accepted.cc lists the rules.
 [[nodiscard]] std::optional<kinds::AcceptedVersion> accepted_version(const ModelWorld& world,
                                                                      const ModelPlan& plan);
 
 // Each round retries what has failed, and ensures the loaded copies again. That is cheap while the
 // agent has the copy, keeps it recently used, and brings it back after an eviction.
 inline constexpr Duration kCanaryRoundPeriod = std::chrono::seconds(30);
-// An accepted canary outlasts a shorter absence of gateways: a restarted agent has not seen one.
+// An accepted canary is rejected only after no worker has seen a gateway for this long. A shorter
+// absence is normal after an agent restarts.
 inline constexpr Duration kGatewayAbsenceLimit = std::chrono::minutes(1);
-// canary_plan.cc: the state of the canary. Requires plan.accepted.
+// Decides the state of the canary, and plans its resolve and its loads. plan.accepted must have
+// been decided. Defined in canary_plan.cc.
 [[nodiscard]] CanaryResult plan_canary(const ModelWorld& world, const ModelPlan& plan,
                                        SteadyTime now, Agenda& agenda);
 
-// Between two checks of a version that is reported as failing.
+// The time between two checks of a version that is reported as failing.
 inline constexpr Duration kCheckPeriod = std::chrono::seconds(20);
-// check.cc: confirms that the accepted version fails, or works again, with the operator's own load
-// and request. What clients send can start a check, but never decides it.
+// Confirms that the accepted version fails, or works again, with the operator's own load and
+// request. Clients' failures can start a check, but never decide it. Several workers are asked, so
+// that one worker's fault is not blamed on the model. Defined in check.cc.
 [[nodiscard]] CheckResult plan_check(const ModelWorld& world,
                                      const std::optional<kinds::AcceptedVersion>& accepted,
                                      SteadyTime now, Agenda& agenda);
-// The pods whose engines have loaded the accepted version, and fail its requests.
+// Returns the UIDs of up to three pods whose engines loaded the accepted version in a check, but
+// produced no output with it.
 [[nodiscard]] std::set<Text> failing_engines(const ModelWorld& world);
 
 }  // namespace dynamod::controllers::model

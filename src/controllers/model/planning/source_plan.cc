@@ -1,5 +1,3 @@
-// What agents are asked about the wanted version before it may serve: its revision, and a trial
-// load.
 #include <algorithm>
 
 #include "controllers/model/planning/plan_parts.h"
@@ -9,7 +7,7 @@ namespace dynamod::controllers::model {
 
 namespace {
 
-// Each may wait for the source before it answers.
+// The limit is low because each agent may wait for the source before it answers from its cache.
 constexpr std::size_t kCachesAskedMax = 8;
 constexpr Duration kRefusedRetryFirst = std::chrono::seconds(2);
 constexpr Duration kRefusedRetryMax = std::chrono::seconds(32);

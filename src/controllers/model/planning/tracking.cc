@@ -1,5 +1,3 @@
-// The annotation is written before the status, so a status is never about a newer source than the
-// annotation.
 #include "controllers/model/planning/tracking.h"
 
 #include <algorithm>

@@ -1,4 +1,5 @@
-// Follows a model's source through its changes, and decides when the annotation is written. Pure.
+// Follows a model's source through its changes, and decides when to write dynamod.dev/history. That
+// annotation is written before the status, so the status never describes a newer source. Pure.
 #pragma once
 
 #include <optional>
@@ -8,7 +9,8 @@
 
 namespace dynamod::controllers::model {
 
-// Everything but `adopt_at`. `unstored` stands in for an annotation that is still to be written.
+// Advances the stored history to the current spec. `unstored` stands in for an annotation that is
+// still to be written. The caller sets `adopt_at`.
 [[nodiscard]] HistoryView describe_history(const ModelWorld& world,
                                            const kinds::SourcePolicy& policy,
                                            const std::optional<HistoryRecord>& unstored = {});
@@ -20,7 +22,8 @@ namespace dynamod::controllers::model {
                                                             const HistoryRecord& record,
                                                             const kinds::SourcePolicy& policy);
 
-// The annotation, if it is to be written now. Requires the plan's copies, writes and finalizer.
+// Returns the annotation if it must be written now. A change that can wait is left for the next
+// write. The plan's endpoints, `write_applied` and finalizer must have been decided.
 [[nodiscard]] std::optional<HistoryRecord> plan_history(const ModelWorld& world,
                                                         const ModelPlan& plan, SteadyTime now,
                                                         Agenda& agenda);

@@ -1,5 +1,3 @@
-// The status has neither the URI nor the keys of an accepted version, so one that the spec has
-// moved on from is judged by the prefixes and hashes that were stored with it.
 #include "controllers/model/state/describe.h"
 
 #include <algorithm>
@@ -105,6 +103,8 @@ SourceView describe_source(const kinds::SourcePolicy& policy, const kinds::Dynam
   const std::optional<kinds::ModelSource>& source = model.spec.source;
   Result<ModelVersion> version = ModelVersion();
   if (source) version = describe_version(policy, model.metadata.ns, *source);
+  // The status has neither the URI nor the keys of the accepted version, so the policy is checked
+  // against the prefixes and hashes that were stored with it.
   if (const auto& accepted = model.status.accepted) {
     const kinds::SourceRules rules = kinds::source_rules(policy, model.metadata.ns);
     view.permits_accepted = allows_location(rules, *accepted, version ? version->source : "") &&

@@ -10,16 +10,17 @@
 
 namespace dynamod::controllers::model {
 
-// Without a revision. The error says why the policy denies the source.
+// Returns the version that `source` names, with the policy's terms and without a revision. The
+// error says why the policy denies the source.
 [[nodiscard]] Result<ModelVersion> describe_version(const kinds::SourcePolicy& policy,
                                                     const std::string& name_space,
                                                     const kinds::ModelSource& source);
 
-// Everything but `resolution`. Requires spec.canary, which need not be valid.
+// Describes spec.canary, which must be present but need not be valid. The caller sets `resolution`.
 [[nodiscard]] CanaryView describe_canary(const kinds::SourcePolicy& policy,
                                          const kinds::DynamoModel& model);
 
-// Everything but `resolution` and `has_resolver`. The spec need not be valid.
+// Describes spec.source, which need not be valid. The caller sets `resolution` and `has_resolver`.
 [[nodiscard]] SourceView describe_source(const kinds::SourcePolicy& policy,
                                          const kinds::DynamoModel& model,
                                          const std::optional<Applied>& applied);

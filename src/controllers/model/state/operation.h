@@ -1,5 +1,6 @@
-// A request to one worker about one adapter: what a plan decides, a queue holds, and a call
-// carries.
+// An Operation is a request to one worker to load, reload or unload one adapter. The planner
+// creates it, the worker's queue holds it, and the worker pool sends it. A failure comes back to
+// the next plan as a FailedOperation.
 #pragma once
 
 #include <algorithm>
@@ -16,7 +17,7 @@
 
 namespace dynamod::controllers::model {
 
-// One model's operations share them. Null if there are none.
+// The constraints on reading a source, shared by a model's operations. Null means there are none.
 using TermsPtr = std::shared_ptr<const lora::SourceTerms>;
 
 [[nodiscard]] inline TermsPtr share_terms(lora::SourceTerms terms) {
@@ -61,7 +62,7 @@ struct Operation {
   Text source = {};    // source_hash(uri); "" for an unload
   Text model = {};     // "<namespace>/<object>" that wants it, for log lines
   bool probe = false;  // the adapter must change what the engine answers
-  // Set when the call starts. It tells the answer from that of a call that was abandoned.
+  // Set when the call starts, so that the late answer to an abandoned call can be recognised.
   std::uint64_t call_id = 0;
   CopyTerms terms = {};
   // A load of what the agent already serves, sent only to change the terms.
@@ -69,7 +70,7 @@ struct Operation {
   // A load of the last good version during a failed update. Its result leaves the failure of the
   // update in place.
   bool falls_back = false;
-  std::size_t update = 0;  // of a load; see update_id()
+  std::size_t update = 0;  // the update to which a load belongs; see update_id()
   std::shared_ptr<const PeerHints> hints = {};
 
   [[nodiscard]] bool loads() const { return kind != Kind::kUnload; }
@@ -77,7 +78,7 @@ struct Operation {
   friend bool operator==(const Operation&, const Operation&) = default;
 };
 
-// `first`, doubled for each earlier failure in a row, up to `longest`.
+// Returns `first`, doubled for each earlier consecutive failure, but at most `longest`.
 [[nodiscard]] inline Duration backoff(Duration first, unsigned earlier_failures, Duration longest) {
   return std::min(first * (1U << std::min(earlier_failures, 10U)), longest);
 }
@@ -97,7 +98,7 @@ struct FailedOperation {
   Operation operation;
   Failure failure;
   SteadyTime retry_at{};
-  unsigned attempts = 1;  // that failed in a row
+  unsigned attempts = 1;  // counts consecutive failures
   SteadyTime at{};
   bool is_restored = false;  // the last good version was loaded afterwards
 };

@@ -1,4 +1,3 @@
-// The annotation's JSON.
 #include "controllers/model/state/record.h"
 
 #include <vector>

@@ -41,8 +41,9 @@ struct HistoryView {
   std::optional<HistoryRecord> stored = {};
   // `stored`, advanced to the current spec. Absent for a model that is deleted or is no lora.
   std::optional<HistoryRecord> record = {};
-  std::optional<kinds::PastSource> replaced = {};  // by the current spec, and not yet recorded
-  // During an update. It has passed validation and the current source policy.
+  // The source that the current spec has replaced, until it is recorded.
+  std::optional<kinds::PastSource> replaced = {};
+  // The version to fall back to during an update. It has passed validation and the current policy.
   std::optional<ModelVersion> last_good = {};
   // When a model of an older operator gets its annotation, unless another write comes first.
   std::optional<SteadyTime> adopt_at = {};
@@ -52,7 +53,7 @@ struct HistoryView {
 
 // Returns nothing if the annotation is absent or malformed, or has another format.
 [[nodiscard]] std::optional<HistoryRecord> annotated_history(const kinds::DynamoModel& model);
-// Nor if it has another UID.
+// Like annotated_history(), but also returns nothing if the annotation names another model's UID.
 [[nodiscard]] std::optional<HistoryRecord> history_of(const kinds::DynamoModel& model);
 
 }  // namespace dynamod::controllers::model

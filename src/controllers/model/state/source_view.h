@@ -22,9 +22,10 @@ struct Resolution {
   std::int64_t generation = 0;           // of the spec, at the last attempt
   std::string asked_request = {};        // SourceView::request at the last attempt
   std::string answered_request = {};     // the same, once a revision or a failure is known
-  bool is_running = false;               // or queued
+  bool is_running = false;               // an attempt is queued or in flight
 };
 
+// A request that an agent find the revision to which a source currently points.
 struct ResolveCall {
   Track track = Track::kWanted;
   ModelVersion version = {};
@@ -36,13 +37,14 @@ struct ResolveCall {
   bool asks_source_first = false;        // caches answer only if the source cannot be reached
 };
 
+// The model's spec.source after the source policy has been applied.
 struct SourceView {
   ModelVersion version = {};               // of spec.source, without a revision
   std::optional<std::string> denial = {};  // why the policy forbids the source
   std::optional<Duration> interval = {};
   // A hash of the annotation dynamod.dev/reconcile, until it has been acted on.
   std::string request = {};
-  // From kinds::kExpectedDigestAnnotation, until this source is the accepted one.
+  // The digest in kinds::kExpectedDigestAnnotation. It is empty once this source is accepted.
   std::string expected_digest = {};
   bool permits_accepted = true;  // the policy allows further loads of the stored accepted version
   // A suitable agent answers. Known only while a request or a new Secret is pending, and for an

@@ -1,4 +1,3 @@
-// Converts between a version and its form in the status.
 #include "controllers/model/state/version.h"
 
 #include <utility>

@@ -19,19 +19,19 @@ namespace dynamod::controllers::model {
 enum class Track : std::uint8_t { kWanted, kAccepted, kCanary };
 
 struct ModelVersion {
-  // What identifies the content.
+  // These fields identify the content.
   std::string source = {};     // source_hash() of the URI
   std::string integrity = {};  // what the content is checked against; see lora::integrity_hash()
   std::string revision = {};   // "" if it is not resolved, or each worker takes the current one
   std::string digest = {};     // "" unless that revision is known to meet a pin or a signature
 
-  // How it is read. None of these changes the content.
+  // These fields say how the content is read. None of them changes it.
   std::string uri = {};           // "" for a version from the status, which has only the hash
   TermsPtr terms = {};            // null if there are none
   std::string signers_hash = {};  // of the policy's signers; "" if it has none
-  lora::Enforcement needs = lora::Enforcement::kNone;  // of a worker
+  lora::Enforcement needs = lora::Enforcement::kNone;  // what a worker must be able to enforce
 
-  // One that enforces terms, even if the version has none.
+  // Restricts the version to workers whose agent enforces terms, even if the version has none.
   void require_agent() { needs = std::max(needs, lora::Enforcement::kTerms); }
 
   [[nodiscard]] std::string_view secret() const {
@@ -45,7 +45,8 @@ enum class Match : std::uint8_t {
   kSame,
 };
 
-// A `wanted` without a revision matches every revision of its source.
+// Compares source, integrity and revision. A `wanted` without a revision matches every revision of
+// its source.
 [[nodiscard]] Match compare(const ModelVersion& held, const ModelVersion& wanted);
 
 [[nodiscard]] inline bool has_same_source(const ModelVersion& a, const ModelVersion& b) {
@@ -58,11 +59,11 @@ enum class Match : std::uint8_t {
 [[nodiscard]] ModelVersion with_secret(ModelVersion version, std::string_view secret);
 [[nodiscard]] ModelVersion with_pin(ModelVersion version, std::string_view digest);
 
-// The terms of a load on demand: the verified digest stands in for the keys.
+// Returns the terms for a load on demand, which checks the verified digest instead of a signature.
 [[nodiscard]] lora::SourceTerms demand_terms(const ModelVersion& version);
 
-// `version` with the revision and digest of status.canary.accepted, if that is of the same source
-// and was read with the same Secret.
+// Returns `version` with the revision and digest of status.canary.accepted. Returns nothing unless
+// that canary has the same source and was read with the same Secret.
 [[nodiscard]] std::optional<ModelVersion> as_accepted_canary(const kinds::DynamoModel& model,
                                                              ModelVersion version);
 

@@ -1,5 +1,3 @@
-// The newest of three records gives the wanted revision: the resolver's, the annotation, and the
-// status.
 #include "controllers/model/state/versions.h"
 
 #include <algorithm>
@@ -25,7 +23,8 @@ std::string recorded_revision(const ModelWorld& world) {
   return has_same_source(recorded, world.source.version) ? world.applied->revision : "";
 }
 
-// No worker has the revision or can get it, so the source's current files are all that is left.
+// Returns true if no worker has the revision or can get it, so only the source's current files
+// remain.
 bool is_lost(const ModelWorld& world, const std::string& revision) {
   const auto may_have_it = [&](const EndpointView& endpoint) {
     return std::ranges::any_of(endpoint.adapters, [](const auto& entry) {
@@ -79,6 +78,8 @@ bool take_stored_revision(const ModelWorld& world, Versions& versions) {
   return is_accepted;
 }
 
+// Returns whether the resolver's result replaces the stored revision. An accepted revision normally
+// changes only on request or by polling, so that overwriting a source does not change what serves.
 bool takes_resolution(const ModelWorld& world, const Versions& versions, bool is_settled) {
   const SourceView& view = world.source;
   const Resolution& resolution = view.resolution;
@@ -96,7 +97,8 @@ bool takes_resolution(const ModelWorld& world, const Versions& versions, bool is
   return !is_settled || view.interval || (!stored.integrity.empty() && stored.digest.empty());
 }
 
-// While no worker answers, a later one will.
+// Returns whether an agent can test a new Secret. While no worker has answered, it assumes that one
+// will.
 bool can_try_secret(const ModelWorld& world) {
   return is_on_demand(*world.model) || world.source.has_resolver ||
          std::ranges::none_of(world.endpoints, [](const EndpointView& endpoint) {

@@ -46,9 +46,12 @@ struct Versions {
   }
 };
 
+// Derives the versions from the spec and the stored state. The wanted revision comes from the
+// newest of three records: the resolver's result, the annotation and the status.
 [[nodiscard]] Versions read_versions(const ModelWorld& world);
 
-// The revision of the stored status's copies of this URI; "" if there is none, or they differ.
+// Returns the revision that the status shows for the copies of this URI, or "" if there are no such
+// copies or their revisions differ.
 [[nodiscard]] std::string served_revision(const kinds::DynamoModelStatus& status,
                                           const std::string& uri);
 
@@ -62,6 +65,8 @@ struct Versions {
 // Whether the accepted version has the spec's source, but another Secret.
 [[nodiscard]] bool changes_secret(const ModelWorld& world);
 
+// What a reconcile may do with a model. The first mode that applies is used, and only kActive
+// loads.
 enum class Mode : std::uint8_t {
   kDeleting,
   kIdle,      // the spec is invalid, or the workers are unknown

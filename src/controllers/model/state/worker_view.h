@@ -60,7 +60,8 @@ struct WorkerView : WorkerIdentity, WorkerContact {
   bool has_agent_container = false;
   bool is_prefill = false;
   std::string pod_message;  // why it is not ready
-  // Of a vLLM prefill worker: the workers that can serve an adapter in its place.
+  // For a vLLM prefill worker, this names the group whose members can serve an adapter in its
+  // place.
   std::optional<std::string> prefill_group;
   std::vector<std::string> debts;  // adapter names that deleted models left on it
 
@@ -79,10 +80,11 @@ struct WorkerView : WorkerIdentity, WorkerContact {
 
   [[nodiscard]] bool is_reachable() const { return callable && !contact; }
 
-  // Its role needs a copy of its own. Older Dynamo prefills with adapters that it does not list.
+  // Returns whether this is a prefill worker whose role needs its own copy. Older Dynamo prefills
+  // with adapters that it does not list.
   [[nodiscard]] bool prefills() const { return is_prefill && traits.holds_versions; }
 
-  // Nothing new is known of it until its first list has come or failed.
+  // Returns whether the worker's first list has neither arrived nor failed yet.
   [[nodiscard]] bool is_awaited() const { return is_reachable() && !listed_once; }
 
   [[nodiscard]] bool answers() const { return is_reachable() && listed_once; }
@@ -91,7 +93,7 @@ struct WorkerView : WorkerIdentity, WorkerContact {
 
   [[nodiscard]] bool is_usable() const { return takes_trials() && !traits.is_sick; }
 
-  // It has an agent, which has not told this process what it can do.
+  // Returns whether the pod has an agent that has not reported its capabilities to this process.
   [[nodiscard]] bool is_unknown_agent() const {
     return has_agent_container && predates_process && !has_answered && !lacks_lora();
   }

@@ -1,4 +1,3 @@
-// One function for each event.
 #include "controllers/model/workers/adapter_record.h"
 
 #include <utility>
@@ -48,7 +47,7 @@ void on(Transition& next, const event::Cancelled& /*cancelled*/, const RecordTim
   next.record.queued.reset();
 }
 
-// From kConfirming too: the list after this call shows the effect of both.
+// A call may also start in kConfirming, because the list after it shows the effect of both calls.
 void on(Transition& next, const event::Started& started, const RecordTimes& times) {
   AdapterRecord& record = next.record;
   DYN_ASSERT(record.queued && !record.has_call());

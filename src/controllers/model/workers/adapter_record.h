@@ -32,18 +32,22 @@ inline constexpr std::size_t kPhaseCount = 5;
 // A call that was sent has reached its worker by then, or never will.
 inline constexpr Duration kCallTransit = std::chrono::seconds(2);
 
-// There is one for each adapter on each worker, so it is small at rest.
+// The state of one adapter on one worker. It has at most one call in flight and one operation
+// queued. A call's answer is not final: a list that began after it must confirm the effect. There
+// are many records, so fields that are usually empty are stored as Rare.
 struct AdapterRecord {
   Rare<Operation> current = {};  // set in every phase but kIdle
-  Rare<Operation> queued = {};   // starts after it
+  Rare<Operation> queued = {};   // starts after `current`
   Rare<FailedOperation> failed = {};
   Rare<FailedOperation> failed_fallback = {};  // see Operation::falls_back
   Rare<worker::AdapterReport> report = {};     // from the agent
-  Text source = {};                            // of what the worker holds; "" if it is unknown
+  Text source = {};  // the source hash of the worker's copy; "" if it is unknown
   // Never kInFlight, which the phase implies. The queue supplies the deadline of kUnobserved.
   PendingLoad load = PendingLoad::unobserved({});
-  SteadyTime since{};             // when the call started, or when the adapter vanished
-  std::uint64_t last_ticket = 0;  // of the last list that began before the call ended
+  SteadyTime since{};  // when the call started, or when the adapter vanished
+  // Lists are numbered by tickets. This is the last one that began before the call ended, so only a
+  // list with a higher ticket can confirm the call.
+  std::uint64_t last_ticket = 0;
   Phase phase = Phase::kIdle;
   bool listed = false;
   bool is_in_list = false;      // only while WorkerQueue applies a list
@@ -88,11 +92,13 @@ struct Superseded {};
 // The first half of a reload has succeeded.
 struct Unloaded {};
 
+// The call in flight has ended, with or without an answer.
 struct Returned {
   worker::Outcome outcome;
   std::uint64_t last_ticket = 0;
 };
 
+// A list of the worker's adapters has arrived. `present` says whether it names this adapter.
 struct Listed {
   bool present = false;
   std::uint64_t ticket = 0;
@@ -135,14 +141,16 @@ struct Transition {
   bool repaired = false;  // a load brought back an adapter that had vanished
 };
 
-// Asserts that the event is possible in the record's phase, and the invariants of the result.
+// Returns the record after `event`. It asserts that the event is possible in the record's phase,
+// and that the result meets the record's invariants.
 [[nodiscard]] Transition transition(AdapterRecord record, const RecordEvent& event,
                                     const RecordTimes& times);
 
-// `inherited_until` is when the loads of an earlier process have ended.
+// Returns the planner's view of the record, in which a queued operation counts as running.
+// `inherited_until` is the time by which all loads of an earlier operator process have ended.
 [[nodiscard]] AdapterView view_of(const AdapterRecord& record, SteadyTime now,
                                   SteadyTime inherited_until);
-// Whether a new record would say the same.
+// Returns whether the record holds no more information than a new one, so that it can be dropped.
 [[nodiscard]] bool is_blank(const AdapterRecord& record, SteadyTime now,
                             SteadyTime inherited_until);
 

@@ -1,4 +1,3 @@
-// Reads the command lines of a pod's containers.
 #include "controllers/model/workers/batch_slots.h"
 
 #include <algorithm>

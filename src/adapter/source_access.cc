@@ -186,7 +186,6 @@ Async<> SourceAccess::check_outside_cache(std::vector<std::string> paths) {
   });
 }
 
-// Credentials may be allowed to list files and not to read them.
 Async<> SourceAccess::check_readable(SourceJob job, Snapshot snapshot) {
   // Of a base model's many files, one of the weights stands for all.
   if (job.list_model) snapshot.files = {std::ranges::max(snapshot.files, {}, &SourceFile::size)};
@@ -252,7 +251,6 @@ Async<Snapshot> SourceAccess::probe(SourceJob job, std::string revision, bool ch
   co_return snapshot;
 }
 
-// If the record cannot be written, the source is asked again.
 Task<> SourceAccess::record_read(SourceJob job, ContentRead read) {
   if (job.owner.empty()) co_return;
   auto write = [root = options_.cache_root, uid = job.owner, read = std::move(read)] {

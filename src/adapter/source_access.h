@@ -1,6 +1,7 @@
-// The rules for reading sources, which adapters and base models share: allow-lists, Secrets, the
-// privacy of the cache, and the records of what was read. No source is listed except through here.
-// It belongs to its store's loop.
+// Enforces the rules for reading sources that adapters and base models share: allow-lists, Secrets,
+// the privacy of the cache, and the records of what each model has read. A store first calls
+// admit(), and then lists the source with the resulting SourceJob. It must be used on its store's
+// event loop.
 #pragma once
 
 #include <functional>
@@ -33,13 +34,14 @@ struct SourceJob {
   lora::SourceUri parsed;
   lora::SourceTerms terms;
   std::shared_ptr<SourceSet> set;
-  std::string owner = {};  // This is the model's UID.
+  std::string owner = {};  // the model's UID
   // Only a base model has this. It takes the place of Source::look().
   Lister list_model = {};
 
   [[nodiscard]] Source& source() const { return *set->sources.at(parsed.scheme); }
 
-  // Content that was read with a Secret has fingerprints of its own.
+  // Returns the fingerprint narrowed to the job's Secret, if it has one, so that a job without that
+  // Secret does not find the content in the cache.
   [[nodiscard]] std::string scoped(std::string fingerprint) const;
   // Names the Secret in the error, and removes its values.
   [[nodiscard]] std::unexpected<Error> explain(Error error) const;
@@ -47,7 +49,8 @@ struct SourceJob {
   [[nodiscard]] ContentRead read_of(std::string digest, std::string revision) const;
   // SourceSet::readable_pins has this key once its credentials have read the URI for the owner.
   [[nodiscard]] std::string access_key() const;
-  // Returns whether the source keeps this revision, but the allow-lists cover only the URI's own.
+  // Returns true if the source keeps old revisions, but the allow-lists do not cover this one. It
+  // may then be used only while the URI points to it.
   [[nodiscard]] bool must_be_current(std::string_view revision) const;
   // Returns whether the job may have this recorded content without any check of credentials.
   [[nodiscard]] bool is_public(const ContentRead& read) const;
@@ -69,6 +72,8 @@ class SourceAccess {
 
   SourceAccess(StoreServices services, Sources sources, Options options);
 
+  // Parses the URI, checks it against the allow-lists, and obtains the credentials that `terms`
+  // name. It does not contact the source. Pass `list_model` only for a base model.
   [[nodiscard]] Async<SourceJob> admit(std::string uri, lora::SourceTerms terms,
                                        SourceJob::Lister list_model = {});
   // Applies only the agent's own allow-list, as for an offer to a peer.
@@ -79,16 +84,20 @@ class SourceAccess {
   // These list the source, with a few retries. Their errors must pass SourceJob::explain().
   [[nodiscard]] Async<Snapshot> look(SourceJob job);
   [[nodiscard]] Async<std::vector<Candidate>> look_below(SourceJob job);
-  // Returns the current revision if this one is lost, or may not be asked for.
+  // Lists `revision` if the source still has it and the allow-lists cover it. Otherwise it lists
+  // the current revision, so the caller must compare.
   [[nodiscard]] Async<Snapshot> look_for(SourceJob job, std::string revision);
   // Calls look_for(), and with a Secret or `checks_access` also check_readable().
   [[nodiscard]] Async<Snapshot> probe(SourceJob job, std::string revision, bool checks_access);
   // Calls probe(), but gives up soon, because a copy can stand in during an outage.
   [[nodiscard]] Async<Snapshot> consult_source(SourceJob job, std::string revision,
                                                bool checks_access);
+  // Checks that the job's credentials can read the files, and not only list them.
   [[nodiscard]] Async<> check_readable(SourceJob job, Snapshot snapshot);
   [[nodiscard]] RemoteFile remote_of(const SourceJob& job) const;
 
+  // These read and extend the record of what the job's model has read. A failed write is ignored,
+  // because it only means that the source is asked again.
   [[nodiscard]] Task<ModelRecord> record_of(SourceJob job);
   Task<> record_read(SourceJob job, ContentRead read);
 
@@ -100,7 +109,7 @@ class SourceAccess {
   StoreServices services_;
   Options options_;
   SourcePool pool_;
-  base::LruMap<std::string, SteadyTime> outages_{kSourceSetsMax};  // Each server failed then.
+  base::LruMap<std::string, SteadyTime> outages_{kSourceSetsMax};  // when each server failed
   bool is_cache_marked_ = false;
 };
 

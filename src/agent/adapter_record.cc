@@ -1,4 +1,3 @@
-// The transitions, by event and phase.
 #include "agent/adapter_record.h"
 
 #include <utility>
@@ -136,6 +135,8 @@ class Machine {
     }
   }
 
+  // Reconciles the record with the engine's list. They can differ because either process has
+  // restarted, or because an unanswered call took effect late.
   void on(const event::Observed& observed) {
     DYN_ASSERT(record_.phase == Phase::kIdle);
     const std::optional<Version> version =
@@ -274,7 +275,7 @@ class Machine {
     record_.phase = Phase::kProbing;
   }
 
-  // Nothing has reached the engine.
+  // Fails the load before the new version has been sent to the engine.
   void abandon_next(Refusal refusal) {
     record_.next = change_.earlier_next;
     fail_load(std::move(refusal));
@@ -311,7 +312,8 @@ class Machine {
     finish(outcome);
   }
 
-  // If the engine will not unload the version, it is served, and its message says what it is worth.
+  // If the engine refuses to unload the ineffective version, the record must show it as served. Its
+  // proof message still says that it has no effect.
   void after_discarding(const Result<>& unloaded) {
     if (!unloaded && !is_unanswered(unloaded.error())) return accept_next();
     if (change_.is_recheck) drop_held();
@@ -320,6 +322,9 @@ class Machine {
     refuse_next({Reason::kNoEffect, record_.next->proof_message});
   }
 
+  // Fails a load that was sent to the engine, and rolls back to the held version if there is one.
+  // An unanswered load may still take effect, so its files are retained. Refused content is
+  // remembered, so that each retry does not unload the working version again.
   void refuse_next(Refusal refusal) {
     if (may_arrive(refusal)) {
       retain(record_.next, kLateLoadLimit);

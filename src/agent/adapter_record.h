@@ -22,7 +22,7 @@
 
 namespace dynamod::agent {
 
-// A load that got no answer has ended by then.
+// A load that the engine never answered is assumed to have ended after this time.
 inline constexpr Duration kLateLoadLimit = std::chrono::hours(1);
 
 enum class Phase : std::uint8_t {
@@ -42,11 +42,12 @@ enum class Phase : std::uint8_t {
 // Whether the engine has the held version.
 enum class Presence : std::uint8_t {
   kServed,
-  kLost,         // no; it is restored
+  kLost,         // The engine lacks it, and it is to be loaded again.
   kUnconfirmed,  // the unload of a replacement got no answer; it is restored if it is gone
   kLeaving,      // a requested unload got no answer; it is forgotten if it is gone
 };
 
+// How a change ended. It determines the reply to the caller.
 enum class Outcome : std::uint8_t {
   kNone,  // only the record changed
   kLoaded,
@@ -70,12 +71,12 @@ enum class Outcome : std::uint8_t {
   return error.is_timeout() || error.kind == Error::Kind::kMayHaveArrived;
 }
 
-// How a failed call to the engine is reported.
+// Converts the error of an engine call into the reason and message that the caller gets.
 [[nodiscard]] Refusal engine_refusal(const std::string& name, const Error& error);
 
 enum class Replacement : std::uint8_t {
   kInPlace,     // the old version is unloaded first
-  kSideBySide,  // it serves until the new one is held
+  kSideBySide,  // the old version serves until the new one is loaded
 };
 
 // What an operator adds to a load; see worker::LoadRequest.
@@ -85,7 +86,7 @@ struct Placement {
   bool moves = false;
 };
 
-// The work in progress; in kIdle, the last work and how it ended.
+// The load or unload in progress. In kIdle it describes the last one and its outcome.
 struct Change {
   std::string uri = {};  // redacted
   std::string source = {};
@@ -93,7 +94,7 @@ struct Change {
   bool is_recheck = false;                   // a probe of the version that is already held
   std::optional<Version> earlier_next = {};  // an unanswered load that may still arrive
   Outcome outcome = Outcome::kNone;
-  Refusal refusal = {};  // of a failed outcome
+  Refusal refusal = {};  // set if the outcome is a failure
   Placement placement = {};
   Replacement replacement = Replacement::kInPlace;
   std::string terms = {};  // as in Version
@@ -101,8 +102,12 @@ struct Change {
   std::string pinned_digest = {};  // SourceTerms::digest
 };
 
+// The state of one kept adapter name. `held` is the version that the agent has committed to, and
+// `next` is one that is being loaded or whose load has an unknown result. Both are journaled, so
+// that a restarted agent can identify whichever the engine has.
 struct AdapterRecord {
-  // The last load, while it is the latest news and failed.
+  // A failed load. It is reported until another load or an unload begins, or the adapter is
+  // restored.
   struct Failure {
     std::string uri;
     std::string message;
@@ -165,6 +170,7 @@ struct EngineCopy {
   std::string digest = {};  // of that folder; "" outside the cache
 };
 
+// The engine's list has arrived. `copy` is empty if it lacks the name.
 struct Observed {
   std::optional<EngineCopy> copy = {};
   bool at_startup = false;  // the first list that this process sees
@@ -186,7 +192,8 @@ struct Transition {
   std::vector<Retention> retained = {};
 };
 
-// Asserts that the event is possible in the record's phase, and the invariants of the result.
+// Returns the record after `event`; its phase says which effect the caller must perform next. It
+// asserts that the event is possible in the record's phase, and the invariants of the result.
 [[nodiscard]] Transition transition(const std::string& name, AdapterRecord record,
                                     const RecordEvent& event, SteadyTime now);
 

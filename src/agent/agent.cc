@@ -1,4 +1,3 @@
-// The wiring of an agent's parts.
 #include "agent/agent.h"
 
 #include <utility>

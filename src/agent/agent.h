@@ -1,5 +1,9 @@
-// One agent, without its sockets and its request forwarding: the kept adapters, loads on demand,
-// and the routes of both.
+// Assembles the part of an agent that manages adapters. Sockets and request forwarding are outside.
+//
+// The operator's loads arrive at LoraServer and become kept copies, which stay until they are
+// unloaded. Adapters runs each through the state machine of adapter_record.h: the Fetcher gets the
+// files, and Effects writes the journal and calls the engine through EngineSlots. Requests get
+// their adapter from Leases, which loads a missing one as a demand copy that can be evicted.
 #pragma once
 
 #include "agent/demand/placement_server.h"
@@ -13,13 +17,13 @@ class Agent {
 
   [[nodiscard]] Async<> start() { return adapters_.start(); }
 
-  // For SIGTERM, while the server still runs: refuses new requests, waits for those in flight, and
-  // ends the streams of holdings.
+  // Call on SIGTERM, while the server still runs. It refuses new requests, waits for those in
+  // flight, and ends the holdings streams to gateways.
   Task<> shut_down();
   // Call after the server has stopped: no lease may outlive the agent.
   Task<> stop();
 
-  // /v1/loras, /health, /metrics, and the routes of protocol/placement.
+  // Returns the handler of /v1/loras, /health, /metrics and the routes of protocol/placement.
   [[nodiscard]] http::Handler& handler() { return placement_; }
 
   [[nodiscard]] LeaseSource& leases() { return leases_; }

@@ -1,4 +1,3 @@
-// A search asks the engine first, and reads the places only if it has no config for them yet.
 #include "agent/base_config.h"
 
 #include <algorithm>

@@ -24,6 +24,7 @@ inline constexpr Duration kBaseSearchWait = std::chrono::seconds(3);
 // The least time between two searches. It doubles with each failure, up to an hour.
 inline constexpr Duration kBaseSearchPause = std::chrono::seconds(30);
 
+// A directory or a hub repository that may have the base model's config.json.
 struct BasePlace {
   enum class Kind : std::uint8_t { kDirectory, kRepository };
 

@@ -1,4 +1,3 @@
-// Calls to the engine and the storage.
 #include "agent/effects.h"
 
 #include <algorithm>
@@ -13,7 +12,7 @@ namespace {
 // Dynamo's frontend learns of an adapter a moment after its worker.
 constexpr int kProbeAttempts = 20;
 constexpr Duration kProbePause = std::chrono::milliseconds(500);
-// Of one adapter: its notes are in the journal and in every list.
+// Limits one adapter's notes, because they are repeated in the journal and in every list.
 constexpr std::size_t kNotesBytesMax = 1500;
 
 bool may_appear(const Error& error) {

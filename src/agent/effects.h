@@ -1,5 +1,5 @@
-// The I/O that each phase of a record stands for. It decides nothing: every result goes back to
-// adapter_record.h as an event.
+// Performs the I/O for each phase of an AdapterRecord: journal writes and engine calls. It does not
+// choose the next step: every result goes back to the state machine as an event.
 #pragma once
 
 #include <string>
@@ -11,16 +11,17 @@
 
 namespace dynamod::agent {
 
-// What a record needs to know of a fetched adapter.
+// Reduces a fetch's result to what a record needs: the version, its first problem and its notes.
 [[nodiscard]] Result<event::Content> content_of(const Result<adapter::Fetched>& files);
 
 class Effects {
  public:
-  // All outlive the object.
+  // The arguments must outlive the object.
   Effects(Clock& clock, Faults& faults, Storage& storage, EngineSlots& engine, JournalFile& journal)
       : clock_(clock), faults_(faults), storage_(storage), engine_(engine), journal_(journal) {}
 
-  // For every phase but kIdle and kFetching.
+  // Performs the effect of record.phase, which must not be kIdle or kFetching. A failure is
+  // returned inside the event.
   [[nodiscard]] Task<RecordEvent> perform(std::string name, AdapterRecord record);
 
  private:

@@ -1,4 +1,3 @@
-// Projections of a record.
 #include "agent/record_views.h"
 
 #include <utility>
@@ -11,7 +10,7 @@ namespace dynamod::agent {
 
 namespace {
 
-// Nothing if the record is at rest.
+// Returns nothing if the record has neither work in progress nor a failure.
 std::optional<worker::AdapterState> activity_of(const AdapterRecord& record) {
   using worker::AdapterState;
   switch (record.phase) {

@@ -1,4 +1,5 @@
-// An adapter's record as the journal, the list and a caller see it. Pure.
+// Converts an AdapterRecord into its journal entry, its entry in GET /v1/loras and the reply to a
+// call. All are derived from the one record, so that they agree. Pure.
 #pragma once
 
 #include <optional>
@@ -18,20 +19,22 @@ namespace dynamod::agent {
 enum class Occupancy : std::uint8_t { kNone, kPending, kHeld };
 [[nodiscard]] Occupancy occupancy_of(const AdapterRecord& record);
 
-// What the engine's slots need to know of it.
+// Returns which weights the record holds or is loading, for the table of the engine's slots.
 [[nodiscard]] Claim claim_of(const AdapterRecord& record, const Storage& storage);
 
 // Whether the list names it among the adapters that the engine serves.
 [[nodiscard]] bool is_listed(const AdapterRecord& record);
-// Without the progress of a fetch. Nothing if there is nothing to report.
+// Returns the record's entry in the list, or nothing if it has no version, work or failure to
+// report. The caller adds the progress of a fetch.
 [[nodiscard]] std::optional<worker::AdapterReport> report_of(const std::string& name,
                                                              const AdapterRecord& record);
 
-// The answer to a finished request, except for Outcome::kWasAbsent, which names other adapters.
+// Returns the reply to a finished request. It must not be called for Outcome::kWasAbsent, whose
+// reply lists the other adapters.
 [[nodiscard]] Reply reply_of(const std::string& name, const Change& change);
 
-// Why an adapter cannot have this name, in the words of a Dynamo worker. `slug_is_taken`: Dynamo's
-// discovery could not tell it from another adapter of this engine.
+// Returns why an adapter cannot have this name, worded as a Dynamo worker would, or nothing if it
+// can. `slug_is_taken` means that Dynamo's discovery would confuse it with another adapter here.
 [[nodiscard]] std::optional<Refusal> name_conflict(const std::string& name,
                                                    const std::string& base_model,
                                                    bool slug_is_taken);

@@ -1,4 +1,3 @@
-// Storage on the adapter cache; every blocking call goes to the Offload.
 #include "agent/storage.h"
 
 #include <system_error>

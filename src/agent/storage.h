@@ -1,5 +1,6 @@
-// The agent's disk: fetched adapters and the journal file. An interface, so that the simulation can
-// fail it and kill the agent at each step.
+// The agent's access to its disk: the adapter cache and the journal file. It is an interface so
+// that the simulation can inject a failure or a crash at each step. To hold a digest means to
+// protect its files from eviction.
 #pragma once
 
 #include <functional>
@@ -20,10 +21,11 @@ class Storage {
  public:
   virtual ~Storage() = default;
 
-  // As adapter::Store::fetch(). The cache holds the result until hold_only() leaves it out.
+  // Downloads and verifies an adapter; see adapter::Store::fetch(). The result stays held until a
+  // call of hold_only() leaves it out.
   [[nodiscard]] virtual Async<adapter::Fetched> fetch(std::string uri, adapter::Pin pin,
                                                       std::shared_ptr<adapter::Watch> watch) = 0;
-  // As adapter::Store::resolve_for().
+  // Finds the revision to which a source points; see adapter::Store::resolve_for().
   [[nodiscard]] virtual Async<adapter::Resolved> resolve(std::string uri, adapter::Pin pin) = 0;
 
   // Puts content that the cache holds on the engine's other nodes.
@@ -40,7 +42,7 @@ class Storage {
   // Whether the cached files are still whole. If so, the cache holds them as after a fetch.
   [[nodiscard]] virtual Async<bool> is_intact(std::string digest) = 0;
 
-  // Those of the digests whose files have left the cache. It holds none of them.
+  // Returns those of `digests` whose files have left the cache. It adds no holds.
   [[nodiscard]] virtual Async<std::set<std::string>> find_missing(std::set<std::string> digests) {
     digests.clear();
     co_return digests;
@@ -54,26 +56,28 @@ class Storage {
   [[nodiscard]] virtual Async<> keep_alive() = 0;
 
   [[nodiscard]] virtual std::string folder_of(const std::string& digest) const = 0;
-  // "" for a folder outside the cache.
+  // Returns the digest of a cached directory, or "" for a directory outside the cache.
   [[nodiscard]] virtual std::string digest_of(std::string_view folder) const = 0;
 
   // Returns "" if there is no journal.
   [[nodiscard]] virtual Async<std::string> read_journal() = 0;
-  // Atomic and durable.
+  // Replaces the journal atomically. On success, the new text is durable.
   [[nodiscard]] virtual Async<> replace_journal(std::string text) = 0;
-  // Durable. After an error or a crash, any prefix of `text` may have been written.
+  // On success, `text` is durable. After an error or a crash, any prefix of it may have been
+  // written.
   [[nodiscard]] virtual Async<> append_journal(std::string text) = 0;
 
-  // The file of copies/demand_names.h. Returns "" if there is none.
+  // Returns the contents of the file of copies/demand_names.h, or "" if there is none.
   [[nodiscard]] virtual Async<std::string> read_demand_names() = 0;
-  // Atomic, and not synced.
+  // Replaces that file atomically, but does not sync it to disk.
   [[nodiscard]] virtual Async<> write_demand_names(std::string text) = 0;
 };
 
 using Replicate = std::function<Task<Replication>(std::string digest)>;
 
-// Both outlive the storage. The journal is journal.json beside the agent's holds. Each fetch awaits
-// `before_fetch` first, if it is set. `replicate` is empty for an engine on one node.
+// Returns a Storage on the store's cache, which runs blocking calls on `offload`. Both must outlive
+// it. The journal is journal.json beside the agent's holds. Each fetch and resolve first awaits
+// `before_fetch`, if it is set. `replicate` is empty for an engine on one node.
 [[nodiscard]] std::unique_ptr<Storage> make_disk_storage(adapter::Store& store, Offload& offload,
                                                          std::function<Task<>()> before_fetch = {},
                                                          Replicate replicate = {});

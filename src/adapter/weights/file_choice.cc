@@ -1,5 +1,3 @@
-// Transformers' layout comes before Mistral's, because every engine reads it, and vLLM does so when
-// it finds no consolidated file.
 #include "adapter/weights/file_choice.h"
 
 #include <algorithm>
@@ -144,6 +142,8 @@ std::vector<std::string> guess_files(const std::vector<std::string>& include, we
   return names;
 }
 
+// Transformers' layout comes before Mistral's, because every engine reads it, and vLLM does so when
+// it finds no consolidated file.
 std::optional<SourceFile> find_index(const std::vector<SourceFile>& listed) {
   auto found = std::ranges::find(listed, kWeightsIndex, &SourceFile::name);
   if (found == listed.end() && !has_file(listed, kSingleWeights))

@@ -1,5 +1,5 @@
-// Which files of a source are a base model. Pure. The choice depends on no engine, so that one
-// object has one digest.
+// Chooses which of a source's files make up a base model. The choice does not depend on the engine,
+// so a DynamoModel has the same digest on every worker. Pure.
 #pragma once
 
 #include <cstdint>
@@ -25,12 +25,12 @@ inline constexpr std::string_view kMistralConfigFile = "params.json";
 // a template, or Python code.
 [[nodiscard]] bool is_companion_file(std::string_view name);
 
-// For a source that cannot list: the usual names, config.json first, and the patterns that name
-// one file.
+// Returns the names to try on a source that cannot list its files: the usual ones, starting with
+// config.json, and the `include` patterns that are plain file names.
 [[nodiscard]] std::vector<std::string> guess_files(const std::vector<std::string>& include,
                                                    weights::Rule rule);
 
-// The index whose shards are the weights; nothing if they are in plain files.
+// Returns the index file that names the weights' shards, or nothing if the weights have no index.
 [[nodiscard]] std::optional<SourceFile> find_index(const std::vector<SourceFile>& listed);
 
 // Applies weights::Rule::kKnownFiles, and sorts the files by name. `shards` are those of
@@ -39,8 +39,8 @@ inline constexpr std::string_view kMistralConfigFile = "params.json";
                                                            const std::set<std::string>& shards,
                                                            const std::vector<std::string>& include);
 
-// The limits of protocol/weights/orders.h, and that no file is another's directory. `files` are
-// sorted by name. Errors as above.
+// Checks the limits of protocol/weights/orders.h, and that no name is both a file and a directory.
+// `files` must be sorted by name. An error's message follows the words "the source".
 [[nodiscard]] Result<> check_model_files(const std::vector<SourceFile>& files);
 
 }  // namespace dynamod::adapter

@@ -1,4 +1,4 @@
-// Says why a base model has not arrived, in the words of its status.
+// Translates the errors of fetching a base model into the reasons that status.weights reports.
 #pragma once
 
 #include <expected>
@@ -22,7 +22,8 @@ using ModelResult = std::expected<T, ModelFailure>;
 [[nodiscard]] Error as_volume_error(Error error);
 [[nodiscard]] bool is_volume_error(const Error& error);
 
-// Takes the error of a Source, kGone for a source that lacks the pinned content, or a volume's.
+// `error` may come from a Source or from the volume. kGone means that the source no longer has the
+// pinned content.
 [[nodiscard]] ModelFailure model_failure(const Error& error);
 
 }  // namespace dynamod::adapter

@@ -32,7 +32,8 @@ std::vector<FileDigest> digests_of(const std::vector<SourceFile>& files) {
   return digests;
 }
 
-// Gives the files the SHA-256 of `known`. False, without a change, if those are other files.
+// Copies each SHA-256 from `known` to `files`. If the lists describe different files, it changes
+// nothing and returns false.
 bool merge_digests(std::vector<SourceFile>& files, const std::vector<FileDigest>& known) {
   const auto is_alike = [](const SourceFile& file, const FileDigest& other) {
     return file.name == other.name && file.size == other.size &&
@@ -90,7 +91,8 @@ struct ModelStore::ModelJob {
     return *std::move(result);
   }
 
-  // Of the download. It does not depend on the list, which the source may fail to give later.
+  // Identifies the download in the cache. It does not depend on the listing, so a download can
+  // resume while the source is down.
   [[nodiscard]] std::string fingerprint() const {
     return job.scoped(fingerprint_of_pin(job.uri, {request.order.pin.revision, job.owner}));
   }
@@ -122,7 +124,8 @@ struct ModelStore::ModelJob {
     return true;
   }
 
-  // Returns the files that are to stay of those that have arrived.
+  // Returns the downloaded files to keep: those of the other rule if they have the named digest,
+  // and otherwise all.
   [[nodiscard]] std::vector<FileDigest> narrow(std::vector<FileDigest> arrived) {
     if (!listing.other) return arrived;
     std::vector<FileDigest> fewer = digests_within(*listing.other, arrived);
@@ -362,8 +365,11 @@ Async<FetchedModel> ModelStore::fetch_job(ModelJobPtr model) {
   co_return FetchedModel{*std::move(content), transfer->stamps(), std::move(selection)};
 }
 
-// Asks the source unless the record makes that needless, and returns what the cache has and the
-// model may get.
+// Returns the cached content if this model may use it, or nothing if it must be transferred or
+// model->problem is set. Models with different credentials share the cache, so finding the digest
+// there is not enough. The source is asked first, unless this model has read the content before and
+// no Secret is involved. If the source fails, permitted_reads() decides whether a copy may stand
+// in.
 Async<std::optional<CachedAdapter>> ModelStore::find_model(ModelJobPtr model) {
   const SourceJob& job = model->job;
   const ModelRecord record = co_await access_.record_of(job);
@@ -384,7 +390,7 @@ Async<std::optional<CachedAdapter>> ModelStore::find_model(ModelJobPtr model) {
   const Result<> listed = co_await check_model_source(model, has_stand_in);
   if (model->problem) co_return std::nullopt;
   if (!listed) model->source_error = listed.error();
-  // A source that has other content has let the model list it.
+  // kGone means that the source has other content now, so it did accept the model's credentials.
   const bool has_answered = listed || listed.error().kind == Error::Kind::kGone;
   const CopyCase facts{.state = has_answered ? SourceState::kAnswers : state_after(listed.error()),
                        .is_pinned = true};
@@ -392,6 +398,8 @@ Async<std::optional<CachedAdapter>> ModelStore::find_model(ModelJobPtr model) {
   if (!permitted) co_return model->job.explain(listed.error());
   model->like = *permitted;
   if (!damaged.empty()) model->learn(damaged);
+  // The digest comes from the model's own record, else from the caller's verified copy, else from
+  // an earlier download of the same listing.
   own = find_read(record, model->like);
   std::string digest = own ? own->digest : "";
   const std::optional<CachedAdapter>& verified = model->request.verified;
@@ -405,7 +413,8 @@ Async<std::optional<CachedAdapter>> ModelStore::find_model(ModelJobPtr model) {
   co_return co_await take_model(model, std::move(digest));
 }
 
-// Nothing if the cache lacks it. A damaged copy becomes the start of the download.
+// Returns the cached content after verifying it, or nothing if it is missing or damaged. A damaged
+// copy becomes a partial download, so that only its bad files are fetched again.
 Async<std::optional<CachedAdapter>> ModelStore::take_model(ModelJobPtr model, std::string digest) {
   const std::optional<CachedAdapter>& verified = model->request.verified;
   if (verified && verified->digest == digest) co_return verified;
@@ -454,6 +463,8 @@ Async<std::shared_ptr<Source>> ModelStore::open_peer(std::string address, FileQu
                                          std::move(query));
 }
 
+// Only one agent on a shared volume downloads a model. The others wait in the first loop until the
+// content appears in the cache, or until they can take over the partial download.
 Async<CachedAdapter> ModelStore::transfer_model(ModelJobPtr model) {
   ModelTransfer& transfer = *model->transfer;
   std::uint64_t size_bytes = 0;
@@ -532,7 +543,7 @@ Async<CachedAdapter> ModelStore::publish_model(ModelJobPtr model, std::vector<Fi
   };
   Result<CachedAdapter> published =
       on_volume(co_await offload(services_.offload, std::move(publish)));
-  if (!published) model->transfer->leave_partial();  // it is not known where they are now
+  if (!published) model->transfer->leave_partial();  // The files may or may not have moved.
   co_return published;
 }
 

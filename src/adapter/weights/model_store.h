@@ -1,5 +1,7 @@
-// Gets base models into their cache, and decides who may have which content. It owns the transfer
-// of each model, which outlasts single attempts. All calls belong to the store's loop.
+// Fetches base models into the cache on the weights volume. Cached content is given only to a model
+// that may read its source; see copies/copy_rules.h. The store owns one ModelTransfer for each
+// model, so a retry keeps the progress of earlier attempts. Unless noted, calls must be made on the
+// store's event loop.
 #pragma once
 
 #include <map>
@@ -21,7 +23,7 @@ struct ModelStoreOptions {
   DownloadOptions download = {};
   SourcePoolOptions pool = {};
   PeerOptions peers = {};
-  std::string other_cache = {};  // This is the directory of the agent's adapters.
+  std::string other_cache = {};  // the directory of the agent's adapter cache
 };
 
 struct ModelRequest {
@@ -31,45 +33,52 @@ struct ModelRequest {
 };
 
 struct FetchedModel {
-  // The cache holds it. The caller compares its digest with the pin's, which may have been set
-  // since, and its files with `stamps`, because the cache may have kept a copy that it already had.
+  // The files, which are protected from eviction. The caller must compare their digest with the
+  // pin's, which may have been set during the fetch. It must also compare the files with `stamps`,
+  // because the cache may have kept a copy that it already had.
   CachedAdapter content = {};
-  std::string stamps = {};            // Each file had this file_stamp() when it was verified.
-  weights::Selection selection = {};  // It has names if the source was listed, and has these files.
+  std::string stamps = {};  // Each file had this file_stamp() when it was verified.
+  // Which of the source's files these are. It is empty unless the source's listing matched them.
+  weights::Selection selection = {};
 };
 
 class ModelStore {
  public:
   ModelStore(StoreServices services, Sources sources, ModelStoreOptions options);
 
-  // These block, and are meant for Offload jobs. open() may be repeated.
+  // open() and the cache's methods block, so call them from Offload jobs. open() may be repeated.
   [[nodiscard]] Result<> open(const std::string& pod = "");
 
   [[nodiscard]] Cache& cache() { return cache_; }
 
-  // Lists the source, at the pin's revision if the order has one. Otherwise it checks the files.
+  // Lists the source, and returns the pin that it would have, without downloading the weights. If
+  // the order has a revision, that one is listed. Otherwise it also checks that the files are a
+  // usable model.
   [[nodiscard]] Task<ModelResult<weights::Pin>> resolve(ModelRequest request);
-  // Returns whether the URI has a base model's config, and no adapter's.
+  // Returns whether the URI has a base model's config or weights, and no adapter_config.json.
   [[nodiscard]] Async<bool> has_model(std::string uri);
-  // Gets the pinned files from where direct() says. Files that are on the volume are read and
-  // verified. This cache and the holders stand in for a source that is down, but not for one that
-  // refuses.
+  // Returns the pinned files once all are verified and in the cache. Files already on the volume
+  // are hashed and reused; each other file waits for direct() to name its origin. The cache and
+  // peers can stand in for a source that is down, but not for one that denies access.
   [[nodiscard]] Task<ModelResult<FetchedModel>> fetch(ModelRequest request);
   // Returns what a peer may copy, or fails with kNotFound.
   [[nodiscard]] Async<FileOffer> offer(FileQuery query);
 
-  // The rest concerns the transfer of the model with this weights::Order::name.
+  // The remaining methods act on the transfer of the model whose weights::Order::name is `name`.
   [[nodiscard]] const ModelTransfer& progress(const std::string& name) {
     return *transfer_of(name);
   }
 
+  // Passes the operator's latest assignment of files to a running fetch().
   void direct(const std::string& name, const weights::Origins& origins);
   // Reads all files of `content`, and returns their stamps if they are intact.
   [[nodiscard]] Task<std::optional<std::string>> verify(std::string name, CachedAdapter content);
-  // Lets another agent on the volume go on. A later attempt verifies the files again.
+  // Releases the partial download, so that another agent on the volume can continue it. A later
+  // attempt here verifies the files again.
   void hand_over(const std::string& name);
 
-  // Discards the progress. An attempt that is still ending keeps its own.
+  // Discards the transfer's state in memory. An attempt that is still ending keeps the old
+  // transfer.
   void forget(const std::string& name) { transfers_.erase(name); }
 
  private:
@@ -96,7 +105,7 @@ class ModelStore {
   Cache cache_;
   std::mutex opening_;
   std::map<std::string, std::shared_ptr<ModelTransfer>> transfers_;
-  // A retry reads no header again while the listing keeps its fingerprint.
+  // Listings that failed check_model(), by fingerprint, so that a retry does not read them again.
   base::LruMap<std::string, Error> refused_{weights::kReferencesMax};
   std::size_t downloads_ = 0;  // This many files share the streams.
 };

@@ -1,4 +1,3 @@
-// A file's parts stay when its origin changes, because the whole is compared with its SHA-256.
 #include "adapter/weights/model_transfer.h"
 
 #include <algorithm>
@@ -23,7 +22,7 @@ constexpr Duration kOriginsAwaitedFor = std::chrono::seconds(3);
 // With more damaged files than this, the peer itself is avoided.
 constexpr std::ptrdiff_t kBadFilesOfPeerMax = 3;
 
-// The SHA-256 of each verified file, at 64 times its number, for the next process.
+// This file has the SHA-256 of verified file i at offset 64 * i, so a restarted agent can check it.
 std::string hashes_path(const Partial& partial) {
   return partial.folder() + "/.verified";
 }
@@ -32,8 +31,8 @@ bool exists(const std::string& path) {
   return ::access(path.c_str(), F_OK) == 0;
 }
 
-// Parts that an earlier download has left are used only if the whole file can be checked. A file
-// without parts may be a damaged, read-only one.
+// Parts of an earlier download, even from another origin, are reused only if the whole file has a
+// checksum. A file without parts is removed, because it may be damaged and read-only.
 Result<> prepare_path(const std::string& path, const SourceFile& file) {
   CHECK_OK(make_folder(path.substr(0, path.rfind('/'))));
   const bool is_checked = !file.sha256.empty() || file.offered.kind != OfferedDigest::Kind::kNone;
@@ -206,6 +205,8 @@ Async<std::vector<FileDigest>> ModelTransfer::run(Attempt attempt) {
   source_error_ = attempt.source_error;
   disk_error_.reset();
   const auto body = [&](TaskGroup* tasks) { return steer(attempt, tasks); };
+  // steer() also returns when peers have overtaken this worker's reads of the source. The next
+  // round then copies those files instead.
   for (;; end_attempt()) {
     note(TransferEvent::kRunStarted);
     CO_CHECK(co_await with_tasks(body));
@@ -254,7 +255,7 @@ Async<> ModelTransfer::await_change() {
   co_return Result<>();
 }
 
-// A file whose bytes have all arrived is being hashed.
+// A file whose bytes have all arrived is being hashed, so it does not count as stalled.
 void ModelTransfer::watch_progress() {
   for (File& file : files_) {
     if (!file.progress) continue;

@@ -1,6 +1,9 @@
-// The files of one base model on their way into the cache, each from the origin that the operator
-// names. It outlasts attempts, so that a retry keeps what is verified, and tells what peers can
-// get. It belongs to the store's loop.
+// Downloads the files of one base model, each from the origin that the operator names: the source
+// or a peer. Each file is hashed, and compared with its checksum where one is known. Peers can copy
+// a verified file before the rest has arrived. The object outlasts attempts, so a retry keeps the
+// verified files. It must be used on the store's event loop.
+//
+// A download calls set_files(), set_partial(), run() and, after publishing, set_complete().
 #pragma once
 
 #include <cstddef>
@@ -23,26 +26,26 @@
 
 namespace dynamod::adapter {
 
-// A file without a byte for so long is reported as a failure, although its download goes on.
+// A file that receives no data for this long is reported as a failure, but its download continues.
 inline constexpr Duration kTransferStallLimit = std::chrono::seconds(30);
-// So long the operator is asked not to name a peer that has failed.
+// For this long after a peer has failed, reports ask the operator not to name it as an origin.
 inline constexpr Duration kBadPeerAvoidedFor = std::chrono::seconds(60);
 
-// Files that are known by their SHA-256 alone, and cannot be read from a source.
+// Converts digests to a file list. The entries have no locators, so no source can read them.
 [[nodiscard]] std::vector<SourceFile> files_of(const std::vector<FileDigest>& known);
 
 class ModelTransfer {
  public:
-  // All that one attempt needs. The references outlive it.
+  // The dependencies of one call of run(). The references must outlive that call.
   struct Attempt {
     Offload& offload;
     std::size_t& downloads;
     DownloadOptions options;
-    RemoteFile remote;  // of the source; its file is ignored
+    RemoteFile remote;  // describes the source; its `file` is ignored
     // Why the source cannot be read, if the list of files is a peer's.
     std::optional<Error> source_error;
     std::function<Error(Error)> explain;  // removes a Secret's values from an error of the source
-    // A peer as the source of one file.
+    // Opens a peer as the Source of one file.
     std::function<Async<std::shared_ptr<Source>>(std::string address, std::string file)> open_peer;
     std::function<void(const std::string& address, const Error& error)> on_peer_failure;
   };
@@ -50,11 +53,13 @@ class ModelTransfer {
   // `clock` outlives the transfer.
   explicit ModelTransfer(Clock& clock) : clock_(clock) {}
 
-  // Replaces the origins of the files that are not yet under way.
+  // Sets the origins of the files that are still needed. It has no effect unless run() is
+  // transferring files.
   void direct(const weights::Origins& origins);
   // Sets the report's files, bytes and bad peers.
   void describe(weights::Report& report) const;
-  // Why a file does not arrive. It stays through retries, until that file is verified.
+  // Returns why a file has failed or stalled, if one has. A failure stays through retries until a
+  // later one replaces it or that file is verified.
   [[nodiscard]] std::optional<ModelFailure> failure() const;
 
   // Whether it reads files that were on the volume, or waits for another agent that fetches them.
@@ -62,20 +67,22 @@ class ModelTransfer {
 
   [[nodiscard]] bool is_waiting() const { return phase_ == Phase::kWaiting; }
 
-  // Lets another agent on the volume go on with the download. A later attempt verifies the files
-  // again.
+  // Releases the partial download, so that another agent on the volume can continue it. A later
+  // attempt verifies the files again.
   void leave_partial();
-  // The file_stamp() of each file when it was verified.
+  // Returns the concatenated file_stamp() that each file had when it was verified.
   [[nodiscard]] std::string stamps() const;
 
-  // `files` are sorted by name. Verified files stay so if the list describes them alike.
+  // Sets the files to transfer, which must be sorted by name. A partial download keeps its verified
+  // files if the names, sizes and checksums still agree. Do not call it during run() or verify().
   void set_files(std::vector<SourceFile> files);
-  // Whether every file in `directory` has the SHA-256 of its list. Several are read at a time.
+  // Returns whether every listed file in `directory` has its SHA-256. Files are hashed in parallel.
   Async<bool> verify(Offload* offload, std::string directory);
 
   void wait_for_other_agent() { note(TransferEvent::kVolumeBusy); }
 
-  // From now on the files go there. Those that an earlier process has left are verified and kept.
+  // Sets the directory to download into. run() verifies and reuses what an earlier process left
+  // there.
   void set_partial(std::shared_ptr<Partial> partial);
 
   [[nodiscard]] const std::shared_ptr<Partial>& partial() const { return partial_; }
@@ -83,7 +90,7 @@ class ModelTransfer {
   // Returns when all files are verified. Errors: the source's, once no peer has a missing file;
   // kTooLarge when the disk is full; kInternal for its other faults.
   Async<std::vector<FileDigest>> run(Attempt attempt);
-  // The files are in the cache now.
+  // Records that the files have moved into the cache, from where peers now get them.
   void set_complete(const CachedAdapter& content);
 
   // Peers get files only for this model and source. The digest is set by set_complete().
@@ -92,6 +99,8 @@ class ModelTransfer {
     read_ = std::move(read);
   }
 
+  // Returns the verified files that match a peer's query, or nothing. Until the transfer is
+  // complete, the query must name one file.
   [[nodiscard]] std::optional<FileOffer> offer(const FileQuery& query) const;
 
  private:
@@ -133,12 +142,12 @@ class ModelTransfer {
   Phase phase_ = Phase::kIdle;
   std::vector<File> files_;
   std::shared_ptr<Partial> partial_;
-  bool has_leftovers_ = false;  // in partial_, which are not verified yet
-  // Of the verified files. Peers go on copying while it moves into the cache.
+  bool has_leftovers_ = false;  // partial_ may have files that are not verified yet
+  // The directory of the verified files. Peers can keep copying while it moves into the cache.
   std::shared_ptr<const DiskDirectory> directory_;
   std::string owner_;
   ContentRead read_;
-  std::optional<Error> source_error_;  // of this attempt, which then takes only copies
+  std::optional<Error> source_error_;  // once it is set, this attempt only copies from peers
   std::optional<Error> disk_error_;    // ends this attempt
   std::optional<std::pair<std::size_t, Error>> failed_file_;
   std::map<std::pair<std::string, int>, SteadyTime> bad_peers_;  // until when

@@ -1,5 +1,6 @@
-// Looks after the volume of base weights, which pods may share: whose holds still count, and what
-// to say when room is short. All calls block.
+// Manages space on the volume of base weights, which pods may share. An agent's hold protects a
+// model from eviction; these functions release the holds of pods that have ended, and explain a
+// lack of space. All calls block.
 //
 // Beside an agent's holds, the file `pod-1` has its pod's NAMESPACE/NAME/UID.
 #pragma once

@@ -25,6 +25,8 @@ template <class State, class Event, std::size_t Size>
   return state;
 }
 
+// kClaimed means that this worker is to read the file but has not begun. kReading is a download
+// from the source, and kCopying one from a peer.
 enum class FileState : std::uint8_t { kMissing, kClaimed, kReading, kCopying, kVerified };
 enum class FileEvent : std::uint8_t {
   kAssigned,   // This worker is to read it, from the source or from its volume.

@@ -1,4 +1,3 @@
-// Loads and unloads of kept names.
 #include "agent/copies/engine_slots.h"
 
 #include <algorithm>

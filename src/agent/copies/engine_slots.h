@@ -1,6 +1,7 @@
-// Owns the engine's slots; every load and unload goes through it. The records of kept names see
-// only their adapters, under the clients' names. Beside those it places the copies that requests
-// need, and evicts them.
+// Manages the engine's adapter slots; every load and unload goes through it. It has two kinds of
+// caller. The records of kept adapters use load(), unload() and list(), and see only kept copies,
+// under the names that clients use. Requests use place(), which loads demand copies into the
+// remaining slots and evicts other spares to make room.
 #pragma once
 
 #include <cstdint>
@@ -39,7 +40,7 @@ struct SlotPressure;
 
 class EngineSlots {
  public:
-  // All outlive the object.
+  // The services must outlive the object.
   struct Services : Context {
     Storage& storage;
     engine::Engine& engine;
@@ -68,6 +69,7 @@ class EngineSlots {
     return preempted_.contains(serial);
   }
 
+  // A loaded copy, with a lease that keeps it from being evicted.
   struct Placed {
     ResidentPtr resident;  // loaded
     Lease pin;
@@ -98,15 +100,16 @@ class EngineSlots {
   // a name while another version of it is reported.
   void note_engine_ended();
 
-  // These are as in engine::Engine, for kept names.
+  // The remaining methods mirror those of engine::Engine, but see only kept adapters.
   [[nodiscard]] Duration lingers() const;
-  // Keeps a resident with these weights, or loads one. It evicts idle spares to make room, and
-  // exceeds the host slots if there are none.
+  // Makes these weights the kept copy of `name`, reusing a resident that has them. It evicts idle
+  // spares to make room, and exceeds the host slots if there are none. It fails with kConflict if a
+  // conflicting copy still has requests after kSlotWaitLimit.
   [[nodiscard]] Async<> load(std::string name, std::string folder);
-  // Waits for the adapter's requests. With versioned names, one that gateways know is only
-  // released.
+  // Waits for the adapter's requests, and unloads it. With versioned names, a copy that gateways
+  // know becomes a spare instead, because they may still send requests for it.
   [[nodiscard]] Async<> unload(std::string name);
-  // Also brings the table in line with the engine.
+  // Lists the kept adapters in the engine, and updates table() to match the engine's answer.
   [[nodiscard]] Async<std::vector<engine::HeldAdapter>> list();
   [[nodiscard]] Async<engine::NextToken> next_token(std::string adapter);
   [[nodiscard]] std::string warning(const std::string& name) const;

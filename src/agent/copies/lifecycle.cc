@@ -1,4 +1,3 @@
-// The transitions, by event.
 #include "agent/copies/lifecycle.h"
 
 #include <utility>

@@ -1,4 +1,4 @@
-// The life of one adapter in the engine, as a state machine. Pure.
+// The life of a resident, which is one copy of an adapter in the engine, as a state machine. Pure.
 //
 //   kLoading -> kLoaded -> kUnloading -> kGone
 //
@@ -11,7 +11,7 @@ namespace dynamod::agent {
 
 enum class ResidentState : std::uint8_t { kLoading, kLoaded, kUnloading, kUnknown, kGone };
 
-// Why it is in the engine. Every resident that is not kept is a spare.
+// Why a resident is in the engine. One that is not kept is called a spare, and can be evicted.
 enum class Role : std::uint8_t {
   kKept,        // the operator wants it; it is never evicted
   kDemand,      // requests loaded it; it stays until its slot is needed
@@ -45,7 +45,7 @@ enum class ResidentEvent : std::uint8_t {
   kOpened,
 };
 
-// Nothing changes one that is gone. Asserts that the event is possible.
+// Returns the lifecycle after `event`, and asserts that the event is possible. kGone is final.
 [[nodiscard]] Lifecycle transition(Lifecycle now, ResidentEvent event);
 
 }  // namespace dynamod::agent

@@ -1,4 +1,3 @@
-// Expired entries stay until their place is needed; readers skip them.
 #include "agent/fetch/failure_log.h"
 
 #include <algorithm>

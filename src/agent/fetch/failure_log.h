@@ -15,9 +15,10 @@
 
 namespace dynamod::agent {
 
-// Beyond it, the oldest is dropped.
+// When the log has more entries than this, the oldest is dropped.
 inline constexpr std::size_t kFailuresMax = 4096;
-// How long a failed load is not repeated, if the adapter is at fault and if this worker is.
+// How long a failed load is not repeated. The first applies if the adapter is at fault, and the
+// second if this worker is.
 inline constexpr Duration kFailureRemembered = std::chrono::seconds(10);
 inline constexpr Duration kElsewhereRemembered = std::chrono::seconds(1);
 
@@ -26,17 +27,18 @@ class FailureLog {
   // `clock` outlives the log.
   explicit FailureLog(const Clock& clock) : clock_(clock) {}
 
-  // With `answer`, which its clients got, it is the failure of a load; else of a request.
+  // Records a failure. For a failed load, `answer` is the refusal that its clients got. For a
+  // failed inference request it is empty.
   void add(const CarriedRequest& request, const Refusal& cause,
            std::optional<placement::Refusal> answer = std::nullopt);
   // Drops the failures of the versions that `held` serves. It allocates nothing.
   void clear(const placement::Version& held);
   void clear_model(const std::string& uid);
 
-  // The answer to a load that failed moments ago under the same terms.
+  // Returns the refusal to repeat if this version has just failed to load under the same terms.
   [[nodiscard]] std::optional<placement::Refusal> recent_answer(
       const CarriedRequest& request) const;
-  // The most recent ones, sorted by version.
+  // Returns the most recent failures, sorted by version.
   [[nodiscard]] std::vector<worker::VersionFailure> list() const;
 
  private:
@@ -61,6 +63,7 @@ class FailureLog {
   };
 
   const Clock& clock_;
+  // Expired entries stay until the log is full; readers skip them.
   std::map<placement::Version, Entry, ByVersion> entries_;
 };
 

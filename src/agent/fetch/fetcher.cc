@@ -1,4 +1,3 @@
-// An interrupted download keeps its partial files, so a wrong guess costs little.
 #include "agent/fetch/fetcher.h"
 
 #include <optional>

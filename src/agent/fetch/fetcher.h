@@ -1,5 +1,6 @@
-// The one way in which kept copies and demand copies get their files. It knows every download that
-// is running or queued, and ends those that a later call has superseded.
+// Gets the files for every load, whether of a kept copy or a demand copy. It tracks all running and
+// queued downloads, so that a later call can cancel those that it makes obsolete. A cancelled
+// download keeps its partial files, so cancelling one by mistake costs little.
 #pragma once
 
 #include <cstddef>
@@ -25,8 +26,9 @@ struct FetchRequest {
 
 class Fetcher {
  public:
-  // One download, from the arrival of its load. A superseded one ends when no request waits for it;
-  // the caller of a kept load does not count. The fetcher outlives it.
+  // One download. Create it as soon as its load arrives, because that supersedes earlier downloads.
+  // A superseded one is cancelled once no inference request waits for it. The Fetcher must outlive
+  // it.
   class Fetch {
    public:
     Fetch(Fetcher& fetcher, FetchRequest request);
@@ -35,13 +37,14 @@ class Fetcher {
 
     ~Fetch();
 
-    // Call once. As Storage::fetch(), and error kCancelled if it was superseded. Unless the report
-    // has problems, the files stay in the cache for as long as the object exists, and every
-    // follower has them. Then it awaits `wait`, during which it can still be superseded.
+    // run() fetches as Storage::fetch() does, and may be called once. It fails with kCancelled if
+    // it is superseded. Unless the report has problems, every follower node has the files, and they
+    // stay in the cache while this object exists. It then awaits `wait`, and can still be
+    // superseded.
     using Wait = std::function<Task<>(std::string digest)>;
     [[nodiscard]] Async<adapter::Fetched> run(Wait wait = {});
 
-    // Null until bytes are expected.
+    // Returns null until a transfer begins.
     [[nodiscard]] std::shared_ptr<const adapter::Progress> progress() const {
       return watch_->progress.load();
     }
@@ -49,7 +52,8 @@ class Fetcher {
     // FollowerFailure::summary, if that is the problem in the report; else "".
     [[nodiscard]] const std::string& follower_summary() const { return follower_summary_; }
 
-    // A request begins or ends its wait. A new one shows that the download is still wanted.
+    // Call these when a request begins and ends waiting. join() shows that the download is still
+    // wanted, so it is no longer superseded.
     void join();
     void leave();
 
@@ -70,15 +74,15 @@ class Fetcher {
     bool is_superseded_ = false;
   };
 
-  // Both outlive the fetcher.
+  // The arguments must outlive the fetcher.
   Fetcher(Storage& storage, FileHolds& holds) : storage_(storage), holds_(holds) {}
 
-  // The files that have arrived for loads that are still running.
+  // Returns the digests that running loads have fetched, which must stay in the cache.
   [[nodiscard]] FileHolds::Digests digests() const;
 
-  // For an unload.
+  // Supersedes all downloads for a name that is being unloaded.
   void supersede_name(const std::string& name);
-  // For deleted models, by their UID.
+  // Supersedes the downloads of each model for whose UID `is_deleted` returns true.
   void supersede_models(const std::function<bool(const std::string&)>& is_deleted);
 
  private:

@@ -1,4 +1,3 @@
-// One update runs at a time, and fetches may overlap with it.
 #include "agent/fetch/file_holds.h"
 
 #include <algorithm>

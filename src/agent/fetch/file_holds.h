@@ -23,21 +23,24 @@ class FileHolds {
   FileHolds(const Clock& clock, Storage& storage, std::function<Digests()> in_use)
       : clock_(clock), storage_(storage), in_use_(std::move(in_use)) {}
 
+  // Keeps the digest for at least `duration` from now, even if it is no longer in use.
   void retain(const std::string& digest, Duration duration);
 
-  // The next update() has something to do.
+  // Records that the digests in use have changed, so that the next update() does not skip its work.
   void note_change() { ++changes_; }
 
   // A record has finished a change. An update reads every record, so it runs only once in a number
   // of changes that grows with `records`, which keeps the cost of one change constant.
   [[nodiscard]] Async<> changed(std::size_t records);
-  // Catches up with all changes and expired retentions.
+  // Makes the cache hold exactly the digests that are in use or retained. It returns at once if
+  // nothing has changed or another update is running.
   [[nodiscard]] Async<> update();
 
   [[nodiscard]] std::uint64_t finished_updates() const { return finished_updates_; }
 
-  // For a digest that has come into use: whether the cache holds its files. They were taken after
-  // `updates_before` updates, and a later one may have released them.
+  // Returns whether the cache still holds a digest that was just fetched. An update that overlapped
+  // the fetch did not know the digest, and may have released it. `updates_before` is the value of
+  // finished_updates() before the fetch.
   [[nodiscard]] Task<bool> confirm(std::string digest, std::uint64_t updates_before);
 
  private:

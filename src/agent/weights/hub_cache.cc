@@ -1,4 +1,3 @@
-// The refs are written last, because an engine finds the snapshot through them.
 #include "agent/weights/hub_cache.h"
 
 #include <algorithm>
@@ -85,6 +84,7 @@ Result<> HubCache::expose(const HubEntry& entry, const adapter::CachedAdapter& c
     if (::symlink(target.c_str(), link.c_str()) != 0 && errno != EEXIST)
       return adapter::disk_error("link", link, errno);
   }
+  // The refs are written after the links, because an engine finds the snapshot through them.
   CHECK_OK(write_with_parents(layout.ref("main"), commit));
   // A branch may have slashes. The check of a file's name keeps it inside the directory too.
   if (adapter::is_model_file_name(entry.branch) && !entry.branch.starts_with("main/"))

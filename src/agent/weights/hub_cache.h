@@ -1,4 +1,5 @@
-// The Hugging Face cache that a pod's engine reads offline. Blocking.
+// Presents a verified base model in the layout of the Hugging Face cache, so that the pod's engine
+// finds it offline under its usual name. All calls block on the disk.
 //
 //   models--ORG--NAME/refs/main               a commit
 //   models--ORG--NAME/snapshots/COMMIT/FILE   a link to each file in the store's cache
@@ -12,24 +13,25 @@
 
 namespace dynamod::agent {
 
-// What the agent needs after a restart, so that it needs neither the operator nor the source.
+// The record of an exposed model. With it, a restarted agent needs neither the operator nor the
+// source.
 struct HubEntry {
   std::string model_name;
   std::string digest;  // in hexadecimal
   std::string revision;
-  std::string source;  // a hash of what has chosen the files
-  std::string branch;  // that the source's URI names; "" for none
-  bool is_served = false;
+  std::string source;      // a hash of the URI and the include patterns
+  std::string branch;      // the hub revision in the source's URI; "" if there is none
+  bool is_served = false;  // It is the engine's main model.
   bool allows_code = false;
-  std::string stamp = {};  // of the files when they were verified
+  std::string stamp = {};  // stamp_of() the files when they were verified
 
   friend bool operator==(const HubEntry&, const HubEntry&) = default;
 };
 
-// A hash of the files' adapter::file_stamp() and of the machine's boot ID, since a power cut may
-// have taken data.
+// Returns a hash of the files' adapter::file_stamp() values and the machine's boot ID. The boot ID
+// forces a new verification after a reboot, since a power cut may have lost data.
 [[nodiscard]] std::string stamp_of(const std::string& file_stamps);
-// The same, of the files as they are now.
+// Returns the stamp of the files as they are on disk now.
 [[nodiscard]] std::string stamp_of(const adapter::CachedAdapter& content);
 
 class HubCache {
@@ -37,9 +39,11 @@ class HubCache {
   // `object` is the name of the DynamoModel.
   HubCache(std::string root, const std::string& object);
 
-  // Nothing if there is none, or if it is damaged.
+  // Returns the entry that expose() wrote, or nothing if it is missing or damaged.
   [[nodiscard]] std::optional<HubEntry> read_entry() const;
-  // Lets engines find the content, and then writes the entry. Links that are right stay in place.
+  // Links the content into the cache, and then writes the entry. An engine finds the model by name
+  // only once all links exist. Python files are left out unless entry.allows_code. Existing links
+  // are kept, so call hide() before exposing other content.
   [[nodiscard]] Result<> expose(const HubEntry& entry, const adapter::CachedAdapter& content) const;
   // An engine that starts after this finds no model. The entry stays.
   [[nodiscard]] Result<> hide(const HubEntry& entry) const;

@@ -1,5 +1,3 @@
-// The engine starts only when the order has the digest, so all workers start from the same bytes
-// even if the source states no checksums.
 #include "agent/weights/weights_keeper.h"
 
 #include <algorithm>
@@ -28,7 +26,7 @@ Duration next_pause(Reason reason, Duration last) {
   return std::clamp<Duration>(2 * last, 1s, reason == Reason::kDownloadFailed ? 300s : 30s);
 }
 
-// An attempt goes on through orders that differ only in other members.
+// Returns the fields that define the work. An order that changes only others interrupts no attempt.
 auto task_of(const weights::Order& order) {
   return std::tie(order.refusal, order.uid, order.uri, order.include, order.terms,
                   order.pin.revision, order.is_pinned, order.allows_code, order.rule, order.needs);
@@ -149,6 +147,8 @@ void WeightsKeeper::note_failure(Failure failure) {
   failure_ = std::move(failure);
 }
 
+// Recovers the model from the volume, without the operator or the source. Hashing a model is slow,
+// so files with an unchanged stamp are trusted. Others are hidden while they are verified.
 Task<> WeightsKeeper::restore() {
   auto read = [this] { return hub_.read_entry(); };
   entry_ = co_await offload(services_.offload, std::move(read));
@@ -207,7 +207,8 @@ Task<> WeightsKeeper::review_volume() {
   std::tie(silent_pods_, warning_) = co_await offload(services_.offload, std::move(review));
 }
 
-// Every attempt tries it, so that the operator learns of a bad volume.
+// Each attempt opens the store again, so that a bad volume is reported to the operator as a
+// failure.
 Async<> WeightsKeeper::open_store() {
   auto open = [&store = services_.store, pod = order_ && !entry_ ? order_->pod : ""] -> Result<> {
     Result<> made = adapter::make_folder(store.cache().root() + "/holds");
@@ -262,6 +263,8 @@ Async<WeightsKeeper::Outcome> WeightsKeeper::fetch(weights::Order order,
   found_ = {order.pin.revision, digest, fetched.content.files.size(), fetched.content.bytes,
             fetched.selection};
   note(Event::kFetched);
+  // The engine may start only when the order has the digest. All workers then start from the same
+  // bytes, even if the source states no checksums.
   while (order_->pin.digest.empty()) co_await ordered_.wait();
   // The files may have been read under an order that had no digest yet.
   if (order_->pin.digest != digest)
@@ -351,7 +354,8 @@ weights::Report WeightsKeeper::report() {
   return report;
 }
 
-// A failure shows until a retry has brought more bytes.
+// Sets the report's reason. A failure stays visible until a retry has fetched more bytes, so that
+// the status does not alternate with each attempt.
 void WeightsKeeper::explain(weights::Report& report) const {
   const auto say = [&report](Reason reason, std::string message, lora::Cause cause = {}) {
     report.reason = reason;

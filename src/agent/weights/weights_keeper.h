@@ -1,5 +1,7 @@
-// One base model on one worker: it follows the operator's orders until the verified files are in
-// the pod's hub cache, and then keeps them there. It belongs to the store's loop.
+// Keeps one base model on one worker. It follows the operator's orders: it lists the source while
+// the model is unpinned, and then fetches the pinned files through the ModelStore. Once their
+// digest equals the pinned one, it links them into the HubCache and becomes ready. Except for
+// is_ready(), it must be used on the store's event loop.
 //
 //   kRestoring -> kIdle -> kResolving -> kIdle -> kFetching -> kConfirming -> kIdle
 //
@@ -28,7 +30,7 @@ inline constexpr Duration kWeightsCheckPeriod = std::chrono::seconds(5);
 
 class WeightsKeeper {
  public:
-  // All outlive the keeper.
+  // The services must outlive the keeper.
   struct Services {
     Clock& clock;
     Rng& rng;
@@ -41,12 +43,15 @@ class WeightsKeeper {
 
   WeightsKeeper(Services services, weights::Reference reference, const std::string& hub_root);
 
-  // Runs until it is cancelled.
+  // Restores what an earlier process has verified, and then carries out orders until it is
+  // cancelled. If a verified file changes, the model is hidden until it is verified or fetched
+  // again.
   [[nodiscard]] Async<> run();
-  // Returns where the worker stands with the order; its `can_copy` is left to the caller.
+  // Accepts an order and returns the current progress without waiting. Repeating an order is
+  // harmless; one for other content interrupts the running attempt. The caller sets `can_copy`.
   [[nodiscard]] weights::Report apply(weights::Order order);
 
-  // From any thread.
+  // Returns whether the verified files are in the hub cache. It may be called from any thread.
   [[nodiscard]] bool is_ready() const { return is_ready_; }
 
   [[nodiscard]] const std::string& name() const { return reference_.name; }

@@ -1,4 +1,3 @@
-// The probe is answered on the server's loop, so it never waits for the disk.
 #include "agent/weights/weights_server.h"
 
 #include <algorithm>
@@ -78,6 +77,7 @@ Async<adapter::FileOffer> WeightsServer::offer(adapter::FileQuery query) {
   co_return found;
 }
 
+// The probe is answered on the server's loop, so it never waits for the disk.
 Async<http::Response> WeightsServer::answer_probe() {
   const auto waiting = std::ranges::find(keepers_, false, &WeightsKeeper::is_ready);
   if (waiting == keepers_.end()) co_return http::text_response(200, "");

@@ -1,6 +1,8 @@
-// The routes of a worker's base models, in front of its other ones: the startup probe, the
-// operator's orders, and files for peers. It does not know its callers: put it behind a check of
-// tokens, or turn copying off.
+// The agent's HTTP routes for base weights. It runs one WeightsKeeper for each model that the pod
+// names, passes the operator's orders to them, and serves files to peers. The startup probe
+// succeeds only when every keeper is ready. Other requests go to the next handler.
+//
+// It does not authenticate callers: put it behind a token check, or turn copying off.
 #pragma once
 
 #include <functional>
@@ -15,13 +17,14 @@ namespace dynamod::agent {
 
 class WeightsServer final : public http::Handler {
  public:
-  // All outlive the server. `keeper` is of the store's loop, which may be another thread's.
+  // The services must outlive the server. Those in `keeper` belong to the store's event loop, which
+  // may run on another thread.
   struct Services {
     WeightsKeeper::Services keeper;
     Executor store_loop;
     // Runs a task on the store's loop, and returns on the caller's.
     std::function<Async<>(Async<>)> on_store_loop;
-    Offload& offload;  // of the server's loop
+    Offload& offload;  // belongs to the server's loop
     Metrics& metrics;
     http::Handler& next;
   };
@@ -37,7 +40,7 @@ class WeightsServer final : public http::Handler {
   [[nodiscard]] Async<> start();
   // Call after the HTTP server has stopped. The pod is ending, so its files may then be evicted.
   [[nodiscard]] Async<> stop();
-  // Ends the work as a crash would, and keeps the holds.
+  // Stops the keepers as a crash would: their files stay protected from eviction.
   [[nodiscard]] Async<> abandon();
 
   [[nodiscard]] Async<http::Response> handle(http::Request request) override;

@@ -1,5 +1,3 @@
-// A file is claimed when the order that assigns it is made, so two orders never assign the same
-// one.
 #include "controllers/model/weights/weights_fleet.h"
 
 #include <algorithm>
@@ -14,11 +12,12 @@ namespace dynamod::controllers::model {
 
 namespace {
 
-// Between two orders to a worker that lacks files. A large fleet gets 200 a second in all.
+// The pause between two orders to a worker that lacks files. It grows with the number of such
+// workers, so that together they get at most 200 orders a second.
 constexpr Duration kOrderPauseMin = std::chrono::milliseconds(100);
 constexpr Duration kOrderPausePerWorker = std::chrono::milliseconds(5);
 constexpr Duration kOrderPauseInTrouble = std::chrono::seconds(1);
-// To a worker that has them, with and without others that may copy from it.
+// The pauses for a worker that has all files: while others may copy from it, and otherwise.
 constexpr Duration kOrderPauseOfHolder = std::chrono::seconds(3);
 constexpr Duration kOrderPauseAtRest = std::chrono::seconds(30);
 constexpr std::uint32_t kResolveStepSeconds = 3;
@@ -166,6 +165,8 @@ Duration WeightsFleet::pause_of(const Member& member) const {
                   starting_ * kOrderPausePerWorker);
 }
 
+// Files are claimed on the board before the order is sent, and not when the agent answers.
+// Otherwise concurrent orders would send several workers to the source for the same file.
 void WeightsFleet::add_origins(Member& member, weights::Order& order) {
   if (!order.is_pinned || has_files(member)) return;
   // The first order has holders too, so that the worker does not wait long for the source.

@@ -1,6 +1,9 @@
-// The pods that name one base DynamoModel, and the calls to their agents. Each pod has a task of
-// its own, so a silent one delays no other. Nothing here is lost in a restart: the agents report it
-// again.
+// Sends orders to the agents of the pods that name one base DynamoModel, and collects their
+// reports. Each pod has a task that repeats one call, so a silent pod delays no other. Orders and
+// reports are complete, so either side can restart without losing state.
+//
+// Just before an order is sent, a weights::FileBoard adds where to get each missing file. Workers
+// that can copy from each other thus share the reading of the source.
 #pragma once
 
 #include <functional>
@@ -20,39 +23,41 @@
 
 namespace dynamod::controllers::model {
 
-// After so long without an answer, a worker's files are assigned to others.
+// After this long without an answer, a worker's files are assigned to others.
 inline constexpr Duration kWeightsSilenceLimit = std::chrono::seconds(10);
 
 class WeightsFleet : public std::enable_shared_from_this<WeightsFleet> {
  public:
-  // All outlive the fleet's tasks.
+  // The services must outlive the fleet's tasks.
   struct Services : Context {
     worker::WorkerClient& workers;
     TaskGroup& tasks;
-    std::function<void()> on_news;
+    std::function<void()> on_news;  // Called when a report has changed or a call has failed.
     std::function<bool(const std::string& pod)> has_ended;  // It takes a weights::Order::pod.
   };
 
-  // Agents accept only the token of their own ServiceAccount. So workers exchange files if they
-  // agree in that, in the model's UID and in the number of files.
+  // Workers exchange files only if they have the same ServiceAccount, model UID and number of
+  // files. The first matters because an agent accepts only tokens of its own ServiceAccount.
   using BoardKey = std::tuple<std::string, std::string, std::size_t>;
 
+  // One pod, and the state of the calls to its agent.
   struct Member {
     std::shared_ptr<const kube::Pod> pod;
-    std::optional<Url> address = {};  // once its agent's container has started
-    std::string origin = {};          // the same as text
+    std::optional<Url> address = {};  // set once the agent's container has started
+    std::string origin = {};          // `address` as text
     std::optional<WeightsWorkerPlan> plan = {};
-    std::string source_hash = {};  // of that plan
+    std::string source_hash = {};  // the WeightsPlan::source_hash of `plan`
     WeightsWorkerView view = {};
-    std::string files = {};  // as reported, with the claims of the order that is on its way
-    bool is_asked = false;   // a call has ended
+    std::string files = {};  // the reported state of each file, plus the last order's claims
+    bool is_asked = false;   // at least one call has returned or failed
     SteadyTime heard_at = {};
     bool is_gone = false;
     bool is_due = false;
     Broadcast woken = {};
     std::optional<BoardKey> board = {};
     weights::ReaderPace pace = {};
-    std::uint32_t rank = 0;  // This many members before it can be called.
+    // The number of callable members before this one. It staggers their listings of the source.
+    std::uint32_t rank = 0;
   };
 
   explicit WeightsFleet(Services services) : services_(std::move(services)) {}
@@ -60,15 +65,16 @@ class WeightsFleet : public std::enable_shared_from_this<WeightsFleet> {
   // Adds, updates and removes members. `port` is that of --worker-port.
   void set_pods(const std::vector<std::shared_ptr<const kube::Pod>>& pods,
                 std::optional<std::uint16_t> port);
-  // The members' next orders, in their order. Nothing is sent to a member before its first one.
+  // Sets each member's order, and sends changed ones without a pause. plan.workers must be parallel
+  // to members(). A member is not called before it has an order.
   void set_plan(const WeightsPlan& plan);
 
-  // By pod name.
+  // Returns the members by pod name.
   [[nodiscard]] const std::map<std::string, std::shared_ptr<Member>>& members() const {
     return members_;
   }
 
-  // Whether each member that can be called has answered or failed once.
+  // Returns whether, at the last set_pods(), every callable member had answered or failed once.
   [[nodiscard]] bool has_asked_all() const { return has_asked_all_; }
 
  private:

@@ -1,4 +1,3 @@
-// The steps: which spec counts, the pin, what holds for all workers, each worker, the summary.
 #include "controllers/model/weights/weights_plan.h"
 
 #include <algorithm>
@@ -35,7 +34,8 @@ struct WeightsGoal {
   std::optional<WeightsState> stall = {};    // the user must act, with or without a refusal
 };
 
-// The spec that was pinned, if the present one differs and the annotation still has it.
+// Returns the spec to follow. After an edit of a pinned model, that is the pinned spec from the
+// annotation, so that new workers still get the same weights. The Secret and `within` may change.
 kinds::DynamoModelSpec effective_spec(const WeightsWorld& world,
                                       const std::optional<kinds::PinRecord>& record,
                                       WeightsGoal& goal) {
@@ -74,7 +74,8 @@ std::optional<weights::Pin> found_pin(const WeightsWorld& world, const std::stri
   return std::nullopt;
 }
 
-// Every agent must be able to find the pinned files.
+// Returns the newest rule for choosing files that all reporting agents know, because each of them
+// must be able to find the pinned files.
 weights::Rule common_rule(const WeightsWorld& world) {
   weights::Rule rule = weights::kNewestRule;
   for (const WeightsWorkerView& worker : world.workers) {
@@ -106,6 +107,8 @@ void complete_pin(const WeightsWorld& world, const std::string& source_hash, wei
   pin = found_pin(world, source_hash, pin.revision, tells_files).value_or(pin);
 }
 
+// Keeps the stored pin, or adopts one that an agent has found. A new pin waits for the first call
+// to every agent, because an answer may show an older rule or weights that are already in use.
 void plan_pin(const WeightsWorld& world, const kinds::DynamoModelSpec& spec,
               const std::optional<kinds::PinRecord>& record, WeightsGoal& goal, WeightsPlan& plan) {
   const kinds::PinnedSpec pinned = kinds::pinned_spec(spec);
@@ -133,7 +136,7 @@ void plan_pin(const WeightsWorld& world, const kinds::DynamoModelSpec& spec,
     if (!order.is_pinned) return;
     order.pin = *found;
   }
-  order.terms.digest.clear();  // it is the pin's now
+  order.terms.digest.clear();  // The pin carries the digest from here on.
   plan.record = {pinned, order.pin};
   plan.status.source_hash = plan.source_hash;
   kinds::put_pin(order.pin, plan.status);
@@ -206,7 +209,7 @@ bool has_revision(const weights::Order& order, const std::string& revision) {
           (revision == uri->revision || !order.is_pinned || revision == order.pin.revision));
 }
 
-// What this pod's engine would miss in its hub cache.
+// Returns why the pod could not start from this model's files, or nothing if it could.
 std::optional<WeightsState> find_mismatch(const WeightsWorkerView& worker,
                                           const weights::Order& order) {
   const WeightsRequest& request = worker.request;

@@ -1,5 +1,9 @@
 // What the operator decides about a base DynamoModel that pods name: its pin, each worker's order,
 // and status.weights. Pure.
+//
+// The pin makes all workers run the same bytes. Until there is one, the orders ask agents to list
+// the source, and the first suitable result becomes the pin. If the listing yields no digest, the
+// first complete download supplies it. Later edits of the spec do not move the pin.
 #pragma once
 
 #include <optional>
@@ -13,17 +17,18 @@
 
 namespace dynamod::controllers::model {
 
-// What a pod asks for. It is read from its agent's variables, which cannot change.
+// The weights that a pod asks for. They are read from its containers' environment variables, which
+// unlike annotations cannot change while the pod exists.
 struct WeightsRequest {
   std::vector<weights::Reference> references = {};
   std::string engine_model = {};     // "" if it is not known
   std::string engine_revision = {};  // "" for none
-  weights::Needs needs = {};         // The engine has these for the model that it serves.
+  weights::Needs needs = {};         // what the engine requires of the model that it serves
 };
 
 [[nodiscard]] WeightsRequest weights_request_of(const kube::Pod& pod);
 
-// A step or a failure, with its message.
+// The step that a worker has reached, or the reason why it has failed.
 struct WeightsState {
   weights::Reason reason = weights::Reason::kWorkerStarting;
   std::string message = {};
@@ -31,6 +36,7 @@ struct WeightsState {
   friend bool operator==(const WeightsState&, const WeightsState&) = default;
 };
 
+// What the operator knows about one pod that names the model.
 struct WeightsWorkerView {
   std::string pod_name = {};
   WeightsRequest request = {};
@@ -43,31 +49,36 @@ struct WeightsWorkerView {
   WeightsState contact = {};    // why there is no report
 };
 
+// The input of plan_weights(). `stored` is the current status.weights, and `policy` must be set.
 struct WeightsWorld {
   std::string name;
   const kinds::DynamoModel* model = nullptr;  // null if it does not exist
   kinds::WeightsStatus stored = {};
   const kinds::SourcePolicy* policy = nullptr;
-  std::vector<WeightsWorkerView> workers = {};  // by pod name
+  std::vector<WeightsWorkerView> workers = {};  // sorted by pod name
 };
 
 struct WeightsWorkerPlan {
-  weights::Order order = {};  // without holders and origins
+  weights::Order order = {};  // WeightsFleet adds the holders and origins when it sends it.
   WeightsState state = {};
 };
 
 struct WeightsPlan {
   std::string source_hash = {};
-  // The annotation and the status are written before the orders are sent.
+  // The pin's annotation. The caller must store it, and a status that changes the pin, before it
+  // sends the orders.
   std::optional<kinds::PinRecord> record = {};
   kinds::WeightsStatus status = {};
-  std::vector<WeightsWorkerPlan> workers = {};  // those of the world
+  std::vector<WeightsWorkerPlan> workers = {};  // parallel to WeightsWorld::workers
 };
 
+// Returns an order for every worker. A starting worker that must not get the files, for example
+// because the model is missing or its source is denied, gets an order with only the refusal.
 [[nodiscard]] WeightsPlan plan_weights(const WeightsWorld& world);
 
-// How long after its last write a status that has changed like this may be written; nothing if the
-// change is too small. So a worker's download costs at most 50 writes, however long it takes.
+// Returns how long after the last write the new status may be written, or nothing if the change is
+// too small to write. A changed pin never waits. The progress of one worker's download costs at
+// most 50 writes, however long it takes.
 [[nodiscard]] std::optional<Duration> weights_write_pause(const kinds::WeightsStatus& stored,
                                                           const kinds::WeightsStatus& status);
 

@@ -1,5 +1,3 @@
-// The annotation is written before the status, and both before an order carries the pin, so no
-// worker gets content that a restarted operator would not know of.
 #include "controllers/model/weights/weights_reconciler.h"
 
 #include <algorithm>
@@ -22,11 +20,12 @@ namespace dynamod::controllers::model {
 
 namespace {
 
-// Values: the key of each DynamoModel that the pod names, unless it has ended.
+// Indexes each pod that has not ended by the keys of the DynamoModels that it names.
 constexpr const char* kByWeights = "weights";
 constexpr const char* kWeightsFieldManager = "dynamod-weights";
 constexpr Duration kWeightsNewsDelay = std::chrono::milliseconds(20);
-// For what no watch announces: a workload without pods, and the source policy.
+// The polling period for changes that trigger no reconcile: those of workloads without pods, and of
+// the source policy.
 constexpr Duration kWeightsRecheck = std::chrono::seconds(10);
 
 std::vector<kube::ObjectKey> models_of(const kube::Pod& pod) {
@@ -36,7 +35,7 @@ std::vector<kube::ObjectKey> models_of(const kube::Pod& pod) {
   return keys;
 }
 
-// An edit of a pinned name is not followed. Returns "" for null.
+// Returns the pinned modelName, even if the spec was edited since. Returns "" for a null model.
 std::string model_name_of(const ModelPtr& model) {
   if (!model) return "";
   const auto record = kinds::decode_pin_record(model->metadata.annotation(kinds::kPinAnnotation));
@@ -117,7 +116,7 @@ WeightsReconciler::Entry& WeightsReconciler::entry_of(const kube::ObjectKey& key
   return entry;
 }
 
-// Nothing is known of a namespace that is not watched.
+// `id` is NAMESPACE/NAME/UID. A pod in a namespace that is not watched is assumed to be running.
 bool WeightsReconciler::has_ended(const std::string& id) const {
   const std::size_t first = id.find('/');
   const std::size_t last = id.rfind('/');
@@ -194,7 +193,8 @@ Async<runtime::Requeue> WeightsReconciler::reconcile(kube::ObjectKey key) {
   co_return runtime::Requeue{again.value_or(kWeightsRecheck)};
 }
 
-// An operator that may not list a kind of workload goes by its pods alone.
+// Returns the kind and name of a workload that names the model, or "". Kinds that the operator may
+// not list are skipped, so only their pods keep the model.
 Async<std::string> WeightsReconciler::find_workload(kube::ObjectKey key) {
   const client::ListQuery query{.ns = key.ns, .label_selector = "", .field_selector = ""};
   for (const kube::ResourceType& type : kinds::kWeightsUsers) {
@@ -232,7 +232,7 @@ Async<ModelPtr> WeightsReconciler::write_metadata(ModelPtr model,
   co_return services_.caches.models.note_write(written);
 }
 
-// Returns how long a write has to wait.
+// Returns the remaining wait if the write is postponed, and nothing if it is done or not needed.
 Async<std::optional<Duration>> WeightsReconciler::write_status(ModelPtr model,
                                                                kinds::WeightsStatus stored,
                                                                kinds::WeightsStatus status) {
@@ -250,7 +250,8 @@ Async<std::optional<Duration>> WeightsReconciler::write_status(ModelPtr model,
   // The schema requires both, and the model controller may not have written a status yet.
   const bool is_first = model->status.conditions.empty();
   if (is_first) document["readyEndpoints"] = document["totalEndpoints"] = 0;
-  // A pin must be that of the spec that was resolved.
+  // The precondition keeps a new pin from being stored if the spec was edited since it was
+  // resolved.
   const bool needs_version = is_first || kinds::pin_of(stored) != kinds::pin_of(status);
   const client::PatchOptions options{
       .subresource = "status",
@@ -290,8 +291,8 @@ void WeightsReconciler::announce(const kinds::DynamoModel& model,
                             status.reason + ": " + status.message);
 }
 
-// The worst state of all the pod's models; nothing while one is not known. Steps are not told
-// apart, so a start without failures costs two writes.
+// Returns the worst state among the pod's models, or nothing while one is unknown. All intermediate
+// steps appear as kDownloading, so a start without failures costs only two writes.
 std::optional<WeightsState> WeightsReconciler::state_of_pod(
     const WeightsFleet::Member& member) const {
   const kube::ObjectMeta& pod = member.pod->metadata;

@@ -1,5 +1,10 @@
-// The reconciler of base weights. It pins a base DynamoModel that pods name, has their agents fetch
-// it, and writes status.weights, from which the model controller derives the conditions.
+// The reconciler of base weights. When pods name a base DynamoModel, it pins the model to one
+// revision and one set of files, and has the pods' agents fetch them. It alone writes
+// status.weights, from which the model controller derives the conditions.
+//
+// Each reconcile takes the agents' latest reports from a WeightsFleet, calls plan_weights(), stores
+// the result, and gives the fleet the new orders. The pin is stored before an order carries it, so
+// no worker gets content that a restarted operator would not know about.
 #pragma once
 
 #include <functional>
@@ -19,10 +24,11 @@
 
 namespace dynamod::controllers::model {
 
-// Keys: DynamoModels, also those that pods name and that do not exist.
+// Its keys name DynamoModels. A model that a pod names is reconciled even if it does not exist, so
+// that the pod's condition can say so. A finalizer keeps a pinned model while a workload names it.
 class WeightsReconciler final : public runtime::Reconciler {
  public:
-  // All outlive the reconciler.
+  // The services must outlive the reconciler.
   struct Services : Context {
     client::KubeClient& client;
     runtime::EventRecorder& events;
@@ -33,7 +39,7 @@ class WeightsReconciler final : public runtime::Reconciler {
     std::function<void(const kube::ObjectKey&, Duration delay)> enqueue;
   };
 
-  // `name_space` "" is all of them.
+  // An empty `name_space` selects all namespaces.
   WeightsReconciler(Services services, const std::string& name_space);
 
   // Starts the watch of pods. Reconciles do nothing until it has listed them.
@@ -41,6 +47,7 @@ class WeightsReconciler final : public runtime::Reconciler {
   // Call after the controller has stopped.
   Task<> stop();
 
+  // Queues a reconcile if the model's weights are managed here. One of the arguments may be null.
   void model_changed(const ModelPtr& before, const ModelPtr& now);
 
   [[nodiscard]] Async<runtime::Requeue> reconcile(kube::ObjectKey key) override;
@@ -48,7 +55,7 @@ class WeightsReconciler final : public runtime::Reconciler {
  private:
   struct Entry {
     std::shared_ptr<WeightsFleet> fleet;
-    std::string uid = {};  // of the object that the next two are about
+    std::string uid = {};  // identifies the object to which the next two fields belong
     // The last status that was written. It stands in where an old CRD drops the field.
     kinds::WeightsStatus written = {};
     SteadyTime written_at = {};

@@ -1,4 +1,3 @@
-// The lock is held for lookups only. Choices and holdings take the lock of their base model.
 #include "gateway/router.h"
 
 #include <ranges>
@@ -219,7 +218,7 @@ Router::KnownBase* Router::find_or_add_base(std::string_view name) {
               .first->second;
 }
 
-// It may erase `known`.
+// Lists a base model while it has workers, and erases `known` once it has no models either.
 void Router::update_base(const KnownBase& known) {
   if (!serves_all_bases_) return;
   const std::string name = known.workers->name();

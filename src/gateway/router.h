@@ -1,5 +1,5 @@
-// What the names in requests stand for: the catalogue of adapters, and the base models with their
-// workers. A gateway's threads share it. Its lock is taken before that of a base model.
+// Maps the model names in requests to adapters and base models, and base models to their workers.
+// The choice among those workers is made by BaseWorkers (workers/base_workers.h).
 #pragma once
 
 #include <functional>
@@ -20,11 +20,12 @@ namespace dynamod::gateway {
 
 using BasePtr = std::shared_ptr<BaseWorkers>;
 
-// What a name in a request stands for.
+// The result of looking up a model name. It stays valid when the router changes.
 struct Target {
   ModelPtr model;  // null for the base model
   BasePtr base;
-  VersionChoice choice = VersionChoice::kStable;  // otherwise `model` is the canary's
+  // For any other choice than kStable, `model` describes the canary.
+  VersionChoice choice = VersionChoice::kStable;
   std::string alias = {};  // an engine's name for the base model, if the request uses one
 
   [[nodiscard]] const std::string& name() const;
@@ -33,13 +34,17 @@ struct Target {
 
   [[nodiscard]] bool is_canary() const { return choice != VersionChoice::kStable; }
 
-  // Of the adapter's files: the pinned one, or what a worker has reported. "" if it is not known.
+  // Returns the digest of the adapter's files: the pinned one, or else what a worker has reported.
+  // Returns "" if it is not known.
   [[nodiscard]] std::string digest() const;
 
-  // Turns the stable version into its canary, which it must have, unless `chosen` is kStable.
+  // Switches from the stable version to `chosen`. Unless that is kStable, there must be a canary.
   void select(VersionChoice chosen);
 };
 
+// The main thread keeps the router current, and all serving threads read it. Its lock is taken
+// before that of a base model. Choosing a worker takes only the base model's lock, so the choices
+// for different base models do not contend.
 class Router {
  public:
   struct Counts {
@@ -51,9 +56,10 @@ class Router {
   // With `base_models`, models and workers of other bases are ignored.
   Router(Upstream upstream, std::span<const std::string> base_models);
 
-  // Either may be null. Returns true if this makes a base model known.
+  // Adds, updates or removes a model: `before` is null for a new one, and `now` for a deleted one.
+  // Wakes its held requests. Returns true if this makes a base model known.
   bool replace_model(const ModelPtr& before, const ModelPtr& now);
-  // The known base model with this base_model_hash(), or "".
+  // Returns the name of the known base model with this base_model_hash(), or "".
   [[nodiscard]] std::string base_with_hash(std::string_view hash) const;
 
   // Returns null if pod.base is not served. The other calls ignore a worker that was removed.
@@ -61,34 +67,38 @@ class Router {
   void remove_worker(const Worker& worker);
   void set_terminating(const Worker& worker);
   void disconnect(const Worker& worker);
+  // Applies an agent's report, and wakes the held requests that it may help.
   [[nodiscard]] Result<> apply(const Worker& worker, const placement::HoldingsUpdate& update,
                                SteadyTime now);
 
-  // An accepted adapter wins over a base model of the same name, and any adapter over an alias. ""
-  // is the base model if only one is listed. The target's model may be one that is not accepted.
+  // Returns nothing for an unknown name. An accepted adapter wins over a base model of the same
+  // name, and any adapter over an alias. "" means the base model if only one is listed. The caller
+  // must check whether the target is accepted.
   [[nodiscard]] std::optional<Target> find(std::string_view name) const;
-  // The worker that has this Worker::response_tag, or null.
+  // Returns the worker that has this Worker::response_tag, or null.
   [[nodiscard]] WorkerPtr find_response_tag(std::string_view tag) const;
-  // Null for an unknown name.
+  // Returns null for an unknown name.
   [[nodiscard]] BasePtr find_base(std::string_view name) const;
-  // Also those that only a DynamoModel names.
+  // Returns all known base models, including those that only a DynamoModel names.
   [[nodiscard]] std::vector<BasePtr> bases() const;
-  // A few served names, among which near_match() may find the one that was meant.
+  // Returns a few served names, among which near_match() may find the one that was meant.
   [[nodiscard]] std::vector<std::string> similar_names(std::string_view name) const;
-  // The base models that are configured or have workers, then the aliases.
+  // Returns the base models that are configured or have workers, followed by their aliases.
   [[nodiscard]] std::vector<std::string> base_names() const;
   [[nodiscard]] std::vector<ModelPtr> page(std::string_view after, std::size_t count) const;
-  // As in Catalogue.
+  // Returns the models that `publisher` has published, or with "" all published models.
   [[nodiscard]] std::vector<ModelPtr> published(std::string_view publisher) const;
   [[nodiscard]] Counts counts() const;
-  // kLoading while no worker is usable or an awaited model loads, else kFailed if one has failed.
+  // Returns kLoading while no worker is usable or an awaited model is loading. After that it
+  // returns kFailed if an awaited model has failed, and otherwise kDone.
   [[nodiscard]] Startup startup() const;
 
   [[nodiscard]] HeldRequests& held() { return held_; }
 
   // Expires old failures, and returns every worker.
   [[nodiscard]] std::vector<WorkerHealth> review(SteadyTime now);
-  // The other base model that has the adapter's name, or has loaded an adapter of that name; or "".
+  // Detects a name conflict. Returns the adapter's name if a base model has it too, or else another
+  // base model that has loaded an adapter of that name, or "".
   [[nodiscard]] std::string rival_base(const Model& model) const;
   // Visits the base models that are configured or have workers, and calls `then`, all under one
   // hold of the router's lock. So no other caller acts between the visits and `then`.

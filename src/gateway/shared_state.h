@@ -1,4 +1,4 @@
-// What the threads of one gateway share. Every member may be used from any of them.
+// The state that the threads of one gateway share. Every member may be used from any of them.
 #pragma once
 
 #include <atomic>
@@ -27,12 +27,13 @@ struct SharedState {
   ClientKeys keys = {};
   AgentToken agent_token = {};
   StallGuard stalls = {};
-  Publisher* publisher = nullptr;       // null without --publish-from
-  std::atomic<bool> is_synced = false;  // until then, no name is known to be unknown
+  Publisher* publisher = nullptr;  // null without --publish-from
+  // Until this is set, the router is incomplete, so no model may be reported as unknown.
+  std::atomic<bool> is_synced = false;
   std::atomic<bool> is_draining = false;
   std::atomic<bool> is_cutting = false;  // the drain limit has passed
 
-  // Always kDone without --await-models.
+  // Returns whether the awaited models have loaded. Without --await-models it is always kDone.
   [[nodiscard]] Startup startup() const {
     return options.awaits_models ? router.startup() : Startup::kDone;
   }

@@ -1,4 +1,3 @@
-// An answer is the agent's own refusal, or its engine's.
 #include "gateway/attempts/agent_answer.h"
 
 #include <charconv>
@@ -41,7 +40,7 @@ Reading reading_of(const AgentAnswer& answer, const placement::Refusal& refusal)
 Reading read_agent_answer(const AgentAnswer& answer) {
   if (const auto refusal = placement::read_refusal(answer.status, answer.headers, answer.body))
     return reading_of(answer, *refusal);
-  // Whatever succeeds without this header is no agent, and has not checked the version.
+  // A peer that succeeds without this header is not an agent, and has not checked the version.
   const bool is_from_engine = answer.headers.find(placement::kLoadHeader).has_value();
   if (answer.status < 300 && answer.is_for_adapter && !is_from_engine)
     return {AttemptResult::kBroken, false};

@@ -1,4 +1,5 @@
-// Reads an agent's answer as the result of an attempt. Pure.
+// Pure functions that classify an agent's answer as an AttemptResult. The answer is either the
+// agent's own refusal or what its engine returned.
 #pragma once
 
 #include <optional>
@@ -28,14 +29,14 @@ struct Reading {
 
 [[nodiscard]] Reading read_agent_answer(const AgentAnswer& answer);
 
-// Whether a refusal is for a failed load whose cause may pass. Released agents tell clients not to
-// retry those too.
+// Returns true if the refusal reports a load failure that may be temporary. Older agents tell
+// clients not to retry even those, which the gateway corrects.
 [[nodiscard]] bool is_passing_load_failure(const std::optional<placement::Refusal>& refusal);
 
-// How long a refused request had waited in the agent's queue.
+// Returns how long a refused request had waited in the agent's queue, or zero.
 [[nodiscard]] Duration queued_time(const http::Headers& headers);
 
-// `error` is one of UpstreamClient.
+// Classifies an error that UpstreamClient has returned instead of an answer.
 [[nodiscard]] AttemptResult result_of_error(const Error& error);
 
 }  // namespace dynamod::gateway

@@ -1,4 +1,3 @@
-// Choose a worker, prepare the request, send it, and interpret the answer.
 #include "gateway/attempts/agent_dispatcher.h"
 
 #include <memory>
@@ -19,7 +18,7 @@ namespace {
 // The time for a refusal at the end of the hold to arrive.
 constexpr Duration kHoldOverrun = std::chrono::seconds(1);
 constexpr Duration kBacklogCheckInterval = std::chrono::milliseconds(250);
-// In one attempt.
+// A request moves to another worker at most this often in one attempt.
 constexpr unsigned kMovesMax = 2;
 // A queued request is likelier to need another worker than a running one, so its body stays longer.
 // But bodies that wait for one model's workers must not keep those of other models unread.
@@ -27,7 +26,8 @@ constexpr double kQueuedBodyPressureMax = 0.875;
 // A move does not wait longer for its announcement.
 constexpr Duration kMoveNoticeLimit = std::chrono::milliseconds(250);
 
-// To an agent, a closed request looks like a client that has given up. So it is told first.
+// Tells the agent of a move before closing the request. The agent would otherwise take it for a
+// client that has given up, which is its sign of overload.
 Async<> announce_move(DispatchServices* services, WorkerPtr worker, std::string move_id,
                       std::shared_ptr<Interruption> call) {
   http::Request notice{.method = "POST", .target = std::string(placement::kMovesPath)};
@@ -60,7 +60,7 @@ class AgentDispatcher::BacklogWatch {
 
   [[nodiscard]] const std::shared_ptr<Interruption>& interruption() const { return interruption_; }
 
-  // After the interruption.
+  // Returns the new assignment. Call it only after the watch has interrupted the call.
   [[nodiscard]] Assignment take_move() {
     DYN_ASSERT(move_);
     return *std::move(move_);
@@ -163,7 +163,7 @@ AttemptOrShortage AgentDispatcher::wait_or_refuse(Assignment assignment) {
   return std::unexpected(Shortage::kTurn);
 }
 
-// A wait for a load says nothing about the engine, so such a request passes the queue by.
+// A request that waits for a load bypasses the queue, since its wait says nothing about the engine.
 bool AgentDispatcher::takes_turn(const Assignment& assignment) {
   const Worker& worker = *assignment.worker();
   if (exchange_.ticket || worker.sheds_load || assignment.is_loading() ||

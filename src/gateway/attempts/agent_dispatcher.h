@@ -6,6 +6,11 @@
 
 namespace dynamod::gateway {
 
+// Each attempt gets a worker from BaseWorkers::assign(), names the wanted version in the request's
+// headers, sends it through UpstreamClient, and classifies the answer (agent_answer.h). If the
+// worker's agent does not shed load, the request first passes that worker's GatewayQueue. A stream
+// that waits in a backlog may move to a quicker worker before its first token, at most twice in one
+// attempt.
 class AgentDispatcher final : public Dispatcher {
  public:
   AgentDispatcher(DispatchServices& services, Exchange& exchange, TaskGroup& background)
@@ -24,7 +29,8 @@ class AgentDispatcher final : public Dispatcher {
 
   // After a wait for its turn, the request keeps its worker if that still fits.
   [[nodiscard]] std::expected<Assignment, Shortage> choose_worker(WorkerQuery query);
-  // For a worker whose agent does not shed load. Returns false if the request may not go there now.
+  // Enters the worker's GatewayQueue if needed. Returns false if the request must wait there, or is
+  // refused.
   [[nodiscard]] bool takes_turn(const Assignment& assignment);
   [[nodiscard]] AttemptOrShortage wait_or_refuse(Assignment assignment);
   void on_sent() override;
@@ -37,7 +43,7 @@ class AgentDispatcher final : public Dispatcher {
   [[nodiscard]] Attempt interpret(Answer answer, SteadyTime hold_end) const;
 
   std::optional<Queued> queued_;
-  // Of the current call.
+  // The remaining members describe the current call.
   std::string move_id_;  // "" unless its agent should be told of a move
   const Assignment* assignment_ = nullptr;
   SteadyTime hold_end_ = {};

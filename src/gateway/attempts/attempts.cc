@@ -1,5 +1,3 @@
-// The router wakes a held request. It also looks again by itself, since breakers close and slots
-// become idle with time alone.
 #include "gateway/attempts/attempts.h"
 
 #include <algorithm>
@@ -23,12 +21,13 @@ constexpr std::uint64_t kSmallTenantMax = 16;
 constexpr double kHoldJitter = 0.2;
 // A worker that replaces its copy in place may report none for a moment.
 constexpr Duration kStrandedAfter = std::chrono::milliseconds(500);
-// Between two pauses.
+// A request tries at most this many workers before it pauses.
 constexpr std::size_t kWorkersTriedMax = 8;
 // The best workers come first, so asking more of them would only multiply the flood.
 constexpr unsigned kOverloadedWorkersMax = 2;
 
-// A copy that was loaded before does not show that a load could have succeeded.
+// Blames a worker for a failure if another worker has answered the same request. After a failed
+// load, the other must have loaded the adapter too: a copy that it already had proves nothing.
 Verdict verdict_on(const Assignment& failed, const Assignment& answering) {
   const bool is_comparable = is_broken(failed.result()) || answering.needed_load();
   return is_comparable && failed.worker() != answering.worker() ? Verdict::kWorkersFault
@@ -56,7 +55,8 @@ Attempts::Attempts(DispatchServices& services, Exchange& exchange, Dispatcher& d
 Task<Answer> Attempts::run() {
   for (;;) {
     if (services_.shared.is_cutting) co_return error_or(not_ready("stopping"));
-    // Before any attempt, because a worker may still have a copy that demand has loaded.
+    // This comes before the attempt, because a worker may still have a copy that was loaded on
+    // demand.
     if (const ModelPtr& model = exchange_.target.model; model && model->is_scaled_to_zero)
       co_return error_or(scaled_to_zero(*model));
     const SteadyTime began = services_.clock.now();
@@ -109,6 +109,8 @@ SteadyTime Attempts::hold_end() const {
   return may_fall_back() ? deadline_ - (services_.shared.options.hold_limit / 2) : deadline_;
 }
 
+// Ends the loop with a final attempt. The assignment moves into an unfinished answer, so that the
+// request counts towards its worker's load until the last byte.
 Answer Attempts::accept(Attempt attempt) {
   DYN_ASSERT(attempt.answer);
   Answer answer = *std::move(attempt.answer);
@@ -134,6 +136,7 @@ void Attempts::extend_hold(const Attempt& failed, SteadyTime began) {
   deadline_ = failed.answer ? deadline_ + (now - began) : now + services_.shared.options.hold_limit;
 }
 
+// Reports a failure to the policy and the fleet, and keeps the best error so far for the client.
 void Attempts::note_failure(Attempt attempt) {
   const AttemptResult result = attempt.result;
   const ResultRule& rule = rule_of(result);
@@ -165,14 +168,16 @@ bool Attempts::is_refused_for_overload() const {
   return error_ && placement::is_overload_refusal(error_->response.headers);
 }
 
-// Such a refusal is true only for a moment, so its worker is asked again after a failure or a
-// pause.
+// A refusal for overload is true only for a moment, so its worker is asked again after a failure or
+// a pause.
 void Attempts::forget_overload() {
   for (const WorkerPtr& worker : std::exchange(overloaded_, {}))
     spent_ -= std::erase(tried_, worker);
   if (is_refused_for_overload()) error_.reset();
 }
 
+// A request that may have crashed two engines also tells the client's SDK not to retry it, because
+// each retry could crash two more.
 Answer Attempts::give_up() {
   const RetryPolicy::Limit limit = policy_.reached_limit();
   if (!is_broken(error_result_)) error_.reset();
@@ -190,6 +195,8 @@ Answer Attempts::error_or(const ApiError& own) {
   return error_ ? *std::move(error_) : Answer{respond(exchange_.api(), own)};
 }
 
+// No worker can take the request now. It falls back to the stable version, fails if waiting cannot
+// help, or is held.
 Task<std::optional<Answer>> Attempts::on_shortage(Shortage shortage) {
   if (exchange_.needs_salt() && !services_.shared.options.frontend) {
     if (const auto engine = exchange_.target.base->isolation_obstacle(*exchange_.route))
@@ -233,7 +240,7 @@ bool Attempts::has_room_to_hold() const {
   return services_.held < kHeldRequestsMax + (is_small ? kHeldReserve : 0);
 }
 
-// The time in the queue is no part of the hold.
+// Waits in a GatewayQueue. That time does not count towards the hold limit.
 Task<std::optional<Answer>> Attempts::wait_for_turn() {
   const SteadyTime began = services_.clock.now();
   const BasePtr base = exchange_.target.base;
@@ -247,6 +254,8 @@ Task<std::optional<Answer>> Attempts::wait_for_turn() {
   co_return error_or(too_many_held());
 }
 
+// Holds the request until the router wakes it. It also wakes by itself, with a backoff, because
+// time alone can make a breaker allow a trial or a slot become idle.
 Task<std::optional<Answer>> Attempts::pause(bool has_failed) {
   const Duration left = hold_end() - services_.clock.now();
   if (left <= Duration::zero()) {

@@ -1,5 +1,4 @@
-// The attempt loop: takes one request to an upstream that answers it, within the limits of
-// retry_policy.h and the hold limit.
+// The attempt loop, which sends one request until an upstream answers it or a limit is reached.
 #pragma once
 
 #include <optional>
@@ -11,15 +10,25 @@
 
 namespace dynamod::gateway {
 
-// For each thread. Requests that an agent holds count against its queue instead.
+// Each thread holds this many requests, plus a reserve for tenants that have few. Requests that
+// wait at an agent count against the agent's limits instead.
 inline constexpr std::size_t kHeldRequestsMax = 1024;
 
+// Each round asks the Dispatcher for one attempt. After a failure, RetryPolicy decides whether
+// another worker is tried. If no worker can take the request, it is held: it waits for a change in
+// the router, up to the hold limit. Time in a queue or in an engine does not count towards that
+// limit. The model is looked up again after each round, so the request follows a new version, and a
+// canary that no worker can take falls back to the stable version.
+//
+// The client sees no byte of an upstream's answer before the loop ends, so a retry never repeats
+// output.
 class Attempts {
  public:
-  // All outlive it.
+  // The arguments must outlive the object.
   Attempts(DispatchServices& services, Exchange& exchange, Dispatcher& dispatcher);
 
-  // Failures are answers too.
+  // Returns the answer for the client. If no attempt succeeds, that is the most informative
+  // upstream error (see ErrorRank), or else the gateway's own.
   [[nodiscard]] Task<Answer> run();
 
  private:
@@ -29,7 +38,7 @@ class Attempts {
   [[nodiscard]] WorkerQuery next_query() const;
   [[nodiscard]] SteadyTime hold_end() const;
 
-  // Whether the target is a canary that the client did not ask for.
+  // Returns true if the target is a canary that was not forced.
   [[nodiscard]] bool may_fall_back() const {
     return exchange_.target.choice == VersionChoice::kCanary;
   }
@@ -40,7 +49,7 @@ class Attempts {
   [[nodiscard]] bool is_refused_for_overload() const;
   void forget_overload();
   [[nodiscard]] Answer give_up();
-  // The error of an attempt if there is one, else `own`.
+  // Returns the saved error of an earlier attempt if there is one, and otherwise `own`.
   [[nodiscard]] Answer error_or(const ApiError& own);
 
   // These return the answer that ends the request, or nothing if it goes on.
@@ -56,14 +65,16 @@ class Attempts {
   SteadyTime deadline_;
   Duration pause_;
   std::optional<SteadyTime> stranded_since_;
-  // The first `spent_` have answered with an error. The others are tried again after a pause.
+  // The next attempt avoids these workers. The first `spent_` have answered with an error, and stay
+  // excluded. The others are tried again after a pause.
   std::vector<WorkerPtr> tried_;
   std::size_t spent_ = 0;
   std::vector<WorkerPtr> overloaded_;  // They have just refused it for overload.
+  // These failed attempts count against their workers only if another worker answers the request.
   std::vector<Assignment> unjudged_;
   std::optional<Answer> error_;
   AttemptResult error_result_ = AttemptResult::kUnsent;  // of error_
-  std::string cause_;                                    // of the last failure
+  std::string cause_;                                    // It describes the last failure.
 };
 
 }  // namespace dynamod::gateway

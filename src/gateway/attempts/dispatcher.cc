@@ -1,4 +1,3 @@
-// The steps that both dispatchers take.
 #include "gateway/attempts/dispatcher.h"
 
 #include <algorithm>

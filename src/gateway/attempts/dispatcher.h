@@ -1,4 +1,5 @@
-// One attempt of a request, as the two dispatchers make it for the attempt loop.
+// The interface through which the attempt loop makes one attempt. AgentDispatcher sends the request
+// to a worker's agent, and FrontendDispatcher sends it to Dynamo's frontend.
 #pragma once
 
 #include <expected>
@@ -14,10 +15,11 @@
 
 namespace dynamod::gateway {
 
-// For each thread. Beyond it, reports and background copies are skipped until a later request.
+// Each thread runs at most this many background calls. Beyond that, reports and background copies
+// are skipped until a later request.
 inline constexpr std::size_t kBackgroundCallsMax = 256;
 
-// Of one thread. All that it refers to outlives the thread's requests.
+// The services that the requests of one thread share. They must outlive those requests.
 struct DispatchServices : Context {
   SharedState& shared;
   UpstreamClient& upstream;
@@ -25,27 +27,29 @@ struct DispatchServices : Context {
   std::size_t held = 0;  // requests that wait between two attempts
 };
 
+// The outcome of sending a request once.
 struct Attempt {
   AttemptResult result = AttemptResult::kInconclusive;
   std::optional<Answer> answer = std::nullopt;          // a final result always has one
   WorkerPtr worker = nullptr;                           // null: no other worker can take its place
   std::optional<Assignment> assignment = std::nullopt;  // if the result counts for the worker
-  std::string cause = {};  // for the client, instead of that of the ResultRule
-  Duration queued = {};    // at the agent
+  std::string cause = {};  // If set, it replaces ResultRule::cause in the client's error.
+  Duration queued = {};    // The request waited this long in the agent's queue.
 };
 
 using AttemptOrShortage = std::expected<Attempt, Shortage>;
 
-// Of one request. It observes the call that carries the request.
+// A dispatcher belongs to one request, and lasts through all its attempts.
 class Dispatcher : protected CallObserver {
  public:
   ~Dispatcher() override = default;
-  // An agent may hold the request until `hold_end`. What `query` refers to outlives the call.
+  // Makes one attempt, or returns the Shortage that prevents it. An agent may hold the request for
+  // a load until `hold_end`. Everything that `query` refers to must outlive the call.
   [[nodiscard]] virtual Task<AttemptOrShortage> attempt(WorkerQuery query, SteadyTime hold_end) = 0;
 
  protected:
-  // All outlive it. `background` runs the calls that outlive the request; `services` outlives those
-  // too.
+  // The arguments must outlive the dispatcher. `background` runs the calls that outlive the
+  // request, and `services` must outlive those too.
   Dispatcher(DispatchServices& services, Exchange& exchange, TaskGroup& background)
       : services_(services),
         exchange_(exchange),
@@ -63,13 +67,13 @@ class Dispatcher : protected CallObserver {
   // was only a moment.
   [[nodiscard]] std::optional<Duration> earlier_wait() const;
   [[nodiscard]] placement::ClientId client() const;
-  // For a GatewayQueue.
+  // Describes the request to a GatewayQueue.
   [[nodiscard]] placement::FairQueue::Request queue_request() const;
-  // The refusal of such a queue, in the form that an agent gives its own.
+  // Returns a GatewayQueue's refusal for overload, in the same form as an agent's.
   [[nodiscard]] Answer overload_answer(Duration patience) const;
-  // Ends the request.
+  // Returns an attempt that ends the request with `error`.
   [[nodiscard]] Attempt final_error(const ApiError& error) const;
-  // `error` is one of UpstreamClient. `worker` is null for Dynamo's frontend.
+  // Turns an error of UpstreamClient into an attempt. `worker` is null for Dynamo's frontend.
   [[nodiscard]] Attempt failed_call(WorkerPtr worker, const Error& error) const;
 
   DispatchServices& services_;
@@ -80,10 +84,10 @@ class Dispatcher : protected CallObserver {
   SteadyTime began_at_;
 };
 
-// For placement::kEnsurePath.
+// Builds a call to placement::kEnsurePath, which has an agent load the target without running it.
 [[nodiscard]] http::Request ensure_request(const Target& target, Fetch fetch, Duration hold);
 
-// "worker NAME", or for null "Dynamo's frontend".
+// Returns "worker NAME", or "Dynamo's frontend" if `worker` is null.
 [[nodiscard]] std::string peer_name(const Worker* worker);
 
 }  // namespace dynamod::gateway

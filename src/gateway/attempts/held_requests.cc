@@ -1,4 +1,3 @@
-// A wake-up is posted to the waiter's thread, so it cannot run before the wait has begun.
 #include "gateway/attempts/held_requests.h"
 
 #include <boost/asio/post.hpp>
@@ -49,6 +48,7 @@ void HeldRequests::wake_all() {
   by_model_.clear();
 }
 
+// A wake-up is posted to the waiter's thread, so it cannot run before the wait has begun.
 void HeldRequests::post_to(const Waiters& waiters) {
   for (const auto& [id, waiter] : waiters)
     net::post(waiter.first, [woken = waiter.second] { woken->notify_all(); });

@@ -1,4 +1,3 @@
-// The table of results.
 #include "gateway/attempts/retry_policy.h"
 
 #include <algorithm>

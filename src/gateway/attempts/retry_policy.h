@@ -1,4 +1,5 @@
-// What the results of a request's attempts allow it to do next. Pure.
+// Decides from a request's failed attempts whether it may be sent again, and to which workers. It
+// does no I/O and reads no clock.
 #pragma once
 
 #include <array>
@@ -20,28 +21,33 @@ inline constexpr unsigned kDeniedAttemptsMax = 3;
 // If no attempt succeeds, the client gets the last error of the highest rank.
 enum class ErrorRank : std::uint8_t { kNone, kAgent, kEngine, kDeletion };
 
+// Describes how one kind of failed attempt is reported, and how it restricts the next attempt.
 struct ResultRule {
-  std::string_view word;   // the `result` label
-  std::string_view cause;  // follows the name of the worker
-  ErrorRank rank;          // kNone: the request is held instead
-  Standing worst;          // of the next attempt's worker
+  std::string_view word;   // It is the `result` label in metrics.
+  std::string_view cause;  // It follows the worker's name in an error message.
+  ErrorRank rank;          // With kNone, there is no error to pass on.
+  Standing worst;          // The next worker may have no worse standing.
 };
 
-// `result` is not final.
+// `result` must be a failure, for which is_final() is false.
 [[nodiscard]] const ResultRule& rule_of(AttemptResult result);
 
+// Counts the failures of one request. RetryBudget separately limits the retries of all requests.
 class RetryPolicy {
  public:
   enum class Limit : std::uint8_t { kNone, kDenials, kBreaks, kDeaths };
 
-  // `result` is not final.
+  // Records a failed attempt. `result` must not be final.
   void note(AttemptResult result);
-  // Forgets all but what counts towards a Limit.
+  // Forgets the failures that concerned the previous version. Those that count towards a Limit
+  // stay.
   void note_new_version();
 
-  // The workers that refused may have gone meanwhile.
+  // Allows workers of any standing again, because those that refused may have gone during the
+  // pause.
   void note_pause();
 
+  // Returns the limit that ends the request, or kNone if it may continue.
   [[nodiscard]] Limit reached_limit() const;
 
   [[nodiscard]] bool is_revoked() const { return count(AttemptResult::kRevoked) > 0; }
@@ -50,9 +56,9 @@ class RetryPolicy {
     return count(AttemptResult::kLoadFailed) + count(AttemptResult::kStillLoading) > 0;
   }
 
-  // Whether the request is held although it has an error to pass on.
+  // Returns true if the request should be held although it has an error to pass on.
   [[nodiscard]] bool waits_despite_error(Shortage shortage) const;
-  // For the next attempt; without `tried` and `response_tag`.
+  // Returns the restrictions on the next attempt. The caller adds what it knows of the request.
   [[nodiscard]] WorkerQuery query() const;
 
  private:

@@ -1,4 +1,3 @@
-// A worker is lost when its agent's holdings stream has been silent; see Worker::lost_at.
 #include "gateway/attempts/upstream_client.h"
 
 #include <utility>
@@ -113,6 +112,8 @@ Async<Answer> UpstreamClient::call(Url peer, http::Request request, CallObserver
   co_return co_await watched(&watch, exchange(std::move(peer), std::move(request), observer));
 }
 
+// Reads beyond the head, up to a stream's first event or the buffer's limit. An engine can fail
+// after it has sent status 200, and until the client has seen output, that can be retried.
 Async<Answer> UpstreamClient::exchange(Url peer, http::Request request, CallObserver* observer) {
   const http::SendOptions options{.connect_limit = kUpstreamConnectLimit,
                                   .head_limit = answer_limit(),
@@ -161,7 +162,7 @@ Async<> UpstreamClient::until_cut(Async<> waiting) {
   co_return co_await watched(&watch, std::move(waiting));
 }
 
-// A copy, because an interrupted call may resume at once and change the list.
+// This iterates over a copy, because an interrupted call may resume at once and change the list.
 void UpstreamClient::cut() {
   for (const Waiting& waiting : std::list(waiting_)) waiting.interruption->interrupt();
 }

@@ -1,6 +1,6 @@
-// Calls from one thread to agents and to Dynamo's frontend. A call ends when its worker is lost,
-// without a timer of its own: one sweep checks all that are waiting. All end when the gateway
-// stops.
+// Makes one thread's calls to agents and to Dynamo's frontend. A call ends when the gateway stops,
+// or when its worker is lost, which means that the agent's holdings stream has gone silent (see
+// Worker::lost_at). One periodic sweep checks that for all calls, so they need no timer for it.
 #pragma once
 
 #include <list>
@@ -18,7 +18,8 @@
 
 namespace dynamod::gateway {
 
-// Of an answer that is not streamed. A worker that fails within these bytes can be replaced.
+// This much of an answer that is not streamed is read before the client gets any of it. If the
+// worker fails within these bytes, the request can still be retried.
 inline constexpr std::size_t kBufferedAnswerBytesMax = std::size_t{256} << 10;
 
 // An answer of which the client has seen nothing yet.
@@ -28,7 +29,8 @@ struct Answer {
   std::unique_ptr<http::Body> rest = nullptr;  // null if the answer is complete
   WorkerPtr worker = nullptr;                  // null unless an agent sent it
   std::vector<Assignment> assignments = {};    // they end with the answer
-  bool has_other_name = false;                 // in its `model`, where the client expects its own
+  // The answer's `model` must be rewritten to the name that the client used.
+  bool has_other_name = false;
 };
 
 class CallObserver : public http::SendObserver {
@@ -36,13 +38,13 @@ class CallObserver : public http::SendObserver {
   // A stream has sent a comment before its first event. Returns true if the call should wait on.
   [[nodiscard]] virtual bool on_comment() = 0;
 
-  // From a staged answer; see protocol/placement/stage.h.
+  // The agent has reported where the request is now; see protocol/placement/stage.h.
   virtual void on_stage(placement::Stage /*stage*/) {}
 };
 
 class UpstreamClient {
  public:
-  // All outlive it, and it outlives its calls.
+  // The arguments must outlive the client, and the client must outlive its calls.
   UpstreamClient(Clock& clock, http::Transport& transport, const SharedState& shared)
       : clock_(clock), transport_(transport), shared_(shared) {}
 
@@ -58,10 +60,11 @@ class UpstreamClient {
                                           CallObserver* observer = nullptr);
   [[nodiscard]] Async<Answer> call(Url peer, http::Request request, CallObserver* observer);
 
-  // As http::pour(), for an answer's rest. `body` outlives the call; `worker` may be null.
+  // Passes the rest of an answer to `take`, like http::pour(), but fails if the worker is lost or
+  // the gateway stops. `body` must outlive the call, and `worker` may be null.
   [[nodiscard]] Async<bool> pour(const Worker* worker, http::Body* body, http::Taker take);
 
-  // For another wait that cut() should end.
+  // Runs `waiting`, and ends it with kCancelled if cut() is called.
   [[nodiscard]] Async<> until_cut(Async<> waiting);
 
   // Ends the calls that are waiting. Set SharedState::is_cutting first, which ends later ones.
@@ -74,7 +77,7 @@ class UpstreamClient {
  private:
   struct Waiting {
     const Worker* worker;  // null if it cannot be lost
-    Duration patience;     // after its last bytes
+    Duration patience;     // The call survives this long after its last bytes.
     std::shared_ptr<Interruption> interruption = std::make_shared<Interruption>();
     SteadyTime heard_at = {};  // as of the last sweep
     bool has_heard = true;     // since then

@@ -1,4 +1,3 @@
-// Two ordered indexes: one answers lookups and lists, and both find near matches.
 #include "gateway/catalogue/catalogue.h"
 
 #include <algorithm>

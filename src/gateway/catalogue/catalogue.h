@@ -1,4 +1,4 @@
-// The adapters that a gateway knows, by their clients' names. It takes no lock.
+// Indexes a gateway's adapters by the names that clients use. It takes no lock: Router guards it.
 #pragma once
 
 #include <functional>
@@ -22,21 +22,21 @@ using ModelPtr = std::shared_ptr<const Model>;
 // changes are logarithmic in the number of models.
 class Catalogue {
  public:
-  // Either may be null. While the spec of an OnDemand model is ahead of its status, the model keeps
-  // the URI of the accepted version.
+  // Replaces `before` with `now`, either of which may be null. While the spec of an OnDemand model
+  // is ahead of its status, the model keeps the URI of the accepted version.
   void replace(const ModelPtr& before, ModelPtr now);
 
-  // Null for an unknown name.
+  // Returns null for an unknown name.
   [[nodiscard]] ModelPtr find(std::string_view name) const;
-  // An accepted model of this name on another base model, that the operator has loaded; or null.
+  // Returns an accepted model of the same name that is loaded on another base model, or null.
   [[nodiscard]] ModelPtr find_loaded_rival(const Model& model) const;
-  // Up to `count` served models whose names follow `after`, in order.
+  // Returns up to `count` served models whose names follow `after`, in order.
   [[nodiscard]] std::vector<ModelPtr> page(std::string_view after, std::size_t count) const;
-  // A few served names that share the longest prefix or suffix with `name`. A name that differs by
-  // one typo shares one of them.
+  // Returns a few served names that share the longest prefix or suffix with `name`. A single typo
+  // leaves one of the two intact.
   [[nodiscard]] std::vector<std::string> neighbours(std::string_view name) const;
 
-  // The models of one publisher, or with "" of all.
+  // Returns the models that `publisher` has published, or with "" all published models.
   [[nodiscard]] std::vector<ModelPtr> published(std::string_view publisher) const;
 
   [[nodiscard]] std::size_t accepted() const { return by_suffix_.size(); }
@@ -51,7 +51,7 @@ class Catalogue {
     bool operator()(std::string_view a, const ModelPtr& b) const { return a < b->name; }
   };
 
-  // From the last byte to the first, ignoring case.
+  // Compares names from the last byte to the first, ignoring case.
   struct BySuffix {
     using is_transparent = void;  // NOLINT(readability-identifier-naming): the standard's name
     bool operator()(const Model* a, const Model* b) const;
@@ -63,7 +63,7 @@ class Catalogue {
   std::map<std::string, std::set<ModelPtr>, std::less<>> by_publisher_;
 };
 
-// The candidate that is most like `name`, ignoring case, if one is close enough to be meant.
+// Returns the candidate that is most like `name`, ignoring case, or nothing if none is close.
 [[nodiscard]] std::optional<std::string> near_match(std::string_view name,
                                                     std::span<const std::string> candidates);
 

@@ -1,4 +1,3 @@
-// Decodes only what kinds::serving_of() reads: a whole status would copy every endpoint.
 #include "gateway/catalogue/model.h"
 
 #include <algorithm>
@@ -63,6 +62,7 @@ void decode_member(const json::object& object, std::string_view name, T& member)
   if (value != nullptr && !value->is_null()) member = kube::from_json<T>(*value, ignored);
 }
 
+// Decodes only what kinds::serving_of() reads: a whole status would copy every endpoint.
 kinds::DynamoModelStatus serving_fields(const json::object& status) {
   kinds::DynamoModelStatus fields;
   decode_member(status, "accepted", fields.accepted);

@@ -1,4 +1,5 @@
-// What a gateway keeps of a DynamoModel. There may be 100,000, so it is little.
+// The part of a DynamoModel that a gateway needs to route requests. It is kept small, because a
+// gateway may know 100,000 models.
 #pragma once
 
 #include <cstdint>
@@ -20,9 +21,11 @@ namespace dynamod::gateway {
 
 struct Canary;
 
-// Of a model with kinds::kAwaitedAnnotation, or of all of them. Other models are kDone.
+// Says whether a model with kinds::kAwaitedAnnotation has loaded. Other models are always kDone.
 enum class Startup : std::uint8_t { kDone, kLoading, kFailed };
 
+// The version comes from status.accepted, so a changed source gets no requests before the operator
+// has accepted it.
 struct Model {
   std::string name = {};  // the clients' name
   Text base = {};
@@ -31,20 +34,23 @@ struct Model {
   Text publisher = {};  // "" unless a gateway has created it
   WallTime created = {};
   bool is_accepted = false;   // if not, it is known only to explain why it is not served
-  bool is_on_demand = false;  // and a revision is accepted
+  bool is_on_demand = false;  // Agents may load the accepted version for a request.
   bool has_ready_endpoint = false;
-  lora::Enforcement needs = lora::Enforcement::kNone;  // of an agent, for `terms`
-  bool is_scaled_to_zero = false;                      // see kinds::Availability
+  // An agent must support this level to enforce `terms`.
+  lora::Enforcement needs = lora::Enforcement::kNone;
+  bool is_scaled_to_zero = false;  // see kinds::Availability
   Startup startup = Startup::kDone;
   std::uint32_t copies_max = UINT32_MAX;
   std::int64_t observed_generation = 0;
   std::uint64_t rendezvous_key = 0;
   placement::Version version = {};
-  // Of the accepted version of an OnDemand model, if it is known. It may contain secrets.
+  // The source of an OnDemand model's accepted version. If it is empty, requests cause no load. It
+  // may contain secrets.
   Text uri = {};
   Text terms = {};    // the value of placement::kTermsHeader; "" if there are none
   Text failure = {};  // the reason why no worker has loaded it, if waiting will not help
-  // Null unless the operator has accepted one. Half the size of a shared_ptr.
+  // It is null unless the operator has accepted a canary. An intrusive_ptr takes half the space of
+  // a shared_ptr.
   boost::intrusive_ptr<const Canary> canary = {};
 
   [[nodiscard]] Demand demand() const {

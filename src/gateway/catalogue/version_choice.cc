@@ -1,4 +1,3 @@
-// The hash includes the model's UID, so that the same users do not get every model's canary.
 #include "gateway/catalogue/version_choice.h"
 
 #include <fmt/format.h>
@@ -14,6 +13,8 @@ std::optional<VersionChoice> parse_forced_version(std::string_view value) {
   return std::nullopt;
 }
 
+// Hashing the session keeps a conversation on one version in every gateway, without shared state.
+// The hash includes the model's UID, so that the same users do not get every model's canary.
 VersionChoice choose_version(std::string_view uid, std::uint32_t weight, std::string_view session,
                              std::uint64_t random) {
   constexpr std::uint64_t kPercent = 100;

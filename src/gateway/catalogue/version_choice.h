@@ -1,4 +1,4 @@
-// Whether a request gets a model's stable version or its canary. Pure.
+// Pure functions that decide whether a request gets a model's stable version or its canary.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,3 @@
-// A piece passes from the read to the write by calls, and needs no allocation. A slow client slows
-// its worker and fills no buffer.
 #include "gateway/requests/answer_body.h"
 
 #include <optional>
@@ -16,6 +14,7 @@ namespace dynamod::gateway {
 
 namespace {
 
+// Passes each piece from the read to the write through callbacks, and reuses one buffer for them.
 class AnswerBody final : public http::PouringBody {
  public:
   AnswerBody(UpstreamClient& upstream, Answer answer, bool is_stream,
@@ -63,7 +62,7 @@ class AnswerBody final : public http::PouringBody {
  private:
   enum class Phase : std::uint8_t { kOpen, kEnded, kBroken };
 
-  // Every byte from upstream goes through here, in unsent_.
+  // Rewrites, frames and counts the bytes in unsent_. Every byte from upstream goes through here.
   void pass() {
     if (rewriter_) unsent_ = rewriter_->put(std::move(unsent_));
     if (framer_) unsent_ = framer_->put(std::move(unsent_));
@@ -75,7 +74,8 @@ class AnswerBody final : public http::PouringBody {
     if (inference::is_engine_error(status)) revise_result(AttemptResult::kInterrupted);
   }
 
-  // Returns what pour() does then.
+  // Notes that the client is not reading, and returns false for pour(). If that lasts, the request
+  // gives up its queue ticket, so that slow readers cannot fill the window.
   bool pause() {
     if (exchange_) exchange_->record.note_pause();
     if (!exchange_ || !exchange_->ticket) return false;
@@ -92,7 +92,7 @@ class AnswerBody final : public http::PouringBody {
     return flow;
   }
 
-  // Both return the last bytes.
+  // end() and break_off() close the exchange, and return the last bytes for the client.
   std::string end() {
     exchange_->record.end_answer();
     close(Phase::kEnded);
@@ -105,7 +105,7 @@ class AnswerBody final : public http::PouringBody {
     if (cause.kind == Error::Kind::kCancelled) error = stream_cut();
     if (cause.kind == Error::Kind::kTimeout)
       error = upstream_timed_out(peer_name(answer_.worker.get()), upstream_.answer_limit());
-    // Those two are the gateway's own doing, and a slow engine is not sick.
+    // A cancellation or a timeout is the gateway's decision, and does not count against the worker.
     const bool is_ours =
         cause.kind == Error::Kind::kCancelled || cause.kind == Error::Kind::kTimeout;
     revise_result(is_ours ? AttemptResult::kInconclusive : AttemptResult::kInterrupted);

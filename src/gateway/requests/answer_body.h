@@ -1,4 +1,5 @@
-// The exit of every answer: passes its bytes to the client, and ends the exchange.
+// The last phase of a request, which relays the answer to the client and ends the exchange. Bytes
+// are read only as fast as the client takes them, so a slow client fills no buffer in the gateway.
 #pragma once
 
 #include <memory>
@@ -8,9 +9,10 @@
 
 namespace dynamod::gateway {
 
-// If the upstream fails, an event stream gets an error event, and any body ends with an error,
-// never cleanly. Destroying the body closes the upstream request and ends the assignments and the
-// exchange. `upstream` outlives it.
+// Returns the response for the client. Its body owns the exchange, and counts tokens as they pass.
+// If the upstream fails, an event stream gets an error event, and any body ends with an error, so a
+// truncated answer never looks complete. Destroying the body closes the upstream request, and ends
+// the assignments and the exchange. `upstream` must outlive the body.
 [[nodiscard]] http::Response relay(UpstreamClient& upstream, Answer answer,
                                    std::unique_ptr<Exchange> exchange);
 

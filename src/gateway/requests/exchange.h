@@ -16,9 +16,10 @@
 
 namespace dynamod::gateway {
 
-// The members are in the order of the phases that set them; see request_handler.h.
+// Owns the request's memory, its record and its queue ticket, and releases them when it is
+// destroyed. The members are in the order of the phases that set them; see request_handler.h.
 struct Exchange {
-  // All but `arrived` outlive it.
+  // All arguments except `arrived` must outlive the exchange.
   Exchange(const Context& context, SharedState& shared, RequestMetrics& metrics,
            http::Request arrived)
       : request(std::move(arrived)),
@@ -32,7 +33,7 @@ struct Exchange {
     if (ticket) ticket->end(record.ending());
   }
 
-  // Whose shape its errors have.
+  // Returns the API whose error format the client expects.
   [[nodiscard]] inference::Api api() const {
     if (route != nullptr) return route->api;
     return request.headers.find("anthropic-version") ? inference::Api::kAnthropic
@@ -41,10 +42,11 @@ struct Exchange {
 
   [[nodiscard]] bool is_isolated() const { return tenant && tenant->is_named; }
 
-  // Whether only an engine that honours the salt on the route may answer.
+  // Returns true if only an engine that honours `cache_salt` on this route may answer.
   [[nodiscard]] bool needs_salt() const { return is_isolated() && !tenant->allows_shared_cache; }
 
-  // A peer has the body. If memory is short, the request gives up its further attempts.
+  // Frees the body if memory pressure has reached `pressure`. Call it once the upstream has the
+  // whole body. A request whose body was freed cannot be retried.
   void drop_body_above(double pressure) {
     if (body_memory.pressure() < pressure) return;
     is_body_dropped = true;
@@ -60,9 +62,9 @@ struct Exchange {
   const inference::Route* route;  // null unless the path is an engine's
   RequestRecord record;
   TenantPtr tenant;          // null if the gateway has no keys
-  http::Reservation memory;  // for the open request
+  http::Reservation memory;  // It pays for the open request, without its body.
 
-  // Both are released when the answer begins.
+  // The body is kept for retries, and is released with its memory when the answer begins.
   http::Reservation body_memory;
   http::BufferedBody body;
   bool is_body_dropped = false;
@@ -71,8 +73,9 @@ struct Exchange {
 
   std::string required_digest;  // "" if the client requires none
   Target target;                // an attempt may change its version
-  std::string response_tag;     // of the worker that stores the response that it refers to, or ""
-  placement::Prompt prompt;     // released with the body
+  // Identifies the worker that stores the response to which the request refers, or is "".
+  std::string response_tag;
+  placement::Prompt prompt;  // released with the body
   bool is_stream = false;
   bool streams_first_token = false;
   inference::UsageEvent usage_event = inference::UsageEvent::kKept;

@@ -1,4 +1,3 @@
-// Hop-by-hop headers are those of RFC 9110, section 7.6.1.
 #include "gateway/requests/headers.h"
 
 #include <algorithm>
@@ -18,6 +17,7 @@ namespace {
 
 using boost::beast::iequals;
 
+// See RFC 9110, section 7.6.1.
 constexpr std::array<std::string_view, 9> kHopByHop = {"connection",
                                                        "keep-alive",
                                                        "proxy-authenticate",

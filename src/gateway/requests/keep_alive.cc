@@ -1,4 +1,3 @@
-// The server writes for a timer, so the attempt loop goes on meanwhile, also to another worker.
 #include "gateway/requests/keep_alive.h"
 
 #include <utility>
@@ -84,7 +83,7 @@ bool KeepAlive::is_held() const {
   return !has_model && clock_.now() < hold_end_;
 }
 
-// By default a held request keeps the status with which its hold may end.
+// By default a held request gets no early head, so that a failed hold can still return its status.
 void KeepAlive::on_silence() {
   if (!options_.stream_keep_alive && is_held()) return arm(kHeldRecheckInterval);
   send();

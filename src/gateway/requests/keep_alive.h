@@ -1,5 +1,4 @@
-// Keeps the connection of a silent stream open with comments. If the answer has not begun, the
-// first comment needs a head, which fixes the status and the version.
+// Sends comments on a silent event stream, so that proxies and clients do not close it as idle.
 #pragma once
 
 #include <memory>
@@ -14,10 +13,13 @@ namespace dynamod::gateway {
 
 struct Exchange;
 
+// A timer sends the comments, so the attempt loop continues meanwhile and may still change workers.
+// If the answer has not begun, the first comment needs a response head, which commits the gateway
+// to status 200 and to one version. A later failure reaches the client as an error event.
 class KeepAlive {
  public:
-  // Null unless the request asks for a stream of events, and its server can send a head early. All
-  // arguments outlive it.
+  // Returns null unless the request asks for an event stream and its server can send a head early.
+  // The references must outlive the result.
   [[nodiscard]] static std::unique_ptr<KeepAlive> start(Clock& clock, const GatewayOptions& options,
                                                         Exchange& exchange, bool is_stream);
 
@@ -25,19 +27,19 @@ class KeepAlive {
 
   // Sends a comment now.
   void send();
-  // Bytes of the answer have passed. No comment is put inside an event.
+  // Notes that bytes of the answer have passed. No comment is sent in the middle of an event.
   void note_output(bool ends_event);
 
-  // The worker's later reports may be lost. So the request stops counting as held once the worker
-  // has its model, or at `hold_end`.
+  // Notes that a proxy may drop the worker's further stage reports. The request then stops counting
+  // as held once the worker has its model, or at `hold_end`.
   void doubt_stage(WorkerPtr worker, SteadyTime hold_end);
 
   void trust_stage() { doubted_ = nullptr; }
 
   [[nodiscard]] bool has_sent_head() const { return has_sent_head_; }
 
-  // Why the answer cannot follow the head that was sent, or nothing if it can. `body` is the start
-  // of the answer's.
+  // Returns the error to report if the answer contradicts the head that was sent, and otherwise
+  // nothing. `body` is the start of the answer's body.
   [[nodiscard]] std::optional<inference::ApiError> mismatch(const Answer& answer,
                                                             std::string_view body) const;
 

@@ -1,4 +1,3 @@
-// The phases of a request, in their order.
 #include "gateway/requests/request_handler.h"
 
 #include <utility>
@@ -85,7 +84,9 @@ std::optional<ApiError> admit_tenant(Exchange& exchange, Upstream upstream) {
   return std::nullopt;
 }
 
-// Also gives `facts` the salt that the agent will find, which points into `edit`.
+// Keeps a tenant out of other tenants' caches: refuses a body that names cache entries, and gives
+// the prefix cache a salt of the tenant's own. `facts` gets the same salt, as a view into `edit`,
+// so that the gateway hashes the prompt as the agent will.
 std::expected<void, ApiError> isolate_body(const Exchange& exchange, inference::RequestFacts& facts,
                                            inference::BodyEdit& edit) {
   const TenantLimits& limits = exchange.tenant->limits;
@@ -146,7 +147,8 @@ Async<http::Response> RequestHandler::handle_on(Port port, http::Request request
   co_return on_answer(std::move(exchange), std::move(answer));
 }
 
-// A gateway that was killed restarts before its Service has stopped sending it requests.
+// Waits briefly for the first list of models and workers. A gateway that was killed restarts before
+// its Service has stopped sending it requests, and those should not fail.
 Task<> RequestHandler::await_sync() {
   constexpr Duration kSyncLimit = std::chrono::seconds(2);
   const CountGuard held(catching_up_);
@@ -263,7 +265,8 @@ std::expected<void, ApiError> RequestHandler::choose_target(
     const inference::Session& session) const {
   const std::string_view name = facts.model ? std::string_view(facts.model->name) : "";
   auto target = find_allowed(shared_.router, exchange.tenant.get(), name);
-  // Also a model that cannot be served, so that its errors have its name.
+  // The name is recorded even if the model cannot be served, so that its errors are attributed to
+  // it.
   exchange.record.name_model(name, target ? &*target : nullptr);
   // The engine's names for its model are not known before it has started.
   if (!target && shared_.startup() == Startup::kLoading)

@@ -1,11 +1,6 @@
-// The gateway's client port. Each thread that serves requests has one of these. A request is one
-// Exchange, which goes through fixed phases:
-//   1. on_head: the key, the path, the method and the limits, before the body takes memory
-//   2. scan_body and on_body: the model, its version, the worker of a stored response, and the
-//   body's edits
-//   3. the attempt loop (attempts/attempts.h)
-//   4. on_answer: headers, then the body and the end of the exchange (answer_body.h)
-// A phase that answers the request itself skips to the last.
+// The entry point of every client request in the gateway. Start here to follow a request: the
+// gateway finds its model (router.h), chooses a worker (routing/balancer.h), and sends it to that
+// worker's agent (agent/carrier/carrier.h), which loads the adapter if needed and calls the engine.
 #pragma once
 
 #include <memory>
@@ -21,11 +16,19 @@
 
 namespace dynamod::gateway {
 
-// It never returns an Error: every failure is a response in the API's shape.
+// Serves the requests of one thread. Each request is an Exchange, which goes through fixed phases:
+// 1. on_head() checks the API key, the path, the method and the tenant's limits, before the body
+//    takes any memory.
+// 2. scan_body() and on_body() find the model, choose its version, and edit the body. A request
+//    that refers to a stored response is tied to the worker that stores it.
+// 3. Attempts (attempts/attempts.h) sends the request until it is answered or a limit is reached.
+// 4. on_answer() sets the response headers, and hands the exchange to relay() (answer_body.h).
+// A phase that answers the request itself skips to the last one. The handler never returns an
+// Error: every failure becomes a response in the error format of the client's API.
 class RequestHandler final : public http::Handler {
  public:
-  // `context` and `transport` are of this thread. `shared` and `transport` outlive the handler, and
-  // the handler outlives its responses.
+  // `context` and `transport` belong to this thread. `shared` and `transport` must outlive the
+  // handler, and the handler must outlive its responses.
   RequestHandler(const Context& context, SharedState& shared, http::Transport& transport);
 
   [[nodiscard]] Async<http::Response> handle(http::Request request) override {
@@ -34,7 +37,8 @@ class RequestHandler final : public http::Handler {
 
   [[nodiscard]] Async<http::Response> handle_on(Port port, http::Request request);
 
-  // The drain limit has passed: every request ends now, with an error that its client can read.
+  // Ends the open requests with an error that their clients can read. Call it when the drain limit
+  // has passed during shutdown.
   void cut();
 
   // Call after the last request, before destruction.
@@ -42,9 +46,9 @@ class RequestHandler final : public http::Handler {
 
  private:
   Task<> await_sync();
-  // Returns nothing if the request goes on.
+  // Returns the gateway's own response, or nothing if the request continues to the next phase.
   [[nodiscard]] std::optional<http::Response> on_head(Exchange& exchange, Port port);
-  // The facts point into `body`.
+  // Finds `model` and the other fields that the gateway reads. The result points into `body`.
   [[nodiscard]] std::expected<inference::RequestFacts, ApiError> scan_body(
       Exchange& exchange, const Result<http::ReadBody>& body);
   [[nodiscard]] std::expected<void, ApiError> on_body(Exchange& exchange, http::ReadBody& body,
@@ -52,7 +56,7 @@ class RequestHandler final : public http::Handler {
   [[nodiscard]] http::Response on_answer(std::unique_ptr<Exchange> exchange, Answer answer);
 
   [[nodiscard]] ApiError shed_for_memory();
-  // Makes an answer that cannot follow the head that was sent into an error event.
+  // Replaces the answer with an error event if it contradicts the head that KeepAlive has sent.
   [[nodiscard]] static Task<> fit_to_early_head(const Exchange* exchange, Answer* answer);
   [[nodiscard]] std::expected<void, ApiError> choose_target(
       Exchange& exchange, const inference::RequestFacts& facts,
@@ -64,8 +68,9 @@ class RequestHandler final : public http::Handler {
   http::BodyReader bodies_;
   UpstreamClient upstream_;
   DispatchServices services_;
-  std::size_t catching_up_ =
-      0;  // apart from the held requests, so that typos cannot crowd those out
+  // Counts the requests that wait for the catalogue to catch up. They are limited separately from
+  // the held requests, so that mistyped model names cannot crowd those out.
+  std::size_t catching_up_ = 0;
   TaskGroup background_;
 };
 

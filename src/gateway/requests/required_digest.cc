@@ -1,4 +1,3 @@
-// The digest is compared before a worker is chosen, and again with the answer's header.
 #include "gateway/requests/required_digest.h"
 
 #include <algorithm>

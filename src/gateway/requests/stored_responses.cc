@@ -1,4 +1,3 @@
-// An ID without a tag, which a client may have chosen, goes to any worker. It has no valid seal.
 #include "gateway/requests/stored_responses.h"
 
 #include <utility>
@@ -10,7 +9,7 @@ namespace dynamod::gateway {
 
 namespace {
 
-// The agent's ID.
+// Checks a named tenant's seal, and returns the ID as the agent knows it.
 std::expected<std::string_view, ApiError> unseal(const Router& router, const Exchange& exchange,
                                                  std::string_view id) {
   if (!exchange.is_isolated()) return id;

@@ -1,4 +1,7 @@
-// The gateway's part in the Responses API: which worker stores a response, and whose it is.
+// Routes the requests of the Responses API that refer to a stored response. Only one engine has
+// that response, so its ID carries a tag that names the worker. For a named tenant the ID also
+// carries a seal, which ties it to that tenant. An ID without a tag, which a client may have
+// chosen, goes to any worker, and never has a valid seal.
 #pragma once
 
 #include <expected>
@@ -23,7 +26,8 @@ namespace dynamod::gateway {
 [[nodiscard]] std::expected<std::string, ApiError> find_previous_response(
     const Router& router, Exchange& exchange, const inference::RequestFacts& facts);
 
-// Seals the IDs in a named tenant's answer; nothing for other answers. `worker` may be null.
+// Returns a rewriter that seals the response IDs in a named tenant's answer, or nothing if the
+// answer needs none. `worker` may be null.
 [[nodiscard]] std::optional<inference::ModelRewriter> make_sealer(const Exchange& exchange,
                                                                   const Worker* worker,
                                                                   inference::AnswerFormat format);

@@ -1,4 +1,3 @@
-// Lookups in the router, with the errors that clients get.
 #include "gateway/requests/targets.h"
 
 #include <utility>

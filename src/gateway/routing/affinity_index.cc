@@ -1,5 +1,3 @@
-// The agent decides which blocks to forget, so that its stream carries a block when it enters the
-// cache and when it leaves, and not with each turn of a conversation.
 #include "gateway/routing/affinity_index.h"
 
 #include <algorithm>
@@ -22,6 +20,8 @@ void for_each_in(std::uint64_t mask, std::size_t group, std::span<Candidate> wor
 
 }  // namespace
 
+// The agent decides which blocks to forget, so that its stream carries a block when it enters the
+// cache and when it leaves, and not with each turn of a conversation.
 void AffinityIndex::apply(WorkerId id, const placement::HoldingsUpdate& update) {
   if (update.is_snapshot) reported_blocks_.clear(id);
   if (!update.work) {

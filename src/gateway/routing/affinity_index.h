@@ -1,6 +1,6 @@
-// What the workers of a fleet have that makes a request cheaper: cached prefixes, files on their
-// disks, and sessions. Agents report all three, so every gateway knows the same. A gateway adds its
-// own requests until they are reported, which for an older agent is never. It holds no text.
+// Records what makes a request cheaper on each worker: cached prefixes, files on its disk, and
+// sessions. Agents report all three, so every gateway knows the same. A gateway adds its own
+// requests until they are reported, which an older agent never does. It stores only hashes.
 #pragma once
 
 #include <chrono>
@@ -17,11 +17,11 @@
 
 namespace dynamod::gateway {
 
-// For a session's last worker. It outweighs three requests in flight.
+// This is taken off the cost of a session's last worker. It outweighs three requests in flight.
 inline constexpr Duration kSessionBonus = std::chrono::milliseconds(100);
-// For each fleet.
+// Each fleet remembers this many sessions, and forgets the least recently used.
 inline constexpr std::size_t kSessionsMax = 65'536;
-// For each worker, of the blocks that this gateway has sent and the agent has not reported.
+// For each worker, the gateway remembers this many blocks that the agent has not yet reported.
 inline constexpr std::size_t kUnreportedBlocksMax = 2048;
 
 class AffinityIndex {
@@ -37,7 +37,7 @@ class AffinityIndex {
   void look_up(const placement::Prompt& prompt, const placement::Version& version,
                std::span<Candidate> workers) const;
 
-  // Of blocks, files and sessions.
+  // Returns the total number of blocks, files and sessions.
   [[nodiscard]] std::size_t size() const;
 
  private:

@@ -8,7 +8,7 @@
 namespace dynamod::gateway {
 
 enum class AttemptResult : std::uint8_t {
-  // The engine did not see the request.
+  // With the results of this group, the engine did not see the request.
   kUnsent,
   kRefused,       // another worker may take it
   kDenied,        // the agent refuses the gateway's token
@@ -16,17 +16,17 @@ enum class AttemptResult : std::uint8_t {
   kStillLoading,  // the hold ended before the load
   kRevoked,       // the model is deleted
   kLoadFailed,    // for a cause that may be this worker's
-  // It failed before the first byte.
+  // With these three, the attempt failed before the first byte of output.
   kBusy,
-  kBroken,  // with an error, from an engine that lives on
+  kBroken,  // The engine returned an error, and is still running.
   kDied,    // the engine or its agent may have ended, or stalled, while holding the request
-  // The request ends with this attempt.
+  // With these three, the request ends and is not retried.
   kInconclusive,  // it says nothing about the engine: a 4xx, a timeout, or the client left
   kInterrupted,   // the answer broke off after its first byte
-  kAnswered,      // with the model's output
+  kAnswered,      // The model produced output.
 };
 
-// The results before kInconclusive.
+// The number of results that are not final.
 inline constexpr std::size_t kFailedResults =
     static_cast<std::size_t>(AttemptResult::kInconclusive);
 
@@ -38,7 +38,7 @@ inline constexpr std::size_t kFailedResults =
   return result == AttemptResult::kBroken || result == AttemptResult::kDied;
 }
 
-// Whether it is the worker's fault if another worker answers the same request.
+// Returns true if the failure counts against the worker once another answers the same request.
 [[nodiscard]] constexpr bool needs_verdict(AttemptResult result) {
   return is_broken(result) || result == AttemptResult::kLoadFailed;
 }

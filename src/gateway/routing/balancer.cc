@@ -1,4 +1,3 @@
-// The candidates are copies, so a request in a backlog can be compared as if it had not been sent.
 #include "gateway/routing/balancer.h"
 
 #include <algorithm>
@@ -33,6 +32,8 @@ std::optional<WorkerRoute> Balancer::route(const Wanted& wanted, const Constrain
   return open(*choice, wanted, demand);
 }
 
+// Repeats the choice as if the request had not been sent. The candidates are copies, so its own
+// worker's queue can be shortened to the requests that are ahead of it.
 Balancer::Relief Balancer::reconsider(WorkerRoute& route, const Wanted& wanted,
                                       Constraints constraints) {
   const auto& [tickets, first_tokens] = fleet_.backlog(route.worker);
@@ -85,7 +86,7 @@ Demand Balancer::demand_of(const Wanted& wanted, SteadyTime now) const {
   demand.now = now;
   if (wanted.holders == Holders::kLoadedOnly) demand.copies_max = 0;
   if (!wanted.is_base_model()) return demand;
-  // So that gateways agree on a new session or prefix before it is reported.
+  // Ties are broken by session or prefix, so that gateways agree before an agent has reported it.
   demand.key = prompt.session != 0 || prompt.blocks.empty() ? prompt.session : prompt.blocks[0];
   demand.turn = base_turn_;
   return demand;

@@ -15,28 +15,32 @@ inline constexpr std::size_t kBacklogMin = 4;
 
 class Balancer {
  public:
+  // The remedies for a backlog: moving the request, loading another copy, both or neither.
   struct Relief {
-    std::optional<WorkerRoute> move = std::nullopt;  // it is open, and has a loaded copy
+    // This route is already open, and leads to a worker that has loaded the version.
+    std::optional<WorkerRoute> move = std::nullopt;
     std::optional<WorkerId> background_copy = std::nullopt;
   };
 
-  // `fleet` outlives it.
+  // `fleet` must outlive the balancer.
   explicit Balancer(FleetView& fleet) : fleet_(fleet) {}
 
-  // Returns nothing if no worker within the constraints can answer.
+  // Chooses a worker, and counts the request there until the caller passes the route to
+  // FleetView::finish(). Returns nothing if no worker within the constraints can answer.
   [[nodiscard]] std::optional<WorkerRoute> route(const Wanted& wanted,
                                                  const Constraints& constraints = {});
-  // For a request that is still waiting for its first token; call it a few times a second. Nothing
-  // moves from a worker that starts no requests, so one that hangs an engine reaches no other.
+  // Looks for a quicker worker for a request that still waits for its first token. Call it a few
+  // times a second. Nothing moves away from a worker that starts no requests, so a request that
+  // hangs one engine reaches no other.
   [[nodiscard]] Relief reconsider(WorkerRoute& route, const Wanted& wanted,
                                   Constraints constraints);
-  // Whether only other workers can answer, and waiting will not change that: this one is ready, but
-  // has no copy, is getting none, and may not load one.
+  // Returns true if only other workers can answer, and waiting will not change that: this one is
+  // ready, but has no copy, is getting none, and may not load one.
   [[nodiscard]] bool is_stranded_on(WorkerId id, const Wanted& wanted, SteadyTime now);
 
  private:
   [[nodiscard]] Demand demand_of(const Wanted& wanted, SteadyTime now) const;
-  // Both are for a choice among candidates_.
+  // For these two, `choice` must have been made among the current candidates_.
   [[nodiscard]] std::optional<WorkerId> background_copy(const Choice& choice, SteadyTime now) const;
   [[nodiscard]] WorkerRoute open(const Choice& choice, const Wanted& wanted, const Demand& demand);
 

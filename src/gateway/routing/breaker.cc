@@ -1,10 +1,10 @@
-// The transitions. Only a trial closes a breaker: another success may have begun before the faults.
 #include "gateway/routing/breaker.h"
 
 #include <algorithm>
 
 namespace dynamod::gateway {
 
+// Only a trial closes a breaker, because another success may have begun before the faults.
 void Breaker::apply(Event event, SteadyTime now) {
   switch (event) {
     case Event::kTrialPasses:

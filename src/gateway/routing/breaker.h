@@ -1,5 +1,6 @@
-// A circuit breaker. A failure may be the request's own, so it counts as a fault only after a
-// verdict.
+// A circuit breaker. While it is closed, requests pass. Once its owner opens it, it waits, and then
+// allows a trial request, which closes it or opens it for longer. A request can cause its own
+// failure, so a failure counts as the worker's fault only after a verdict (see fleet_health.h).
 #pragma once
 
 #include <chrono>
@@ -15,7 +16,7 @@ inline constexpr Duration kOpenTimeMin = std::chrono::seconds(2);
 inline constexpr Duration kOpenTimeMax = std::chrono::seconds(30);
 // A trial with a long answer does not hold up the next one beyond this.
 inline constexpr Duration kTrialTimeMax = std::chrono::seconds(10);
-// After a trial that proved nothing.
+// The next trial waits this long after one that proved nothing.
 inline constexpr Duration kTrialPause = std::chrono::seconds(1);
 // A trial that has been due for this long may never come, so the faults are no longer reported.
 inline constexpr Duration kTrialOverdue = std::chrono::seconds(10);
@@ -51,7 +52,8 @@ class Breaker {
     return is_trial_due(now - kTrialOverdue);
   }
 
-  // Both count since the last success.
+  // failures() and faults() are reset by a success while the breaker is closed, or by a passed
+  // trial.
   [[nodiscard]] std::uint64_t failures() const { return failures_; }
 
   [[nodiscard]] std::uint64_t faults() const { return faults_; }

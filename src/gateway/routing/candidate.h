@@ -1,4 +1,5 @@
-// The input of the choice: what one request asks for, and each worker as that request finds it.
+// The input of choose(): a Demand describes the request, and a Candidate describes one worker's
+// load, cached data and health as they apply to that request.
 #pragma once
 
 #include <cstddef>
@@ -16,7 +17,7 @@ using WorkerId = std::size_t;
 struct Demand {
   // Ties go to the first worker in this key's rendezvous order, or with 0 to the first from `turn`.
   std::uint64_t key = 0;
-  // No copy is added at this number. 0 for a model that is not OnDemand.
+  // No copy is added once the version has this many. It is 0 if requests may not cause loads.
   std::uint32_t copies_max = UINT32_MAX;
   bool needs_batch_slot = true;  // false for the base model
   WorkerId turn = 0;
@@ -52,22 +53,23 @@ struct WorkerLoad {
 // How far the requested version is from answering on a worker. The base model is always kLoaded.
 enum class Presence : std::uint8_t { kAbsent, kOnDisk, kDownloading, kLoading, kLoaded };
 
-// What a worker has for the request.
+// Describes what a worker already has that makes this request cheaper there.
 struct Affinity {
   Presence presence = Presence::kAbsent;
-  std::uint32_t requests = 0;      // for its copy
-  std::uint32_t cached_bytes = 0;  // at the start of the prompt
+  std::uint32_t requests = 0;      // So many requests are using its copy.
+  std::uint32_t cached_bytes = 0;  // Its prefix cache has this much of the prompt.
   Duration bonus = {};             // it is taken off the cost
 };
 
-// A request goes to a worker only if none of a better standing can serve it. So the last worker
-// that can serve a model always gets its requests.
+// Ranks workers by health, best first. A request goes to a worker only if none of a better standing
+// can serve it. So the last worker that can serve a model always gets its requests.
 enum class Standing : std::uint8_t {
   kGood,
   kAvoided,   // it is busy, or its failures await their verdicts
   kNoLoads,   // for a new copy only: it is busy, or its loads fail
   kExcluded,  // it is ejected, or this model fails on it
-  kSuspect,   // says its agent; an error is better than a request that hangs
+  // Its agent suspects a stall. This ranks last, because an error is better than a hung request.
+  kSuspect,
 };
 
 struct Health {
@@ -79,7 +81,7 @@ struct Health {
 
 struct HeldVersion;
 
-// A span of these is indexed by WorkerId.
+// A span of candidates is indexed by WorkerId. A holder has the version, or is getting it.
 struct Candidate {
   [[nodiscard]] bool is_holder() const { return affinity.presence >= Presence::kDownloading; }
 
@@ -88,7 +90,7 @@ struct Candidate {
   WorkerLoad load = {};
   Affinity affinity = {};
   Health health = {};
-  bool is_excluded = false;     // for this request, which may have tried it already
+  bool is_excluded = false;     // This request may not use it, or has tried it already.
   bool is_full = false;         // a new copy would evict another
   HeldVersion* held = nullptr;  // for a holder of an adapter; the choice does not read it
 };

@@ -1,4 +1,3 @@
-// For each standing, one pass counts the copies, and a second one compares the costs.
 #include "gateway/routing/choice.h"
 
 #include <algorithm>
@@ -53,7 +52,7 @@ std::uint32_t lacking_slots(const Candidate& worker, const Demand& demand) {
   return std::max(worker.load.active_adapters + 1, batch) - batch;
 }
 
-// On the available workers that a filter admits.
+// Totals over the available workers that a filter admits.
 struct CopyCounts {
   std::uint32_t loaded = 0;
   std::uint32_t pending = 0;
@@ -167,6 +166,9 @@ class Least {
   double value_ = kNone;
 };
 
+// One pass finds three workers: the cheapest for the request, the cheapest for a further copy, and
+// the idlest for one. They differ because a request should not wait for a download while a loaded
+// copy exists, although later requests may gain from that download.
 std::optional<Choice> cheapest_available(Candidates workers, const Demand& demand,
                                          const Filter& filter, const CopyCounts& copies) {
   const bool may_add =
@@ -206,6 +208,8 @@ std::optional<Choice> cheapest_available(Candidates workers, const Demand& deman
   return choice;
 }
 
+// Falls back to a leaving worker if no other can serve, or while the replacement is still loading.
+// The first request goes to the replacement, because that is what starts its load.
 std::optional<Choice> choose_within(Candidates workers, const Demand& demand,
                                     const Filter& filter) {
   const CopyCounts copies = count_copies(workers, filter);

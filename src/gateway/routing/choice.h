@@ -1,5 +1,5 @@
-// Which worker gets a request: among those of the best standing, the one with the least cost, in
-// seconds. Pure, and linear in the number of workers.
+// Chooses the worker for a request: among those of the best standing, the one with the least cost,
+// in seconds. The functions are pure, and linear in the number of workers.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,7 @@ namespace dynamod::gateway {
 // Otherwise retries would load a bad adapter on the whole fleet.
 inline constexpr std::uint32_t kFailingCopiesMax = 6;
 
-// What a request's earlier attempts ask of its next one.
+// The restrictions that a request's failed attempts put on its next one.
 struct Preferences {
   Standing worst = Standing::kSuspect;
   Caution caution = Caution::kNormal;
@@ -31,7 +31,7 @@ struct Choice {
   friend bool operator==(const Choice&, const Choice&) = default;
 };
 
-// The time for which the request would occupy the engine: its prefill, and a load that it causes.
+// Returns how long the request would occupy the engine: its prefill, and a load that it causes.
 [[nodiscard]] Duration work_of(const Candidate& worker, const Demand& demand);
 
 //   download, unless on its disk + queued work + 4 x work_of()

@@ -1,5 +1,3 @@
-// A verdict comes only with another worker's answer, which may take minutes. A failing worker looks
-// idle and would attract all requests meanwhile, so it is avoided while its verdicts are pending.
 #include "gateway/routing/fleet_health.h"
 
 #include <algorithm>
@@ -218,6 +216,8 @@ void FleetHealth::on_interrupted(const Visit& visit, std::string_view adapter,
   trouble.requests.apply(Event::kOpen, now);
 }
 
+// Faults with a single adapter exclude the worker only for that version, because its copy may be
+// what is broken. Wider faults eject the worker, or stop its loads if too many are ejected already.
 void FleetHealth::judge(const Visit& visit, AttemptResult result, Verdict verdict,
                         std::size_t ejected_max, SteadyTime now) {
   const auto found = workers_.find(visit.worker);

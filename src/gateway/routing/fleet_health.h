@@ -1,6 +1,7 @@
-// What the results of attempts say about the workers of one fleet. Each worker has a breaker for
-// all its requests, one for its loads, and one for each model that has failed on it. Only workers
-// with recent trouble have breakers, so a healthy fleet costs next to nothing.
+// Derives the health of a base model's workers from the results of attempts. Each worker has a
+// breaker for all its requests, one for its loads, and one for each model that has failed on it. A
+// worker is ejected while the first of these is not closed. Only workers with recent failures have
+// breakers, so a healthy fleet costs next to nothing.
 #pragma once
 
 #include <cstddef>
@@ -19,18 +20,18 @@
 
 namespace dynamod::gateway {
 
-// In a row. One failed load is enough, because a load is slow to fail.
+// This many faults in a row open a breaker. For loads one is enough, because they are slow to fail.
 inline constexpr std::uint64_t kFaultsUntilExcluded = 3;
 inline constexpr Duration kBusyAvoidedFor = std::chrono::seconds(1);
-// A request that waited less for its load came with little of its hold left.
+// A shorter wait does not show that a load is slow: the request came with little of its hold left.
 inline constexpr Duration kSlowLoadMin = std::chrono::seconds(2);
-// For each worker. Failures of further models count only towards its ejection.
+// Each worker tracks this many failing models. Further ones count only towards its ejection.
 inline constexpr std::size_t kFailingModelsMax = 256;
 
 // The hash of a key's tenant. 0 without keys, where a model's failures are those of its tenant.
 using TenantKey = std::uint64_t;
 
-// What a request asks for, and who asks.
+// Identifies a request's adapter, version and tenant by their hashes.
 struct ModelKey {
   std::uint64_t adapter = 0;  // both are 0 for the base model
   std::uint64_t version = 0;
@@ -48,6 +49,8 @@ struct Visit {
   SteadyTime began_at = {};
 };
 
+// A failed attempt is the worker's fault if another worker has answered the same request. Without
+// that proof, a bad request could get healthy workers ejected.
 enum class Verdict : std::uint8_t { kUnproven, kWorkersFault };
 
 // A retry after a failure avoids every worker whose last attempt failed, and is no trial.
@@ -74,26 +77,28 @@ struct Sickness {
   friend bool operator==(const Sickness&, const Sickness&) = default;
 };
 
+// Each attempt calls begin(), end(), and after some failures judge(). A verdict needs another
+// worker's answer, which may take minutes. A failing worker looks idle and would attract all
+// requests meanwhile, so after repeated failures it is avoided while its verdicts are pending.
 class FleetHealth {
  public:
   // Sets the health of the workers that have had trouble.
   void assess(ModelKey model, Caution caution, SteadyTime now, std::span<Candidate> workers) const;
   [[nodiscard]] std::optional<Sickness> sickness(WorkerId id, SteadyTime now) const;
 
-  // Whether some worker has faults or failures that await their verdicts, in all or for the
-  // version.
+  // Returns true if some worker has faults or pending verdicts, overall or for this version.
   [[nodiscard]] bool has_doubts(const placement::Version& version) const;
 
   // Sets visit.is_trial and visit.began_at.
   void begin(Visit& visit, SteadyTime now);
-  // `adapter` is the name to report. If needs_verdict(result), judge() must follow. Neither
-  // ejects a worker while `ejected_max` are ejected.
+  // Records an attempt's result. If needs_verdict(result), judge() must follow. Neither ejects a
+  // worker while `ejected_max` are ejected. `adapter` is the name that sickness() reports.
   void end(const Visit& visit, AttemptResult result, std::string_view adapter,
            std::size_t ejected_max, SteadyTime now);
   void judge(const Visit& visit, AttemptResult result, Verdict verdict, std::size_t ejected_max,
              SteadyTime now);
 
-  // A load for a request has ended well.
+  // Records that the worker has completed a load for a request.
   void note_load(WorkerId id, SteadyTime now) { last_of(id).loaded_at = now; }
 
   void set_suspect(WorkerId id, bool is_suspect, SteadyTime now);
@@ -104,8 +109,8 @@ class FleetHealth {
   void expire(std::size_t ejected_max, SteadyTime now);
 
  private:
-  // Whose requests have failed. Until a second tenant or a verdict confirms that the worker is at
-  // fault, the failures steer only that tenant's requests.
+  // Tracks whose requests have failed. Until a second tenant or a verdict confirms that the worker
+  // is at fault, the failures steer only that tenant's requests.
   struct Witnesses {
     void add(TenantKey tenant);
 
@@ -121,7 +126,7 @@ class FleetHealth {
     Witnesses witnesses = {};
   };
 
-  // Whether a series of events concerns more than one adapter, or the base model.
+  // Tracks whether a series of failures is wide: it concerns several adapters, or the base model.
   struct Spread {
     void add(ModelKey model);
 
@@ -145,9 +150,10 @@ class FleetHealth {
   };
 
   struct Trouble {
-    // To each breaker that the visit depends on.
+    // Applies the event to each breaker that the visit depends on.
     void apply(const Visit& visit, Breaker::Event event, SteadyTime now);
-    // Both return null for a model that is not tracked. A failure follows track().
+    // Both return the model's breaker, or null if it has none. Call track() only to record a
+    // failure: it adds the breaker if there is room.
     [[nodiscard]] Breaker* find(ModelKey model);
     [[nodiscard]] Breaker* track(ModelKey model, std::string_view adapter);
 
@@ -169,7 +175,7 @@ class FleetHealth {
   void on_interrupted(const Visit& visit, std::string_view adapter, std::size_t ejected_max,
                       SteadyTime now);
   [[nodiscard]] std::size_t ejected() const;
-  // The workers that `model` avoids.
+  // Counts the workers whose breaker for `model` is not closed.
   [[nodiscard]] std::size_t excluded(ModelKey model) const;
 
   std::vector<LastResults> last_;  // by WorkerId

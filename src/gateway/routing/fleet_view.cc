@@ -1,5 +1,3 @@
-// An agent's counts include this gateway's requests. Each update therefore yields the requests of
-// others, as its count minus ours at that moment, and the load is that plus our current count.
 #include "gateway/routing/fleet_view.h"
 
 #include <algorithm>
@@ -18,7 +16,7 @@ using placement::EngineProgress;
 
 // The first update may have been on its way before the agent saw the request.
 constexpr std::uint8_t kUpdatesUntilReported = 2;
-// After a background copy has failed: for its model, and for its worker.
+// After a background copy has failed, its model and its worker get no other for these times.
 constexpr Duration kModelCopyPause = std::chrono::seconds(2);
 constexpr Duration kWorkerCopyPause = std::chrono::seconds(10);
 constexpr std::size_t kContentBytesMax = 71;  // "sha256:" and its digits

@@ -21,12 +21,15 @@ namespace dynamod::gateway {
 // Far more than an engine holds; it bounds what one faulty agent can cost.
 inline constexpr std::size_t kCopiesPerWorkerMax = 20'000;
 
-// The movable requests of one worker.
+// Tracks the streams that wait for their first token on one worker, and so could still move.
 struct Backlog {
   std::vector<std::uint64_t> tickets = {};  // of those without a first token, ascending
   std::uint64_t first_tokens = 0;
 };
 
+// An agent's counts include this gateway's requests. Each update therefore yields the requests of
+// others, as its count minus ours at that moment, and the load is that plus our current count. The
+// view may be stale. That can cost a retry, but the agent checks the version of each request.
 class FleetView {
  public:
   // A worker is used only if its snapshot lists `capability`. It gets new copies only if it also
@@ -39,13 +42,14 @@ class FleetView {
 
   // The worker gets no request before its first snapshot.
   [[nodiscard]] WorkerId add_worker(std::string_view pod_uid);
-  // From now on it gets only the requests that no other worker is ready to answer.
+  // From now on the worker gets only the requests that no other is ready to answer.
   void set_terminating(WorkerId id);
-  // Its open routes must still be finished.
+  // The caller must still finish the worker's open routes.
   void remove_worker(WorkerId id);
 
-  // Error kBadRequest if the update does not follow the previous one, and kTooLarge beyond
-  // kCopiesPerWorkerMax. The worker is then disconnected.
+  // Applies a snapshot or a change from the agent's holdings stream. Fails with kBadRequest if it
+  // does not follow the previous update, and with kTooLarge beyond kCopiesPerWorkerMax. The worker
+  // is then disconnected.
   [[nodiscard]] Result<> apply(WorkerId id, const placement::HoldingsUpdate& update,
                                SteadyTime now = {});
   // The worker gets no request until its next snapshot.
@@ -59,13 +63,15 @@ class FleetView {
   // at once, so that a burst causes one load.
   [[nodiscard]] WorkerRoute open(WorkerRoute route, const Wanted& wanted, Duration work,
                                  SteadyTime now);
-  // A route without a request. If its result is not final, further background copies pause.
+  // Opens a route for a background load, for which no request waits. If it finishes with a failure,
+  // further background copies pause for the worker and for the model.
   [[nodiscard]] WorkerRoute open_copy(const Wanted& wanted, WorkerId id, SteadyTime now);
   void note_first_token(const WorkerRoute& route);
   // The worker has answered from the route's copy, perhaps before reporting it as loaded.
   void confirm(const WorkerRoute& route, SteadyTime now);
-  // After a result that is not final, a copy that the worker has not reported is taken not to
-  // exist. If needs_verdict(result), judge() must follow, unless the worker is removed first.
+  // Stops counting the route, and passes its result to FleetHealth. After a result that is not
+  // final, a copy that the worker has not reported is taken not to exist. If needs_verdict(result),
+  // judge() must follow, unless the worker is removed first.
   void finish(const WorkerRoute& route, AttemptResult result = AttemptResult::kInconclusive,
               SteadyTime now = {});
   void judge(const Visit& visit, AttemptResult result, Verdict verdict, SteadyTime now);
@@ -78,12 +84,12 @@ class FleetView {
     std::string digest = {};  // "" until one of them has reported it
   };
 
-  // The workers from which `loader` could copy the version's files: those that have loaded it, then
-  // those that began to load it before `loader` did.
+  // Returns the workers from which `loader` could copy the version's files: those that have loaded
+  // it, then those that began to load it before `loader` did.
   [[nodiscard]] Peers peers_for(const placement::Version& version,
                                 std::optional<WorkerId> loader) const;
-  // By WorkerId: whether it has loaded such a copy of the version.
   enum class Copies : std::uint8_t { kAny, kKept };
+  // Returns, for each WorkerId, whether the worker has loaded such a copy of the version.
   [[nodiscard]] std::vector<bool> loaded_on(const placement::Version& version,
                                             Copies copies = Copies::kAny) const;
 
@@ -92,27 +98,28 @@ class FleetView {
     const HeldVersion* held;
   };
 
-  // The loaded spare copies beside which their worker keeps another version of the model.
+  // Returns the loaded spare copies whose worker keeps another version of the same model.
   [[nodiscard]] std::vector<ReplacedCopy> replaced_copies() const;
 
-  // A worker that is starting, paused or terminating is not sick.
+  // Returns why the worker is unhealthy, or nothing. Starting, pausing and terminating do not
+  // count.
   [[nodiscard]] std::optional<Sickness> sickness(WorkerId id, SteadyTime now) const;
 
-  // Whether some worker has stopped being usable, or may be failing the version's requests.
+  // Returns true if some worker has stopped being usable, or may be failing the version's requests.
   [[nodiscard]] bool has_doubts(const placement::Version& version) const;
 
   [[nodiscard]] std::size_t usable_workers() const { return usable_workers_; }
 
-  // A restarted agent does not know whose the spare copies in its engine are, so it cannot report
-  // them. This is when it unloads them.
+  // Returns when a restarted agent will unload the spare copies in its engine. It does not know
+  // which models they belong to, so it cannot report them.
   [[nodiscard]] SteadyTime unreported_unloads_at() const { return unreported_unloads_at_; }
 
-  // Indexed by id.
+  // The result is indexed by WorkerId.
   [[nodiscard]] std::span<const WorkerLoad> loads() const { return loads_; }
 
   [[nodiscard]] const Backlog& backlog(WorkerId id) const { return workers_[id].backlog; }
 
-  // In both, disconnected workers count with their last report.
+  // These two lookups include the last report of disconnected workers.
   [[nodiscard]] auto versions_of(const std::string& uid) const {
     return entries_of(versions_, uid);
   }
@@ -129,8 +136,8 @@ class FleetView {
     std::string epoch = {};
     std::uint64_t sequence = 0;
     bool is_ready = false;
-    bool is_draining = false;     // says the agent
-    bool is_terminating = false;  // says the pod
+    bool is_draining = false;     // The agent reports this.
+    bool is_terminating = false;  // The pod shows this.
     bool is_capable = false;
     lora::Enforcement enforces = lora::Enforcement::kNone;
     bool offers_files = false;

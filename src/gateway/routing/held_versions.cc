@@ -1,4 +1,3 @@
-// A canary's copy, and an outdated one, answer only for a version that names its content.
 #include "gateway/routing/held_versions.h"
 
 #include <algorithm>

@@ -15,6 +15,8 @@
 
 namespace dynamod::gateway {
 
+// One worker's copy of a version. A kept copy is one that the operator wants there. Any other is a
+// spare, which the agent may evict.
 struct HeldCopy {
   WorkerId worker = 0;
   placement::CopyState state = placement::CopyState::kGone;  // kGone: only `own` keeps it here
@@ -40,10 +42,10 @@ struct HeldVersion {
   SteadyTime copies_from = SteadyTime::min();  // it gets no background copy before this time
 };
 
-// The worker has a copy.
+// Returns the digest of the worker's copy, which must exist.
 [[nodiscard]] Text content_on(const HeldVersion& held, WorkerId worker);
 
-// By the model's UID.
+// The key is the model's UID.
 using HeldVersions = std::unordered_multimap<std::string, HeldVersion>;
 
 // The entries of a multimap that have this key.
@@ -55,8 +57,9 @@ template <class Map>
 
 enum class Holders : std::uint8_t { kAny, kLoadedOnly };
 
-// Gives each worker that holds `wanted` its presence, its requests and `held`. The candidates
-// already have their loads, and say which disks have the files. It also updates `is_outdated`.
+// Sets the presence, the requests and `held` of each candidate that holds `wanted`, and updates
+// `is_outdated`. A canary's copy or an outdated one counts only if `wanted` pins its content. The
+// candidates must already have their loads, and say which disks have the files.
 void find_holders(HeldVersions& versions, const placement::Version& wanted, Holders holders,
                   std::span<Candidate> workers);
 

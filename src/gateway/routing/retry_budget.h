@@ -34,7 +34,7 @@ class RetryBudget {
     if (own.has_retry(now)) own.spend(now);
   }
 
-  // Call now and then.
+  // Frees the buckets that are full again. Call it periodically.
   void forget_idle_tenants(SteadyTime now) {
     std::erase_if(tenants_, [now](const auto& own) { return own.second.full_at <= now; });
   }

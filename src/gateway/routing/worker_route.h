@@ -1,4 +1,4 @@
-// What a request asks of a fleet, and the route that it gets.
+// The arguments and the result of Balancer::route().
 #pragma once
 
 #include <cstdint>
@@ -17,6 +17,7 @@ namespace dynamod::gateway {
 inline const placement::Version kBaseVersion;
 inline const placement::Prompt kNoPrompt;
 
+// Describes the request to route. It does not own the version, the name or the prompt.
 struct Wanted {
   [[nodiscard]] static Wanted base_model() {
     return {kBaseVersion, "", {.copies_max = 0, .needs_batch_slot = false}};
@@ -27,16 +28,20 @@ struct Wanted {
   const placement::Version& version;
   std::string_view name;
   Demand demand = {};
-  Holders holders = Holders::kAny;                     // kLoadedOnly adds no copy
-  lora::Enforcement needs = lora::Enforcement::kNone;  // of a worker that may answer
+  Holders holders = Holders::kAny;  // kLoadedOnly adds no copy
+  // Only a worker that supports this level may answer.
+  lora::Enforcement needs = lora::Enforcement::kNone;
   const placement::Prompt* prompt = &kNoPrompt;
-  bool is_movable = false;  // its first bytes are its first token, so until then nothing is lost
+  // The answer begins with its first token, so until then the request can move without losing
+  // output.
+  bool is_movable = false;
   TenantKey tenant = 0;
 };
 
 struct Constraints {
   std::vector<WorkerId> excluded = {};
-  std::optional<WorkerId> only = std::nullopt;  // whatever its standing
+  // No other worker is chosen, and this one's health is ignored.
+  std::optional<WorkerId> only = std::nullopt;
   Preferences preferences = {};
   SteadyTime now = {};
 };
@@ -55,7 +60,7 @@ struct WorkerRoute {
   std::uint64_t ticket = 0;  // orders the movable requests of a worker; 0 for others
   bool is_backlog = false;   // Balancer::reconsider() may move it
   std::uint64_t first_tokens_seen = 0;
-  std::uint32_t progress_seen = 0;  // by how many calls of reconsider()
+  std::uint32_t progress_seen = 0;  // So many calls of reconsider() saw the worker start a request.
 };
 
 }  // namespace dynamod::gateway

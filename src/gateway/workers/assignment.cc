@@ -1,4 +1,3 @@
-// Each report takes the lock of the base model.
 #include "gateway/workers/assignment.h"
 
 #include <utility>

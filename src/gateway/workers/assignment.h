@@ -1,4 +1,5 @@
-// A worker, and one attempt on it. Through this every result reaches the worker's fleet.
+// The handles that a request holds outside the base model's lock: a Worker, and the Assignment
+// through which an attempt reports its result to the fleet.
 #pragma once
 
 #include <atomic>
@@ -23,7 +24,8 @@ struct Worker {
   std::atomic<bool> can_publish = false;      // see placement::kCanPublish
   std::atomic<bool> refuses_token = false;    // its agent does, so it gets no requests
   std::atomic<bool> sheds_load = false;       // see placement::kCanShedLoad
-  // Otherwise its requests pass this queue, unless they go through Dynamo's frontend.
+  // Unless the agent sheds load, its requests pass this queue. Those through Dynamo's frontend do
+  // not.
   std::shared_ptr<GatewayQueue> queue = std::make_shared<GatewayQueue>(GatewayQueue::Peer::kWorker);
   // What the agent of a Dynamo worker has last reported.
   std::atomic<bool> has_versioned_names = false;
@@ -34,8 +36,9 @@ struct Worker {
 
 using WorkerPtr = std::shared_ptr<const Worker>;
 
-// It counts as in flight until finish(). The destructor finishes it, and gives a failure that has
-// no verdict the verdict kUnproven.
+// One attempt on one worker, which counts towards that worker's load until finish(). The destructor
+// finishes it, and judges an open failure as kUnproven, so a cancelled request leaks no count.
+// Reports take the base model's lock, so an assignment must not be destroyed under that lock.
 class Assignment {
  public:
   Assignment(Assignment&& other) noexcept = default;
@@ -47,21 +50,22 @@ class Assignment {
 
   [[nodiscard]] bool is_loading() const { return route_.is_loading; }
 
-  // Unlike is_loading(), confirm() does not change it.
+  // Returns true if the attempt began without a loaded copy, even after confirm().
   [[nodiscard]] bool needed_load() const { return route_.visit.needs_load; }
 
   [[nodiscard]] AttemptResult result() const { return result_; }
 
-  // Whether BaseWorkers::reconsider() may move it.
+  // Returns true if BaseWorkers::reconsider() may move the request.
   [[nodiscard]] bool is_backlog() const { return route_.is_backlog; }
 
-  // These three before finish().
+  // Call set_result(), confirm() and note_first_token() only before finish().
   void set_result(AttemptResult result) { result_ = result; }
 
   void confirm();  // the worker has the copy
   void note_first_token();
 
-  // Both do nothing the second time.
+  // finish() reports the result. judge() also says whether a failure was the worker's fault. Both
+  // do nothing the second time.
   void finish();
   void judge(Verdict verdict);
 

@@ -1,4 +1,3 @@
-// An Assignment takes the lock when it is destroyed, so none is destroyed while the lock is held.
 #include "gateway/workers/base_workers.h"
 
 #include <algorithm>

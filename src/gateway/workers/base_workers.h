@@ -1,5 +1,5 @@
-// A base model and its workers, shared by a gateway's threads under the base's own lock. No call
-// waits or does I/O while it holds the lock.
+// A base model and its workers. It puts their FleetView, Balancer and RetryBudget under one lock,
+// so that all of a gateway's threads can use them. No call waits or does I/O under the lock.
 #pragma once
 
 #include <atomic>
@@ -24,6 +24,7 @@ namespace dynamod::gateway {
 // What an attempt means for the retry budget.
 enum class Charge : std::uint8_t { kNewRequest, kFree, kRetry };
 
+// Describes which workers may take a request's next attempt.
 struct WorkerQuery {
   std::span<const WorkerPtr> tried = {};
   std::string_view response_tag = {};  // while a worker has this tag, no other is chosen
@@ -36,7 +37,7 @@ struct WorkerQuery {
   TenantKey tenant = 0;
 };
 
-// Whose retries a request uses. Without keys, its model is its tenant.
+// Returns whose retry budget a request uses. Without API keys, each model counts as a tenant.
 [[nodiscard]] TenantKey retry_owner(const Model* model, TenantKey tenant);
 
 // `model` is null for the base model.
@@ -47,11 +48,14 @@ struct Assignments {
   std::optional<Assignment> background_copy = std::nullopt;  // the request does not wait for it
 };
 
+// Says why a request cannot be sent now.
+// kWorkers: no worker is eligible.
+// kRetries: the retry budget is spent.
 // kStranded: the worker with the query's response_tag cannot get the adapter, which others serve.
 // kTurn: the request has entered a GatewayQueue, and must wait there.
 enum class Shortage : std::uint8_t { kWorkers, kRetries, kStranded, kTurn };
 
-// As in protocol/placement/peers.h.
+// Tells an agent where it can copy an adapter's files from; see protocol/placement/peers.h.
 struct LoadHints {
   std::vector<std::string> peers;
   std::string known_digest;
@@ -67,7 +71,7 @@ struct BaseDemand {
   std::atomic<std::uint64_t> requests = 0;  // that have begun
   std::atomic<std::uint64_t> in_flight = 0;
   std::atomic<std::uint64_t> held = 0;  // of those, the ones that wait in the gateway
-  // When one last waited while there was no usable worker.
+  // The last time that a request waited while there was no usable worker.
   std::atomic<SteadyTime> lacked_workers_at = SteadyTime::min();
 };
 
@@ -90,7 +94,7 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
   [[nodiscard]] std::size_t size() const { return size_; }
 
   [[nodiscard]] std::size_t usable() const;
-  // Null if no worker has it.
+  // Returns the worker with this Worker::response_tag, or null.
   [[nodiscard]] WorkerPtr find_response_tag(std::string_view tag) const;
 
   [[nodiscard]] BaseDemand& demand() { return demand_; }
@@ -101,12 +105,13 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
 
   [[nodiscard]] std::uint32_t max_model_len() const { return max_model_len_; }
 
-  // What the engines drop from a prompt.
+  // Returns which parts of a prompt the engines ignore on `route`.
   [[nodiscard]] engines::Omissions omissions(const inference::Route& route) const {
     return decode_.engines.omissions(route);
   }
 
-  // If some worker is usable, and none would isolate tenants on `route`: one of their engines.
+  // If some worker is usable but none would isolate tenants on `route`, returns one of their
+  // engines.
   [[nodiscard]] std::optional<engines::ServingEngine> isolation_obstacle(
       const inference::Route& route) const;
 
@@ -127,7 +132,7 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
     bool keeps = false;         // the operator has loaded the version there
   };
 
-  // The workers that can take published versions. `version` may be null.
+  // Returns the workers that can take published versions. `version` may be null.
   [[nodiscard]] std::vector<Keeper> keepers(const placement::Version* version) const;
 
   struct ReplacedCopy {
@@ -136,28 +141,29 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
     placement::Version version;
   };
 
-  // As in FleetView, on the workers with versioned names.
+  // Returns FleetView::replaced_copies() for the workers that have versioned names.
   [[nodiscard]] std::vector<ReplacedCopy> replaced_copies() const;
 
   // When a request last failed at Dynamo's frontend, and was answered once it was pinned.
   [[nodiscard]] std::atomic<SteadyTime>& pin_helped_at() { return pin_helped_at_; }
 
-  // Requests pass it only in front of Dynamo.
+  // Returns the base model's fair queue, which is used only in front of Dynamo's frontend.
   [[nodiscard]] const std::shared_ptr<GatewayQueue>& queue() const { return queue_; }
 
   // Expires old failures, and appends every worker.
   void review(SteadyTime now, std::vector<WorkerHealth>& all);
 
-  // `model` is null for the base model. `clock` outlives the assignments. The request always gets
-  // one.
+  // Chooses a worker and counts the request there in one step, so concurrent requests see each
+  // other. On success, `request` is always set. `model` is null for the base model, and `clock`
+  // must outlive the assignments.
   [[nodiscard]] std::expected<Assignments, Shortage> assign(const Model* model,
                                                             const WorkerQuery& query,
                                                             const Clock& clock);
-  // As Balancer::reconsider(). If the request gets another assignment, it should move there.
+  // Calls Balancer::reconsider(). If the result has a `request`, the caller should move there.
   [[nodiscard]] Assignments reconsider(Assignment& waiting, const Model* model,
                                        const WorkerQuery& query);
   [[nodiscard]] LoadHints hints_for(const Model& model, const Worker& loader) const;
-  // The digest of the version's files, or "" until a worker has reported it.
+  // Returns the digest of the version's files, or "" until a worker has reported it.
   [[nodiscard]] std::string known_digest(const Model& model) const;
 
  private:

@@ -1,5 +1,5 @@
-// Whether the thread that reads the agents' streams has been running. While it is stalled or
-// throttled, an agent's silence says nothing about the agent. Safe to use from any thread.
+// Detects stalls of the thread that reads the agents' streams. While it is stalled or throttled, an
+// agent's silence says nothing about the agent. Any thread may use it.
 #pragma once
 
 #include <atomic>
@@ -17,6 +17,7 @@ class StallGuard {
     beaten_at_ = now;
   }
 
+  // Returns true if the thread has run steadily for long enough to blame silence on an agent.
   [[nodiscard]] bool has_listened(SteadyTime now) const {
     return !is_overdue(now) && now >= deaf_until_.load();
   }

@@ -1,4 +1,3 @@
-// A Body that passes each piece through the rewriter and the framer, where they are needed.
 #include "agent/carrier/answer.h"
 
 #include <memory>
@@ -32,6 +31,7 @@ std::string json_escaped(std::string_view text) {
   return quoted.substr(1, quoted.size() - 2);
 }
 
+// Passes each piece through the rewriter and the framer, where they are needed.
 class RelayedBody final : public http::PouringBody {
  public:
   RelayedBody(Clock& clock, http::Response& answer, Lease lease, AnswerOptions options)
@@ -124,6 +124,7 @@ class RelayedBody final : public http::PouringBody {
     return flow;
   }
 
+  // A caller that stops reading loses its ticket, so that slow readers cannot fill the window.
   void begin_reader_wait() {
     if (!options_.ticket || options_.keep_lease) return;
     reader_wait_.begin([this] {

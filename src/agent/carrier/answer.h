@@ -1,5 +1,5 @@
-// Turns the engine's answer into the caller's: the client's name goes back in, and the lease lasts
-// as long as the body.
+// Relays the engine's answer to the caller. It restores the model name that the client used,
+// charges the output to the fair queue, and holds the lease for as long as the body lasts.
 #pragma once
 
 #include <functional>
@@ -27,13 +27,14 @@ struct AnswerOptions {
   // If set, it gets the lease when the answer is over, with the engine's ID of the response in it.
   std::function<void(std::string response_id, Lease lease)> keep_lease = {};
   std::unique_ptr<WorkTracker::Prefill> prefill = nullptr;  // it ends with the first bytes
-  std::shared_ptr<Admission::Ticket> ticket = nullptr;      // it lasts as long as the lease
-  http::Reservation memory = {};                            // for the open request
+  // The ticket ends with the lease, or earlier if the caller stops reading.
+  std::shared_ptr<Admission::Ticket> ticket = nullptr;
+  http::Reservation memory = {};                        // for the open request
   std::shared_ptr<telemetry::OpenSpan> span = nullptr;  // the agent's; it lasts as long as the body
 };
 
-// Adds the digest and load headers. A short answer that needs rewriting is read whole first, and
-// the error is that of reading it. `clock` outlives the body.
+// Returns the caller's response, with the digest and load headers added. A short answer that needs
+// rewriting is read whole first, and only that read can fail. `clock` must outlive the body.
 [[nodiscard]] Async<http::Response> relay_answer(Clock* clock, http::Response answer, Lease lease,
                                                  AnswerOptions options);
 

@@ -1,4 +1,3 @@
-// The path of a carried request: read, check, lease, queue, send and relay.
 #include "agent/carrier/carrier.h"
 
 #include <algorithm>
@@ -33,14 +32,14 @@ using inference::ApiError;
 
 // Long enough to end a stalled upload and take its memory. After that another worker is better.
 constexpr Duration kBodyMemoryWaitLimit = std::chrono::seconds(2);
-// A stalled engine frees no place, so a queued request looks for that by itself.
+// A stalled engine ends no request and so wakes no queued one. Each checks for a stall this often.
 constexpr Duration kQueuedRecheckInterval = std::chrono::seconds(1);
 
 bool is_from_gateway(const http::Headers& headers) {
   return headers.find(placement::kModelHeader) || headers.find(placement::kUidHeader);
 }
 
-// The headers decide which weights are leased, and the body which ones answer.
+// The headers decide which weights are leased, and the body which ones answer, so they must agree.
 std::expected<CarriedRequest, ApiError> read_wanted(
     const http::Headers& headers, const std::optional<inference::BodyField>& field) {
   if (!is_from_gateway(headers)) return CarriedRequest{.model = field ? field->name : ""};
@@ -111,8 +110,9 @@ Async<http::Response> note_move(Admission* admission, std::string move_id) {
   co_return http::text_response(200, "");
 }
 
-// As a request that has just been admitted finds it. One that was `queued` has waited for others.
-// Without a queue, requests are not counted.
+// Returns whether a request that has just been admitted has the engine to itself. One that was
+// `queued` has waited for others. Without a queue, requests are not counted, so it counts as
+// shared.
 placement::EngineUse engine_use(const Admission* admission, Duration queued) {
   using enum placement::EngineUse;
   const bool is_alone = admission != nullptr && admission->running() <= 1;
@@ -337,8 +337,9 @@ Task<http::Response> Carrier::forward(Call* call) {
   }
 }
 
-// A request whose copy is preempted waits for the next load as it would have waited in the queue:
-// within the answer's limit, not the hold.
+// Gets a lease, and then a turn in the queue. A queued request's copy may be preempted by another
+// load, and then both steps repeat. The request waits for the reload as it would have waited in the
+// queue: within the answer's limit, not the hold.
 Task<std::expected<Carrier::Turn, http::Response>> Carrier::take_turn(Call* call) {
   using State = Admission::Ticket::State;
   const Clock& clock = services_.clock;
@@ -534,7 +535,7 @@ Task<> Carrier::note_break(const Call& call, EngineFailure failure) {
   co_await poll_after_death();
 }
 
-// So that gateways learn of it now, and not at the next regular poll.
+// Polls the engine at once, so that gateways learn of its death before the next regular poll.
 Task<> Carrier::poll_after_death() {
   (void)co_await with_timeout(services_.clock, kRecheckAfterDeathLimit, "poll",
                               poll_through(services_.leases));

@@ -1,5 +1,5 @@
-// Carries inference requests to the engine: gets a lease for the model, waits for its turn, sends
-// the request under the engine's name for it, and returns the answer under the client's.
+// The agent's proxy for inference requests. The path of a request continues here from the gateway
+// (gateway/attempts/agent_dispatcher.h), and ends at the engine.
 #pragma once
 
 #include <cstdint>
@@ -25,10 +25,10 @@ inline constexpr std::string_view kEngineHealthPath = "/engine/health";
 // The longest wait for an answer's head, which comes last if it is not streamed, and the right
 // silence_limit for the transport. A gateway applies its own limit first.
 inline constexpr Duration kEngineAnswerLimit = inference::kAnswerLimitMax;
-// For a direct caller. It is well above the SDKs' own ten minutes.
+// The same limit for a caller that is not a gateway. It is well above the SDKs' own ten minutes.
 inline constexpr Duration kDirectAnswerLimit = std::chrono::minutes(30);
 
-// A body that is larger than its share is admitted alone.
+// Gives request bodies a quarter of the process's memory. A larger body is admitted alone.
 [[nodiscard]] inline http::MemoryLimits carrier_limits(const http::ProcessLimits& process) {
   return http::memory_limits(process, process.memory_bytes / 4);
 }
@@ -48,14 +48,25 @@ struct CarrierOptions {
   http::MemoryLimits limits = carrier_limits({http::kAgentMemoryBytes});
 };
 
+// Takes each request through these steps:
+// 1. It reads the body within a memory budget, and checks that `model` agrees with the headers.
+// 2. It leases a copy of the wanted version (demand/leases.h), which may wait for a load.
+// 3. It waits for the request's turn in the fair queue (queue/admission.h).
+// 4. It sends the request under the engine's name for the copy (rules.h).
+// 5. It relays the answer under the client's name (answer.h).
+// If this worker cannot serve the request, the response is a placement::Refusal, from which a
+// gateway decides whether to try another. The carrier itself retries once at most, and only a
+// request that the engine has not run.
+//
 // The lease is held until the answer's body has ended or is destroyed. Cancelling handle(), or
 // destroying the body, closes the request to the engine.
 class Carrier final : public http::Handler {
  public:
-  // All of them, and the carrier, outlive its calls and their bodies.
+  // The services and the carrier must outlive its calls and their response bodies.
   struct Services : Context {
     LeaseSource& leases;
-    http::Transport& engine;         // must not add keys or buffer bodies, as KeyedTransport does
+    // It must not add keys or buffer bodies, so it cannot be a KeyedTransport.
+    http::Transport& engine;
     http::Handler& next;             // for all other paths; must serve GET /v1/loras
     Admission* admission = nullptr;  // without it, no request waits for its turn
     engine::MetricsReader* engine_metrics = nullptr;  // null for the mock engine
@@ -80,7 +91,8 @@ class Carrier final : public http::Handler {
   void end_load_wait(const Call& call, const LeaseResult& lease) const;
   [[nodiscard]] std::shared_ptr<Admission::Ticket> enter_queue(const Call& call, const Lease& lease,
                                                                const AnswerOptions& options) const;
-  // Returns nothing if the ticket is admitted or the lease preempted. All three outlive the call.
+  // Returns the error response that ends the wait, or nothing if the ticket is admitted or the
+  // lease preempted. The arguments must outlive the call.
   Task<std::optional<http::Response>> wait_for_turn(Call* call, const Lease* lease,
                                                     Admission::Ticket* ticket);
   Task<LeaseResult> acquire_for_direct_call(CarriedRequest wanted);

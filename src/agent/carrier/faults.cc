@@ -1,4 +1,3 @@
-// The kinds of errors are those of http::Transport.
 #include "agent/carrier/faults.h"
 
 #include <algorithm>

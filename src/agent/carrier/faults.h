@@ -1,5 +1,5 @@
-// What a failed request to the engine means, and how the gateway is told. The gateway limits how
-// many engines one request can end, so it must know whether the engine had the request.
+// Classifies a failed call to the engine, and reports it to the gateway. The gateway limits how
+// many engines one request can crash, so it must know whether the engine had the request.
 #pragma once
 
 #include <cstdint>
@@ -17,15 +17,16 @@ enum class EngineFailure : std::uint8_t {
   kTooSlow,  // the answer's limit has passed; another worker would take as long
 };
 
-// `error` is from the transport or from check_error(). `time_left` is of the answer's limit.
+// `error` comes from the transport or check_error(). `time_left` is the rest of the answer's limit.
 [[nodiscard]] EngineFailure classify_failure(const Error& error, Duration time_left);
 
-// 504 for kTooSlow. Otherwise the refusal `elsewhere`, with placement::kFaultHeader unless kNotRun.
+// Returns a 504 for kTooSlow, and otherwise the refusal `elsewhere`. That has
+// placement::kFaultHeader unless the failure is kNotRun.
 [[nodiscard]] http::Response failure_response(inference::Api api, EngineFailure failure,
                                               const Error& error);
 
-// For an answer with a status of 400 or more. Returns it without `key` if it is about the request,
-// and an Error if it is about this worker.
+// Examines an answer with a status of 400 or more. Fails if the engine rejects the agent's `key` or
+// has lost `adapter`, which is no fault of the request. Otherwise returns it with the key masked.
 [[nodiscard]] Async<http::Response> check_error(http::Response answer, std::string adapter,
                                                 std::string key);
 

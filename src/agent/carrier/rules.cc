@@ -1,4 +1,3 @@
-// What is said here about the engines was read in vLLM 0.31 and 0.32, and SGLang 0.5.23 and 1.0.1.
 #include "agent/carrier/rules.h"
 
 #include <algorithm>

@@ -1,5 +1,5 @@
-// The carrier's decisions: how each engine selects an adapter, which headers pass, and how a
-// refusal reads.
+// The carrier's pure decisions: how each engine selects an adapter, which headers pass, and how a
+// refusal is written. They follow the sources of vLLM 0.31 and 0.32, and SGLang 0.5.23 and 1.0.1.
 #pragma once
 
 #include <string>
@@ -14,14 +14,14 @@
 
 namespace dynamod::agent {
 
-// False where the engine ignores the adapter and answers with the base model's weights.
+// Returns false if the engine would ignore the adapter on `route`, and answer with the base model.
 [[nodiscard]] bool applies_adapters(engines::EngineKind kind, const inference::Route& route);
 
-// The value of `model` that selects the adapter that the engine holds as `engine_name`.
+// Returns the value of `model` that selects the adapter that the engine holds as `engine_name`.
 [[nodiscard]] std::string model_for_engine(engines::EngineKind kind, std::string_view engine_name);
 
-// The change to a body that makes the engine use `engine_model`. `adapter` is the engine's name for
-// the adapter, or "" for the base model.
+// Returns the edit of a body that makes the engine use `engine_model`. `adapter` is the engine's
+// name for the adapter, or "" for the base model.
 [[nodiscard]] http::Splice select_weights(const inference::Route& route,
                                           const inference::RequestFacts& facts,
                                           std::string_view engine_model, std::string_view adapter);
@@ -30,21 +30,22 @@ namespace dynamod::agent {
 // `facts.user`, `facts.prompt` and `facts.session`, which point into `body`.
 void untag_previous_response(inference::RequestFacts& facts, std::string& body);
 
-// The path without a response's tag. Engines read a query only on routes without a body.
+// Returns the request's target without the worker's tag in a response ID. The query is kept only on
+// routes without a body, because engines read it nowhere else.
 [[nodiscard]] std::string target_for_engine(const inference::Route& route,
                                             const http::Request& request);
 
-// Whether an error answer says that the engine does not hold `engine_name`.
+// Returns true if an error answer says that the engine does not hold `engine_name`.
 [[nodiscard]] bool reports_unknown_adapter(std::string_view engine_name, int status,
                                            std::string_view body);
 
-// Those that engines read, and those that placement::kForwardHeader names, except for the ones that
-// select weights or change how a body is read.
+// Returns the request headers that engines read, and those that placement::kForwardHeader names.
+// Headers that select weights or change how a body is read never pass.
 [[nodiscard]] http::Headers headers_for_engine(const http::Headers& headers);
-// Without those of the connection, and without the engine's own x-dynamod-*.
+// Returns the engine's response headers without those of the connection and without x-dynamod-*.
 [[nodiscard]] http::Headers headers_for_caller(const http::Headers& headers);
 
-// An error in the shape of `api`, with the refusal's headers.
+// Returns an error response in the format of `api`, with the refusal's headers.
 [[nodiscard]] http::Response refusal_response(inference::Api api,
                                               const placement::Refusal& refusal);
 

@@ -1,4 +1,3 @@
-// A wait is reported once it has lasted a moment, and after that every change.
 #include "agent/carrier/stage_reporter.h"
 
 #include <chrono>

@@ -1,5 +1,6 @@
-// Tells a gateway where its request is; see protocol/placement/stage.h. A request that reaches the
-// engine without waiting costs no report.
+// Tells a gateway whether its request is held, queued or at the engine; see
+// protocol/placement/stage.h. A wait is reported once it has lasted a moment, and after that every
+// change is. A request with a short body that does not wait causes no report.
 #pragma once
 
 #include <cstdint>

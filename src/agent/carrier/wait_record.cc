@@ -1,4 +1,3 @@
-// A request that does not wait gets no header, and only the agent's own span.
 #include "agent/carrier/wait_record.h"
 
 #include <algorithm>

@@ -1,5 +1,5 @@
-// What a carried request has waited for: for its gateway's record, and as spans below the agent's
-// own.
+// Measures how long a request waits in the agent for a download, a load and its turn. The times go
+// to the gateway in a response header, and into the trace as children of the agent's span.
 #pragma once
 
 #include <memory>
@@ -22,28 +22,28 @@ class WaitRecord {
   ~WaitRecord() { end(); }
 
   void begin(telemetry::Wait wait);
-  // The part of the current wait before `time` was for a download.
+  // Attributes the part of the current wait before `time` to a download.
   void note_download(SteadyTime time);
   void end();
 
-  // The whole of the current wait has been for `wait`.
+  // Attributes the whole of the current wait to `wait`.
   void relabel(telemetry::Wait wait) { wait_ = wait; }
 
-  // It had no need to wait.
+  // Discards the current wait, for a request that did not have to wait after all.
   void cancel() { wait_.reset(); }
 
   // Makes the agent's span the parent of the engine's.
   void pass_on(http::Headers& to_engine) const;
   void note_answer(http::Response& response);
 
-  // Null unless the request is sampled. The span ends with its last holder.
+  // Returns null unless the request is sampled. The span ends with its last owner.
   [[nodiscard]] const std::shared_ptr<telemetry::OpenSpan>& span() const { return span_; }
 
  private:
   void add(telemetry::Wait wait, SteadyTime end);
 
   const Clock& clock_;
-  bool has_gateway_;  // one that reads the header
+  bool has_gateway_;  // The caller is a gateway that reads the header.
   std::shared_ptr<telemetry::OpenSpan> span_;
   std::optional<telemetry::Wait> wait_;
   SteadyTime since_ = {};

@@ -1,4 +1,3 @@
-// A request that need not wait sets no timer and does not suspend.
 #include "agent/queue/admission.h"
 
 #include <algorithm>
@@ -173,6 +172,7 @@ bool Admission::is_busy() const {
   return queue_.waiting() > 0 || queue_.running() >= kSampledRequestsMin;
 }
 
+// Time alone can starve an adapter or end an overload, so a queue needs a periodic review.
 Async<> Admission::review_while_waiting() {
   do {
     co_await clock_.sleep_for(kQueueReviewInterval);
@@ -208,7 +208,7 @@ Async<> Admission::sample_while_busy() {
   co_return Result<>();
 }
 
-// Returns the least time until the next one.
+// Updates the window from the engine's gauges, and returns the least time until the next sample.
 Task<Duration> Admission::sample() {
   using engine::ReadPriority;
   const std::size_t in_flight = queue_.running();  // a slow page shows this moment

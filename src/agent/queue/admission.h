@@ -1,5 +1,7 @@
-// Holds requests before the engine. It connects the FairQueue and the AdmissionWindow to the clock
-// and to the engine's gauges, which it reads only while the engine is busy.
+// The agent's queue in front of the engine. Requests wait here rather than inside the engine, so
+// that tenants can be served fairly. AdmissionWindow decides how many the engine gets at a time,
+// and FairQueue which goes next. This class connects both to the clock and to the engine's gauges,
+// which it reads only while the engine is busy.
 #pragma once
 
 #include <cstddef>
@@ -44,21 +46,23 @@ class Admission {
       std::string move_id = {};  // the value of placement::kMoveHeader, or ""
     };
 
+    // Enters the queue. The request may be admitted or refused at once, so check state() first.
     Ticket(Admission& admission, const FairQueue::Request& request, Details details);
     Ticket(const Ticket&) = delete;
     Ticket& operator=(const Ticket&) = delete;
     ~Ticket();
 
-    // kRefused: its tenant is overloaded, or the queue is full and its tenant has the most in it.
+    // A request is refused if its tenant is overloaded, or has the most requests in a full queue.
     [[nodiscard]] State state() const { return state_; }
 
     // If it was refused for overload, returns how long its tenant's clients wait.
     [[nodiscard]] std::optional<Duration> overload() const { return overload_; }
 
-    // Until it no longer waits, or for `limit`, or within 100 ms after `is_leaving` becomes true.
+    // Returns when the request is admitted or refused, after `limit`, or within 100 ms after
+    // `is_leaving` becomes true.
     Task<> wait(Duration limit, std::function<bool()> is_leaving = {});
 
-    // A piece of the answer has arrived. `usage` is what the answer has shown so far.
+    // Charges the tenant for a piece of the answer. `usage` is the answer's total so far.
     void note_output(const inference::Usage& usage);
 
     void end_as(placement::Ending::Kind kind) { ending_.kind = kind; }
@@ -70,12 +74,12 @@ class Admission {
 
     Admission& admission_;
     SteadyTime arrived_;
-    FairQueue::Handle entry_;  // not with kRefused
+    FairQueue::Handle entry_;  // It is invalid once the request is refused.
     State state_ = State::kWaiting;
     std::optional<Duration> overload_;
     placement::Ending ending_{placement::Ending::Kind::kClientLeft};
     Details details_;
-    std::optional<CountGuard<std::size_t>> stream_;  // both once it is admitted
+    std::optional<CountGuard<std::size_t>> stream_;  // These two count an admitted stream.
     std::optional<CountGuard<std::size_t>> silent_stream_;
     double charged_ = 0;  // by note_output()
     std::function<bool()> must_leave_;
@@ -91,11 +95,12 @@ class Admission {
 
   [[nodiscard]] std::size_t running() const { return queue_.running(); }
 
-  // The queued requests that no cap holds back, if the engine has room for more than it runs.
+  // Returns how many queued requests lack only a batch slot. That is 0 while the window is full.
   [[nodiscard]] std::size_t without_batch_slot() const;
 
-  // The request with this Details::move_id is about to go to another worker. An unknown ID is
-  // ignored: that request is not queued yet, or has ended.
+  // Notes that the request with this Details::move_id is moving to another worker, so that its end
+  // is not taken for a client giving up. An unknown ID is ignored: that request is not queued yet,
+  // or has ended.
   void note_move(std::string_view move_id);
 
  private:

@@ -1,4 +1,3 @@
-// A request that need not wait sets no timer and does not suspend.
 #include "gateway/queue/gateway_queue.h"
 
 #include <algorithm>

@@ -31,6 +31,7 @@ class GatewayQueue {
   // With kUnderOverload, the window applies only while the clients keep giving up.
   enum class Holding : std::uint8_t { kAlways, kUnderOverload };
 
+  // Limits how many requests are upstream at a time. The others wait in the order of FairQueue.
   struct Window {
     std::size_t size = SIZE_MAX;  // for a frontend, that of all gateways together
     Holding holding = Holding::kUnderOverload;
@@ -42,7 +43,8 @@ class GatewayQueue {
   // A request's place in the queue, and then in the window. Only its own thread may use it.
   class Ticket {
    public:
-    // `context` outlives it. If `window` is given, it replaces the queue's.
+    // Enters the queue, where the request may be admitted or refused at once. `context` must
+    // outlive the ticket. If `window` is given, it replaces the queue's.
     Ticket(const Context& context, std::shared_ptr<GatewayQueue> queue,
            placement::FairQueue::Request request, std::optional<Window> window);
     Ticket(const Ticket&) = delete;
@@ -54,10 +56,10 @@ class GatewayQueue {
     [[nodiscard]] std::optional<Duration> overload() const { return overload_; }
 
     [[nodiscard]] bool has_turn() const;
-    // Returns false after `limit`, for overload, or if the queue is full and its tenant has the
-    // most requests.
+    // Returns true once the request may be sent. Returns false after `limit`, or if it is refused
+    // because its tenant is overloaded or has the most requests in a full queue.
     [[nodiscard]] Task<bool> wait(Duration limit);
-    // The answer has begun.
+    // Notes that the answer has begun, so that kSilenceLimitMin no longer applies to the request.
     void note_output();
     // Gives up its place, and charges its tenant for the output. Only the first call counts.
     void end(placement::Ending ending);
@@ -87,9 +89,9 @@ class GatewayQueue {
   explicit GatewayQueue(Peer peer) : peer_(peer) {}
 
   void set_window(Window window, SteadyTime now);
-  // The requests of the other gateways, from which this one's share of the window follows.
+  // Sets the request counts of the other gateways, which determine this one's share of the window.
   void set_other_demands(std::vector<std::uint32_t> others, SteadyTime now);
-  // As FairQueue::note_progress().
+  // Calls FairQueue::note_progress() under the lock.
   void note_progress(bool has_moved, SteadyTime now);
   // Call several times a second. The engines' `batch_slots` are shared out only while a tenant is
   // overloaded; 0 is no limit. Returns FairQueue::take_reordered().

@@ -1,5 +1,3 @@
-// Several gateways need no agreement: each takes the part of the engine that it has of its
-// requests.
 #include "gateway/queue/standby_window.h"
 
 #include <algorithm>

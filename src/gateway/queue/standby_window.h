@@ -12,6 +12,8 @@
 
 namespace dynamod::gateway {
 
+// Several gateways need no agreement: each takes a share of the engine that matches its share of
+// the engine's requests.
 class StandbyWindow {
  public:
   // What the gateway knows of the worker when it asks for the gauges.
@@ -25,15 +27,15 @@ class StandbyWindow {
   // Returns SIZE_MAX until the gauges show a queue, and again once the engine has room for all.
   [[nodiscard]] std::size_t size() const { return window_ ? window_->size() : SIZE_MAX; }
 
-  // It is taken to be known until a reading has lacked the gauges.
+  // Returns kKnown unless the last reading lacked the gauges.
   [[nodiscard]] placement::EngineSize engine_size() const { return engine_size_; }
 
   // Returns whether the engine's token counters have changed, or nothing if it has none.
   std::optional<bool> update(const worker::EngineSignals& signals, const Load& load,
                              SteadyTime now);
-  // The gauges did not arrive.
+  // Notes that the gauges did not arrive.
   void note_silence(SteadyTime now);
-  // The last reading is old, because the page is costly.
+  // Calls AdmissionWindow::estimate(). Use it when the last reading is old.
   void estimate(const Load& load, SteadyTime now);
 
  private:

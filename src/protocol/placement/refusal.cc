@@ -1,4 +1,3 @@
-// The words of each kind, cause and fault on the wire.
 #include "protocol/placement/refusal.h"
 
 #include <algorithm>

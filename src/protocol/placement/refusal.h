@@ -1,5 +1,5 @@
-// Why an agent has refused a request itself. The agent writes it, and gateways and the operator
-// read it. They decide by its values; the message is only for people.
+// Describes why an agent has refused a request itself. The agent writes it into its response, and
+// gateways and the operator read it. They decide by its enums; the message is only for people.
 #pragma once
 
 #include <cstdint>
@@ -15,10 +15,15 @@ namespace dynamod::placement {
 
 struct Refusal {
   enum class Kind : std::uint8_t {
+    // The hold ended before the adapter was loaded.
     kLoading,
+    // A queue or the memory is full, or the tenant is overloaded.
     kBusy,
+    // This worker cannot serve the version now, but another may.
     kElsewhere,
+    // The version cannot be loaded.
     kFailed,
+    // The model has been deleted.
     kRevoked,
     // A request without a UID names neither a kept copy nor the base model. A reader also uses it
     // for a kind of a newer agent.
@@ -47,17 +52,18 @@ struct Refusal {
   Duration retry_after = {};  // if the usual second is too short; read_refusal() leaves it zero
 
   [[nodiscard]] int status() const;
-  // The value of kRefusalHeader. kUnknown is a 404 with kRefusalElsewhere.
+  // Returns the value of kRefusalHeader. kUnknown is sent as a 404 with kRefusalElsewhere.
   [[nodiscard]] std::string_view word() const;
-  // The error's `code` in OpenAI's shape.
+  // Returns the error's `code` in OpenAI's format.
   [[nodiscard]] std::string_view code() const;
 
   friend bool operator==(const Refusal&, const Refusal&) = default;
 };
 
-// Of a request whose tenant's clients give up after `patience`; see FairQueue::overload_of().
+// Returns the refusal for an overloaded tenant whose clients give up after `patience`; see
+// FairQueue::overload_of().
 [[nodiscard]] Refusal overload_refusal(Duration patience);
-// Whether these are the headers of such a refusal.
+// Returns true if the headers are those of an overload_refusal().
 [[nodiscard]] bool is_overload_refusal(const http::Headers& headers);
 
 // Sets the refusal's headers. The caller puts its status, code and message into the error.

@@ -1,4 +1,3 @@
-// Which copies may answer for a version.
 #include "protocol/placement/version.h"
 
 #include <fmt/format.h>

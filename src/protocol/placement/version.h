@@ -15,7 +15,8 @@ struct Version {
   std::string revision = {};  // "" if none is pinned
   std::string digest = {};    // "sha256:<hex>" if the content is pinned or was verified, else ""
 
-  // Whether a copy of version `held` may answer a request for this one.
+  // Returns true if a copy of version `held` may answer a request for this one. The UID and the
+  // source must match, and so must the revision and the digest where this version has them.
   [[nodiscard]] bool is_served_by(const Version& held) const;
 
   friend auto operator<=>(const Version&, const Version&) = default;
@@ -30,17 +31,17 @@ inline constexpr std::size_t kNameDigestDigits = 16;
 // change.
 [[nodiscard]] std::string versioned_name(std::string_view name, std::string_view digest);
 
-// From a client, to choose between a model's stable version and its canary. The gateway's answer
-// has kVersionHeader too.
+// A client sends these to choose between a model's stable version and its canary. The gateway's
+// answer has kVersionHeader too.
 inline constexpr std::string_view kSessionHeader = "x-session-id";
 inline constexpr std::string_view kVersionHeader = "x-dynamod-version";
-// From a client: only the files with this digest may answer.
+// A client sends this so that only the files with this digest may answer.
 inline constexpr std::string_view kRequireDigestHeader = "x-dynamod-require-digest";
 inline constexpr std::string_view kStableVersion = "stable";
 inline constexpr std::string_view kCanaryVersion = "canary";
 
-// From a gateway to an agent. Values are percent-encoded. A request without kUidHeader is for the
-// base model.
+// A gateway sends the following headers to an agent, which serves only a copy that matches them.
+// Values are percent-encoded. A request without kUidHeader is for the base model.
 inline constexpr std::string_view kModelHeader = "x-dynamod-model";  // the client's name
 inline constexpr std::string_view kUidHeader = "x-dynamod-uid";
 inline constexpr std::string_view kSourceHeader = "x-dynamod-source";
@@ -75,13 +76,13 @@ inline constexpr std::string_view kCheckFailedCode = "RequestsFailing";
 // load, so it takes only an idle slot.
 inline constexpr std::string_view kTrialHeader = "x-dynamod-trial";
 
-// From an agent, through the gateway, to the client.
+// These response headers tell the client how its request was served.
 inline constexpr std::string_view kWorkerHeader = "x-dynamod-worker";  // set by the gateway
 inline constexpr std::string_view kDigestHeader = "x-dynamod-digest";
 inline constexpr std::string_view kLoadHeader = "x-dynamod-load";  // hit, disk or fetch
 
-// On an error that the agent made itself, so that no engine has answered. Its value is one of the
-// words below. The body is an error in the API's shape, which the gateway may pass on.
+// Marks an error as the agent's own, not the engine's. Its value is one of the words below. The
+// body is an error in the API's format, which the gateway may pass on.
 inline constexpr std::string_view kRefusalHeader = "x-dynamod-refusal";
 inline constexpr std::string_view kRefusalLoading = "loading";  // 503: the hold has ended
 inline constexpr std::string_view kRefusalBusy = "busy";        // 429: a full queue, or overload
@@ -94,7 +95,7 @@ inline constexpr std::string_view kRefusalRevoked = "revoked";  // 404: the mode
 // Overload does not refuse such a request.
 inline constexpr std::string_view kQueuedHeader = "x-dynamod-queued-ms";
 
-// With every refusal, since the release after 0.2.0: its Refusal::Cause (refusal.h).
+// Carries the Refusal::Cause (refusal.h). Agents up to release 0.2.0 do not send it.
 inline constexpr std::string_view kCauseHeader = "x-dynamod-cause";
 // With kRefusalFailed: the lora::EndpointReason, for which Anthropic's errors have no member.
 inline constexpr std::string_view kReasonHeader = "x-dynamod-reason";

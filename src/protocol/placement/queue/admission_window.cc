@@ -1,5 +1,3 @@
-// Like TCP's slow start: the step doubles while the engine runs all that it gets. Once requests
-// wait in the engine, the window is what it runs plus a small reserve.
 #include "protocol/placement/queue/admission_window.h"
 
 #include <algorithm>
@@ -11,7 +9,8 @@ namespace {
 
 constexpr unsigned kSilencesMax = 3;
 
-// In requests. The gauges count sequences, of which a request may have several, and may be old.
+// Estimates how many requests the engine can run. The gauges count sequences, of which a request
+// may have several, and may be old.
 std::size_t capacity_of(const EngineQueue& engine, std::size_t in_flight) {
   const std::size_t sequences = engine.running + engine.waiting;
   if (2 * sequences > 3 * in_flight) return in_flight * engine.running / sequences;

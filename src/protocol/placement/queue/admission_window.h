@@ -1,5 +1,5 @@
-// How many requests the engine gets at a time: what it can run, and a few more, so that its batch
-// stays full while the rest wait in a fair queue. Pure.
+// Decides how many requests the engine gets at a time: what it can run, and a few more, so that its
+// batch stays full while the rest wait in a fair queue. It does no I/O and reads no clock.
 #pragma once
 
 #include <cstddef>
@@ -10,22 +10,24 @@
 
 namespace dynamod::placement {
 
-// In sequences, over all data-parallel ranks.
+// The engine's gauges, counted in sequences over all data-parallel ranks.
 struct EngineQueue {
   std::size_t running = 0;  // with those that wait only because their rank is fuller than another
-  // The shortest queue of a rank, for each rank. Where the engine tells them apart, it is without
-  // the sequences that lack a batch slot.
+  // The shortest queue of any rank, times the number of ranks. Sequences that lack a batch slot are
+  // left out if the engine reports them separately.
   std::size_t waiting = 0;
 
   friend bool operator==(const EngineQueue&, const EngineQueue&) = default;
 };
 
-// The requests that should wait in the engine, to replace finished ones without a pause.
+// Returns how many requests should wait in the engine, to replace finished ones without a pause.
 [[nodiscard]] std::size_t reserve_for(std::size_t running);
 
+// The window grows like TCP's slow start: the step doubles while the engine runs all that it gets.
+// Once requests wait in the engine, the window is what it runs plus a small reserve.
 class AdmissionWindow {
  public:
-  // Before the first sample, and after a time without load.
+  // The window has this size before the first sample, and after a time without load.
   static constexpr std::size_t kInitial = 16;
 
   // About a second of a GPU's prefill. It bounds what a burst can put before another tenant.
@@ -43,24 +45,26 @@ class AdmissionWindow {
   // What the agent sees without the engine's help.
   struct Traffic {
     std::size_t in_flight = 0;
-    std::size_t streams = 0;         // of those
-    std::size_t silent_streams = 0;  // of those; they have had no output yet
+    std::size_t streams = 0;         // So many of the requests in flight are streams.
+    std::size_t silent_streams = 0;  // So many streams have had no output yet.
   };
 
   [[nodiscard]] std::size_t size() const { return size_; }
 
-  // Without a gauge, nothing is held back.
+  // Returns true if the engine's gauges are unavailable, in which case nothing is held back.
   [[nodiscard]] bool is_unlimited() const { return size_ == SIZE_MAX; }
 
   void update(const Sample& sample, SteadyTime now);
-  // Requests wait for the window, and the last sample is old: a costly page is read rarely.
+  // Grows the window cautiously without the gauges. Call it when requests wait for the window and
+  // the last sample is old, which happens because a costly metrics page is read rarely.
   void estimate(const Traffic& traffic, SteadyTime now);
-  // The engine's metrics did not arrive.
+  // Notes that the engine's metrics did not arrive. Three failures in a row lift the limit.
   void note_silence(SteadyTime now);
   // A request with `tokens` of input finds the window full and no queue. The window grows for it at
   // once, if the engine has run that many before and has not had kBurstTokens since it was sampled.
   void stretch(double tokens);
-  // Requests may now have other sizes, so only stretch() uses what was learned.
+  // Resets the window, since later requests may have other sizes. Only stretch() still uses the
+  // capacity that was learned.
   void note_idle();
 
  private:

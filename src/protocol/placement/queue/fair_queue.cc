@@ -1,5 +1,3 @@
-// Start-time fair queueing, with tokens as the unit of service. The level follows the tenants that
-// are chosen, so service without competition leaves no debt.
 #include "protocol/placement/queue/fair_queue.h"
 
 #include <algorithm>
@@ -10,7 +8,7 @@ namespace dynamod::placement {
 namespace {
 
 constexpr std::uint64_t kStarvedTurnInterval = 4;
-// So that empty requests are not free.
+// Even an empty request costs its tenant something.
 constexpr double kRequestTokensMin = 1;
 constexpr double kUnlimitedService = std::numeric_limits<double>::infinity();
 
@@ -79,6 +77,9 @@ FairQueue::Handle FairQueue::choose_for_tenant(Handle oldest, const Predicate& i
   return chosen;
 }
 
+// A drained slot goes to a starved adapter first, or the adapter that gave it up could take it
+// back. The level follows only the tenants that are chosen as least served: a starved tenant may be
+// far ahead, and would lift all others with it.
 std::optional<FairQueue::Handle> FairQueue::start_next(std::size_t window, SteadyTime now) {
   window_ = window;
   while (drained_slots_ > 0) {

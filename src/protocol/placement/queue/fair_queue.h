@@ -1,7 +1,5 @@
-// The order in which requests go to the engine: the least served tenant first, and only adapters
-// that have a batch slot. A tenant's requests keep their order unless it is overloaded, which
-// departures.h decides. Then its newest request goes first, its batch may be capped, and a standing
-// queue refuses further ones. Pure. Choosing a request is linear in the number that wait.
+// Decides the order in which requests go to an engine, for both agents and gateways. It does no
+// I/O, reads no clock and takes no lock. Choosing a request is linear in the number that wait.
 #pragma once
 
 #include <chrono>
@@ -34,7 +32,7 @@ inline constexpr double kLoadTokens = 2000;
 // An output token costs as much as this many of a prompt.
 inline constexpr double kOutputTokenWeight = 2;
 
-// Choosing a request takes a pass over these.
+// Owners limit the queue to this length, because choosing a request takes a pass over it.
 inline constexpr std::size_t kQueuedRequestsMax = 3072;
 
 // How a request leaves the queue or the engine.
@@ -49,17 +47,30 @@ struct Ending {
   std::uint64_t output_tokens = 0;  // so far; 0 if it has none or they are unknown
 };
 
+// Implements start-time fair queueing, with tokens as the unit of service: the tenant that has had
+// the fewest for its weight goes first. Service without competition is not held against a tenant.
+//
+// An engine runs only a few distinct adapters at a time, each in a batch slot, so a request starts
+// only if its adapter has or can get one. To free a slot, the queue drains it: its adapter finishes
+// its running requests, and starts no more.
+//
+// A tenant's requests keep their order unless it is overloaded, which means that its clients keep
+// giving up (departures.h). Then its newest request goes first, its batch may be capped, and
+// further requests may be refused at once.
+//
+// For each request, the owner calls overload_of() and add(), waits until start_next() returns it,
+// and calls remove() when it ends.
 class FairQueue {
   // kReleased: the engine has it, but it counts neither for the window nor for a batch slot.
   enum class State : std::uint8_t { kWaiting, kRunning, kReleased };
 
   struct Tenant {
-    double service = 0;  // tokens over its weight
+    double service = 0;  // The tokens that it was served, divided by its weight.
     double weight = 1;
     std::size_t waiting = 0;
     std::size_t started = 0;        // running or released
     SteadyTime waiting_since = {};  // without a turn
-    // It is set when a client gives up under load. Both end with the tenant's patience.
+    // `departures` is set when a client gives up under load. It and `cap` are reset together.
     std::optional<Departures> departures = std::nullopt;
     BatchCap cap = {};
     double own_stops = 0;  // the share of its streams that clients close for reasons of their own
@@ -77,7 +88,7 @@ class FairQueue {
     SteadyTime since = {};    // when it got its slot, or began to wait for one
     std::optional<SteadyTime> draining_since = std::nullopt;
     std::size_t running_max = SIZE_MAX;
-    std::size_t slots = 1;  // that it takes
+    std::size_t slots = 1;  // It takes this many batch slots.
     // These three are valid during review().
     double least_service = 0;  // of its running requests' tenants
     std::size_t fresh = 0;     // waiting requests of overloaded tenants that can still be answered
@@ -106,11 +117,12 @@ class FairQueue {
     std::string tenant = {};
     std::uint32_t weight = 1;
     std::string adapter = {};  // "" for the base model
-    double tokens = 0;         // of its uncached input
+    double tokens = 0;         // The size of the input that is not cached.
     bool has_caused_load = false;
-    std::size_t running_max = SIZE_MAX;  // for its adapter, from now on
+    std::size_t running_max = SIZE_MAX;  // From now on, its adapter runs at most this many.
     bool is_stream = false;
-    std::size_t slots = 1;    // for its adapter: in front of a fleet, it takes one on each holder
+    // Its adapter takes this many batch slots: in front of a fleet, one on each holder.
+    std::size_t slots = 1;
     bool has_waited = false;  // it has given up a place in a queue, so overload does not refuse it
     ClientId client = 0;
   };
@@ -122,10 +134,10 @@ class FairQueue {
     std::size_t capped_requests = 0;  // those requests
   };
 
-  // Valid until remove(). Its `id` is unique.
+  // A handle is valid until remove(). Its `id` is unique.
   using Handle = std::list<Entry>::iterator;
 
-  // 0 is no limit.
+  // With 0 batch slots, any number of adapters may run at a time.
   explicit FairQueue(std::uint32_t batch_slots) : batch_slots_(batch_slots) {}
 
   void set_batch_slots(std::uint32_t batch_slots) { batch_slots_ = batch_slots; }
@@ -136,23 +148,26 @@ class FairQueue {
   // The request waits until start_next() returns it. A tenant that had none waiting starts level
   // with those that have, so idle time earns no credit.
   [[nodiscard]] Handle add(const Request& request, SteadyTime now);
-  // Returns nothing while `window` requests run, or no waiting one may. Call it after each change,
-  // until it does.
+  // Starts the next request and returns it. Returns nothing if no waiting request may start, or
+  // while `window` requests run, except that a drained slot is handed on even then. After each
+  // change, call it until it returns nothing.
   [[nodiscard]] std::optional<Handle> start_next(std::size_t window, SteadyTime now);
-  // Further work for a started request. It may be negative, to correct an estimate. It is free
-  // while no request waits.
+  // Charges a started request's tenant for further work. `tokens` may be negative, to correct an
+  // estimate. Nothing is charged while no request waits.
   void charge(Handle request, double tokens);
   // The running request gives up its place in the window and its batch slot. It still counts for
   // its tenant's cap, because the engine still has it.
   void release(Handle request, SteadyTime now);
+  // Removes a request in any state. The queue detects overload from the endings.
   void remove(Handle request, Ending ending, SteadyTime now);
 
-  // As EnginePace::note_progress(), for an owner that can see the engine's counters.
+  // Calls EnginePace::note_progress(). It is for an owner that can see the engine's counters.
   void note_progress(bool has_moved, SteadyTime now) { pace_.note_progress(has_moved, now); }
 
   void set_engine_size(EngineSize size) { pace_.set_engine_size(size); }
 
-  // The newest waiting request of the tenant that has the most. There must be one.
+  // Returns the request that a full queue should refuse: the newest of the tenant that has the most
+  // waiting. At least one request must be waiting.
   [[nodiscard]] Handle newest_of_largest();
 
   // Call several times a second while requests wait, and then start_next(). Returns the number of
@@ -163,10 +178,10 @@ class FairQueue {
 
   [[nodiscard]] std::size_t running() const { return running_.size(); }
 
-  // It takes a pass over the tenants.
+  // This is linear in the number of tenants.
   [[nodiscard]] Shedding shedding(SteadyTime now) const;
 
-  // Returns the requests that have passed an older one of their tenant since the last call.
+  // Returns how many requests have overtaken an older one of their tenant since the last call.
   [[nodiscard]] std::uint64_t take_reordered() { return std::exchange(reordered_, 0); }
 
  private:

@@ -1,4 +1,3 @@
-// Revisions are stored in the status of models, so their values must not change between releases.
 #include "adapter/revision.h"
 
 #include <algorithm>

@@ -1,4 +1,7 @@
-// The revision of a source: one word for its content, on which all workers agree. Pure.
+// Revisions and fingerprints. A revision names one version of a source; all workers compute the
+// same one, usually from a listing alone. Revisions are stored in the status of models, so their
+// values must not change between releases. A fingerprint is the key under which the cache finds
+// content before its digest is known. Pure.
 #pragma once
 
 #include <optional>
@@ -21,22 +24,25 @@ struct Pin {
   // Hints, as in worker::LoadRequest: other agents, and the content that they or this cache hold.
   std::vector<std::string> peers = {};
   std::string known_digest = {};
-  std::optional<Duration> listing_limit = {};  // of a resolve, as in worker::ResolveHints
+  std::optional<Duration> listing_limit = {};  // applies to a resolve; see worker::ResolveHints
   bool wants_digest = false;                   // a resolve then reads all files
 };
 
-// The hub's commit, else a hash of the files' names, sizes, and ETags or modification times.
-// Returns "" if the source has none of these; then content_revision() applies.
+// Returns the source's own revision, such as the hub's commit, or else a hash of the files' names,
+// sizes, and ETags or modification times. If there are none, it returns "", and the caller must
+// download the files and use content_revision().
 [[nodiscard]] std::string revision_of(lora::SourceScheme scheme, const Snapshot& snapshot);
 [[nodiscard]] std::string content_revision(std::string_view digest);
 
-// Whether it is a hash that one of these two has made, and not the source's own name for a version.
+// Returns whether the revision is a hash computed here, and not the source's own name for a
+// version.
 [[nodiscard]] bool is_derived_revision(std::string_view revision);
 
 // Whether the hub can be asked for exactly this revision.
 [[nodiscard]] bool is_commit(std::string_view revision);
 
-// The same for the same content of the same place; no secret of the URI can be read from it.
+// Returns a fingerprint that stays the same while the location and its listing do. It is a hash, so
+// it reveals no secret in the URI.
 [[nodiscard]] std::string fingerprint_of(const lora::SourceUri& uri, const Snapshot& snapshot);
 
 // The cache's fingerprint for a pinned fetch. No secret of the URI can be read from it.
@@ -45,7 +51,8 @@ struct Pin {
 // A fingerprint that only callers with the same `condition` compute; "" leaves it as it is.
 [[nodiscard]] std::string narrow_fingerprint(std::string fingerprint, std::string_view condition);
 
-// Error kGone, whose reason is SourceChanged.
+// Returns the error for a source that no longer has the wanted revision. Its kind is kGone, which
+// is reported as SourceChanged.
 [[nodiscard]] std::unexpected<Error> source_changed(std::string_view uri, std::string_view wanted,
                                                     std::string_view found);
 

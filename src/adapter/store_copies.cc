@@ -31,6 +31,9 @@ std::optional<ContentRead> find_own(const ModelRecord& record, ContentRead like)
 
 }  // namespace
 
+// Tries this cache, and then the peers. The source is asked first, unless the load is pinned and
+// this model is already known to have access. Otherwise a copy could be stale, or could reach a
+// model whose credentials the source refuses.
 Task<Store::CopyResult> Store::fetch_copy(Job job, Pin pin, std::shared_ptr<Watch> watch) {
   CopyResult result;
   if (job.owner.empty()) co_return result;
@@ -129,7 +132,8 @@ Async<Fetched> Store::copy_from(Job job, std::shared_ptr<PeerSource> peer,
 
 Async<FileOffer> Store::offer_here(FileQuery query) {
   CO_CHECK(co_await access_.check_allowed(query.uri));
-  // Before the record is read: a download writes it, and then ends.
+  // Running downloads are checked before the record. A download writes its record and then ends, so
+  // the other order could miss both.
   std::optional<std::uint64_t> pending_bytes;
   const auto differs = [](const std::string& one, const std::string& other) {
     return !one.empty() && !other.empty() && one != other;

@@ -62,6 +62,8 @@ Async<std::vector<FileDigest>> listed_digests(RemoteFile remote, Snapshot snapsh
 
 }  // namespace
 
+// Serves a pinned revision from the cache if it can. The cache key covers the model, its Secret and
+// the terms, so content that met weaker terms is not reused for stricter ones.
 Async<Fetched> Store::fetch_pinned(Job job, Pin pin, std::shared_ptr<Watch> watch) {
   const bool must_be_current = job.must_be_current(pin.revision);
   const std::string pinned = narrow_fingerprint(
@@ -109,6 +111,8 @@ Async<Fetched> Store::fetch_revision(Job job, std::string revision, std::shared_
   co_return fetched;
 }
 
+// Reads as little as it can, usually the listing, the config and the weights' header. It downloads
+// everything only if the revision or a required digest has to be computed from the files.
 Async<Resolved> Store::resolve_job(Job job, Pin pin) {
   const std::optional<Duration> listing_limit = pin.listing_limit;
   if (listing_limit == Duration::zero())

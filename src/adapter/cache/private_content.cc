@@ -1,4 +1,3 @@
-// Directories are compared by device and inode, so a second mount of the cache is recognised too.
 #include "adapter/cache/private_content.h"
 
 #include <algorithm>
@@ -16,6 +15,7 @@ constexpr const char* kPrivateMark = "/private-1";
 // Not the root itself: it may be a directory that also has the user's files.
 constexpr std::array kContentDirectories{"/adapters", "/partial", "/trash"};
 
+// Directories are compared by device and inode, so a second mount of the cache is recognised too.
 Result<bool> leads_into_cache(const std::string& root, const std::string& path) {
   std::error_code error;
   std::filesystem::path directory = std::filesystem::weakly_canonical(path, error);

@@ -1,4 +1,3 @@
-// A source that answers decides, unless the load has a pin.
 #include "adapter/copies/copy_rules.h"
 
 #include <utility>

@@ -1,4 +1,6 @@
-// Which recorded content a load may get, given what its source has answered. Pure.
+// Decides when a cached or a peer's copy may stand in for a source. A copy bridges an outage, but
+// not a refusal of access. If the source answers, an unpinned load gets only its current revision.
+// If the source has nothing, only a pinned load without a Secret gets a copy. Pure.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +18,7 @@ enum class SourceState : std::uint8_t {
   kRefuses,     // any other error
 };
 
-// After this error of the source.
+// Classifies an error that a source has returned.
 [[nodiscard]] SourceState state_after(const Error& error);
 
 struct CopyCase {

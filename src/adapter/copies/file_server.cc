@@ -1,5 +1,3 @@
-// A file is neither held nor verified here: an open one outlasts its eviction, and the receiver
-// checks the bytes.
 #include "adapter/copies/file_server.h"
 
 #include <algorithm>

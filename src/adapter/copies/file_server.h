@@ -1,4 +1,6 @@
-// The holder's side of peer_api.h. It does not know its callers: put it behind a check of tokens.
+// Serves cached files to other agents, with the protocol of peer_api.h. It neither holds nor
+// verifies them: an open file survives its eviction, and the receiver checks the bytes. It does not
+// authenticate callers, so put it behind a token check.
 #pragma once
 
 #include <cstddef>
@@ -13,12 +15,13 @@
 
 namespace dynamod::adapter {
 
-// Each has one piece of 256 KiB in memory. Further callers get 429, and use another peer.
+// Limits the files being sent at once, each of which buffers 256 KiB. Further callers get 429.
 inline constexpr std::size_t kPeerStreamsMax = 128;
 
 class FileServer final : public http::Handler {
  public:
-  // All outlive the server, and the server its bodies. `offload` is of the server's loop.
+  // The services must outlive the server, and the server its response bodies. `offload` belongs to
+  // the server's event loop.
   struct Services {
     const Cache& cache;
     Offload& offload;

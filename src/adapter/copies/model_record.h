@@ -12,12 +12,13 @@
 
 namespace dynamod::adapter {
 
-// More than a model's history has sources.
+// This exceeds the number of sources in a model's history, so that a rollback finds its record.
 inline constexpr std::size_t kReadsPerModelMax = 16;
-// Of each member. A commit or a hash has at most 71 bytes.
+// Limits each string of a ContentRead. A commit or a hash has at most 71 bytes.
 inline constexpr std::size_t kReadMemberBytesMax = 128;
 
-// One content that was read from a URI.
+// Records that some content was read from a URI, and under which terms. A parameter named `like`
+// uses the same type as a search pattern; see matches().
 struct ContentRead {
   std::string source = {};    // SHA-256 of the URI, which may hold a secret
   std::string digest = {};    // in hexadecimal
@@ -36,10 +37,11 @@ struct ModelRecord {
   friend bool operator==(const ModelRecord&, const ModelRecord&) = default;
 };
 
-// `like.source` must be equal, and so must each other text that is not empty. With
-// `like.had_secret` false, content that a Secret has read does not match.
+// Returns whether `read` has the source of `like`, and agrees with each of its other non-empty
+// strings. Content that was read with a Secret matches only if `like.had_secret` is true.
 [[nodiscard]] bool matches(const ContentRead& read, const ContentRead& like);
-// Of the matches: the current version, else the previous one, else the newest.
+// Returns a matching read, or nothing. It prefers the currently served version, then the previous
+// one, and then the newest read.
 [[nodiscard]] std::optional<ContentRead> find_read(const ModelRecord& record,
                                                    const ContentRead& like);
 
@@ -48,11 +50,11 @@ void add_read(ModelRecord& record, const ContentRead& read);
 void add_served(ModelRecord& record, const std::string& digest);
 
 [[nodiscard]] json::object encode_read(const ContentRead& read);
-// Nothing if a member is too long, or the source or the digest is no SHA-256.
+// Returns nothing if a string is too long, or if the source or the digest is not a SHA-256.
 [[nodiscard]] std::optional<ContentRead> decode_read(const json::object& object);
 
 [[nodiscard]] std::string encode_record(const ModelRecord& record);
-// An empty record for damaged text and for another format.
+// Returns an empty record if the text is damaged or has another format.
 [[nodiscard]] ModelRecord decode_record(std::string_view text);
 
 }  // namespace dynamod::adapter

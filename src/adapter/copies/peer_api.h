@@ -27,18 +27,19 @@ inline constexpr std::string_view kFileQueryHeader = "x-dynamod-files";
 inline constexpr std::size_t kFileQueryBytesMax = std::size_t{56} << 10;
 // Far more than the files that an adapter can have.
 inline constexpr std::size_t kOfferBytesMax = std::size_t{16} << 10;
-// 2,000 files with the longest names.
+// This fits an offer of 2,000 files with the longest names.
 inline constexpr std::size_t kModelOfferBytesMax = std::size_t{1} << 20;
 
 // Decides which files are chosen, and which names they may have.
 enum class ContentKind : std::uint8_t { kAdapter, kBaseModel };
 
+// Asks for content that the peer has read for the same model UID and URI.
 struct FileQuery {
   std::string uid = {};
   std::string uri = {};
   ContentRead like = {};  // as in matches(); its source is the hash of `uri`
   ContentKind kind = ContentKind::kAdapter;
-  // Of a base model: asks for this file alone, which the holder may have before the others.
+  // For a base model, this selects a single file, which the peer may have before the others.
   std::string file = {};
 
   friend bool operator==(const FileQuery&, const FileQuery&) = default;
@@ -47,7 +48,8 @@ struct FileQuery {
 struct FileOffer {
   ContentRead read = {};               // from the holder's record
   std::vector<FileDigest> files = {};  // their content_digest() is that of `read`
-  // Instead of both, while the holder is reading the source for this model: the bytes so far.
+  // The bytes received so far, while the peer is still downloading the content itself. `read` and
+  // `files` are then empty.
   std::optional<std::uint64_t> pending_bytes = {};
   bool has_ranges = false;  // released agents serve only whole files
   // Where the holder has the files, if not under their digest. It is not sent.
@@ -56,18 +58,18 @@ struct FileOffer {
   friend bool operator==(const FileOffer&, const FileOffer&) = default;
 };
 
-// kFilesPath, or a path below it.
+// Returns whether `path` is kFilesPath or lies below it.
 [[nodiscard]] bool is_files_path(std::string_view path);
 
 // The value of kFileQueryHeader.
 [[nodiscard]] std::string encode_file_query(const FileQuery& query);
-// Error kBadRequest unless it has a UID, a URI, and a digest or a revision.
+// Fails with kBadRequest unless the query has a UID, a URI, and a digest or a revision.
 [[nodiscard]] Result<FileQuery> parse_file_query(std::string_view header);
 
 [[nodiscard]] std::string encode_offer(const FileOffer& offer);
 [[nodiscard]] std::size_t offer_bytes_max(const FileQuery& query);
-// Error kBadRequest for a file that no content of the query's kind has, and if the files do not
-// give the digest, or are not the one that the query names.
+// Fails with kBadRequest if a file's name is not allowed for the query's kind of content, or if the
+// files do not add up to the offered digest. A query for one file must get exactly that file.
 [[nodiscard]] Result<FileOffer> parse_offer(std::string_view text, const FileQuery& query = {});
 
 }  // namespace dynamod::adapter

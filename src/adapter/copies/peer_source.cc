@@ -1,5 +1,3 @@
-// A peer's errors end a download at once. For an adapter they are kConflict, which discards what
-// has arrived; a base model's file goes on from another origin.
 #include "adapter/copies/peer_source.h"
 
 #include <algorithm>
@@ -41,7 +39,8 @@ struct PeerSource::Pace {
   }
 };
 
-// Exactly `size` bytes, at the least rate. They are passed on where they arrive, without a copy.
+// A body that fails unless it has exactly `size` bytes and keeps the minimum rate. The bytes are
+// passed on without a copy.
 class PeerSource::PacedBody final : public http::PouringBody {
  public:
   PacedBody(std::shared_ptr<Pace> pace, std::unique_ptr<http::Body> body, std::uint64_t size)

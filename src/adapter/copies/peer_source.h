@@ -1,5 +1,7 @@
-// Another agent's cache as a source, so that its files are written and verified as any download.
-// Only a busy peer is worth a second try: otherwise the next peer or the store is better.
+// Presents another agent's cache as a Source, so that its files are written and verified like any
+// download. Only a busy peer is retried, because otherwise the next peer or the source is better.
+// Other errors of a transfer are kConflict for an adapter, which discards what has arrived, and
+// kPeerFailed for a base model, whose file continues from another origin.
 #pragma once
 
 #include <chrono>
@@ -20,12 +22,12 @@ namespace dynamod::adapter {
 // window.
 inline constexpr Duration kPeerWindow = std::chrono::seconds(3);
 inline constexpr std::uint64_t kPeerWindowBytes = std::uint64_t{1} << 20;
-// The same for a base model, for which a peer's disk and network are busy for minutes, and whose
-// source is the last resort.
+// The window for base models is longer, because they keep a peer's disk and network busy for
+// minutes, and their source is the last resort.
 inline constexpr Duration kModelPeerWindow = std::chrono::seconds(20);
 // How long a peer's own download may stand still, which includes its listing and its checks.
 inline constexpr Duration kPeerPendingStillMax = std::chrono::seconds(10);
-// And how long it is awaited in all.
+// The longest total wait for a peer's own download.
 inline constexpr Duration kPeerPendingMax = std::chrono::minutes(10);
 
 struct PeerOptions {
@@ -42,7 +44,7 @@ class PeerSource final : public Source {
   PeerSource(Clock& clock, http::Transport& transport, Url peer, std::string token,
              FileQuery query);
 
-  // The files of the peer's offer, once its own download of them has ended.
+  // Returns the files that the peer offers. If the peer is still downloading them, it waits.
   [[nodiscard]] Async<Snapshot> look(lora::SourceUri uri) override;
   [[nodiscard]] Async<OpenRange> open(lora::SourceUri uri, SourceFile file,
                                       ByteRange range) override;
@@ -63,7 +65,7 @@ class PeerSource final : public Source {
   Url peer_;
   std::string token_;
   FileQuery query_;
-  std::shared_ptr<Pace> pace_;  // of all its bodies together
+  std::shared_ptr<Pace> pace_;  // shared by all response bodies
 };
 
 }  // namespace dynamod::adapter

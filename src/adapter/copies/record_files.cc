@@ -1,4 +1,3 @@
-// A file's modification time is its last use. Times are compared on the file system's own clock.
 #include "adapter/copies/record_files.h"
 
 #include <algorithm>
@@ -27,6 +26,7 @@ std::string record_path(const std::string& root, const std::string& uid) {
   return fmt::format("{}/{}/{}", records_root(root), hash.substr(0, 2), hash);
 }
 
+// A record's modification time is its last use. Times are compared on the file system's own clock.
 WallTime modified_at(const std::string& path) {
   struct stat status{};
   if (::stat(path.c_str(), &status) != 0) return {};

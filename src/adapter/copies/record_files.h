@@ -14,14 +14,15 @@
 
 namespace dynamod::adapter {
 
-// In each of the 256 directories. Beyond it, the record that was used longest ago is removed.
+// Each of the 256 directories keeps this many records, and then drops the least recently used.
 inline constexpr std::size_t kRecordsPerDirectoryMax = 256;
 // A model that has not been loaded for this long may be deleted, so its files lose their priority.
 inline constexpr Duration kServedPriorityLasts = std::chrono::days(30);
 
 // `root` is the cache's directory. A record that cannot be read is empty.
 [[nodiscard]] ModelRecord load_record(const std::string& root, const std::string& uid);
-// Errors: those of disk_error().
+// Applies `change` to the stored record under a file lock, so agents that share the cache lose no
+// update. The errors are those of disk_error().
 [[nodiscard]] Result<> update_record(const std::string& root, const std::string& uid,
                                      const std::function<void(ModelRecord&)>& change);
 

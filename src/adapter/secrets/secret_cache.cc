@@ -1,4 +1,3 @@
-// Any answer of the API server replaces the cached value; only an outage leaves it.
 #include "adapter/secrets/secret_cache.h"
 
 #include <algorithm>
@@ -12,7 +11,7 @@ namespace dynamod::adapter {
 namespace {
 
 constexpr Duration kSecretReadLimit = std::chrono::seconds(5);  // a request may be waiting
-// So that most loads during an outage do not wait for that limit.
+// During an outage, reads pause for this long, so that most loads do not wait for that limit.
 constexpr Duration kSecretOutagePause = std::chrono::seconds(30);
 
 }  // namespace

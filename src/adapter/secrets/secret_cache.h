@@ -1,4 +1,5 @@
-// Reads Secrets at each fetch, through a short cache that also bridges an outage of the API server.
+// Reads the Secrets that fetches use, through a short-lived cache that also bridges an outage of
+// the API server. Any answer replaces the cached value, so a deleted Secret soon stops working.
 #pragma once
 
 #include <chrono>
@@ -13,7 +14,7 @@
 
 namespace dynamod::adapter {
 
-// A burst of loads causes one request, and a change takes effect after this.
+// A Secret is reused for this long, so that a burst of loads causes one request.
 inline constexpr Duration kSecretFreshFor = std::chrono::seconds(2);
 // How long after its last successful read a Secret is used while the API server does not answer.
 inline constexpr Duration kSecretStaleFor = std::chrono::minutes(10);

@@ -1,4 +1,3 @@
-// A set is in use while a fetch holds it, and only unused sets are dropped.
 #include "adapter/secrets/source_pool.h"
 
 #include <algorithm>

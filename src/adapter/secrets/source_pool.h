@@ -25,6 +25,7 @@ using Sources = std::map<lora::SourceScheme, std::shared_ptr<Source>>;
 // Twice the loads that requests can cause at once.
 inline constexpr std::size_t kSourceSetsMax = 256;
 
+// One Source for each URI scheme, all with the same credentials and allow-lists.
 struct SourceSet {
   static constexpr std::size_t kReadablePinsMax = 4096;  // an evicted one is checked again
 

@@ -1,4 +1,3 @@
-// The checks of a URI, and the transport that applies them to each request of a source.
 #include "adapter/sources/source_guard.h"
 
 #include <algorithm>

@@ -14,7 +14,7 @@
 
 namespace dynamod::adapter {
 
-// From the agent's flags. The default restricts nothing.
+// The restrictions that the agent's flags set. The default restricts nothing.
 struct SourceRestrictions {
   std::vector<std::string> prefixes = {};  // --allow-source; empty: any source
   bool restrict_addresses = false;
@@ -23,7 +23,8 @@ struct SourceRestrictions {
   [[nodiscard]] bool any() const { return restrict_addresses || !prefixes.empty(); }
 };
 
-// A value. Every refusal is kForbidden, names the rule, and shows nothing of the target.
+// A guard is a copyable value. Every refusal is kForbidden, names the rule, and reveals nothing
+// about the target.
 class SourceGuard {
  public:
   struct AllowList {
@@ -34,7 +35,7 @@ class SourceGuard {
   };
 
   SourceGuard() = default;  // permits everything
-  // Of `terms`, it reads `allowed` and whether there is a `secret`.
+  // It uses the prefixes in terms.allowed and terms.within, and whether the terms name a Secret.
   SourceGuard(const SourceRestrictions& agent, const lora::SourceTerms& terms);
 
   // Whether every list covers `uri`. Pure. Call it before the source or the cache is asked.

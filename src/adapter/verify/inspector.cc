@@ -1,4 +1,3 @@
-// The config, the header of the weights, their values, and the files that add tokens.
 #include "adapter/verify/inspector.h"
 
 #include <algorithm>

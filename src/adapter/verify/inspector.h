@@ -1,5 +1,6 @@
-// Reads an adapter's directory and judges it. Blocking, so it runs in Offload jobs; its methods may
-// be called from any thread.
+// Checks that the engine can serve an adapter, before the engine sees it. It reads the config, the
+// tensors' shapes and values, and the files that add tokens. Its methods are thread-safe; those
+// that read files block, so they run in Offload jobs.
 #pragma once
 
 #include <map>
@@ -44,7 +45,7 @@ class Inspector {
   [[nodiscard]] Result<AdapterReport> inspect(const std::string& directory,
                                               const std::string& weights_sha256,
                                               const KnownFiles& known = {});
-  // The same checks, but for those of the weights' values.
+  // Runs the checks of inspect() that do not need the weights' values.
   [[nodiscard]] Result<AdapterReport> inspect_outline(const AdapterOutline& outline);
 
  private:
@@ -59,8 +60,9 @@ class Inspector {
   [[nodiscard]] bool recall(const std::string& sha256, std::vector<Tensor>& tensors);
   void remember(const std::string& sha256, const std::vector<Tensor>& tensors);
 
-  std::mutex large_header_mutex_;  // held while such an adapter is checked
-  std::mutex mutex_;               // guards the members below
+  // Adapters with large headers are checked one at a time, to bound the memory.
+  std::mutex large_header_mutex_;
+  std::mutex mutex_;  // guards the members below
   Expected expected_;
   std::map<std::string, std::vector<Values>> scans_;  // by the SHA-256 of the weights
   std::size_t scans_bytes_ = 0;

@@ -1,4 +1,3 @@
-// Compares files with the signed manifest and with the pinned digest.
 #include "adapter/verify/integrity.h"
 
 #include <algorithm>

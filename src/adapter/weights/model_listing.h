@@ -13,6 +13,7 @@
 
 namespace dynamod::adapter {
 
+// The files that one weights::Rule, or a pin, selects from a source.
 struct ModelChoice {
   SourceFiles files = {};  // They are sorted by name, and have their sizes.
   weights::Selection selection = {};
@@ -22,8 +23,8 @@ struct ModelChoice {
 struct ModelListing {
   Snapshot snapshot = {};  // It has the files of both choices.
   ModelChoice chosen = {};
-  // The other rule takes these different files. A digest or a signature may have been made for
-  // them.
+  // What the other weights::Rule selects, if that differs and the order names a digest or signers.
+  // The digest or signature may have been made for these files.
   std::optional<ModelChoice> other = {};
   std::vector<std::string> lost = {};  // The pin names these, and the source lacks them.
 };
@@ -32,7 +33,8 @@ struct ModelListing {
 [[nodiscard]] weights::Pin pin_of(lora::SourceScheme scheme, const std::string& source_revision,
                                   const ModelChoice& choice);
 
-// Only indexes are downloaded. `remote.file` is ignored, and the errors are those of a Source.
+// Lists the source and selects the model's files: those that the pin names, or else by the rule. It
+// downloads only shard indexes. `remote.file` is ignored, and the errors are those of a Source.
 [[nodiscard]] Async<ModelListing> list_model(RemoteFile remote, weights::Order order);
 
 }  // namespace dynamod::adapter

@@ -1,4 +1,3 @@
-// Reads the two annotations.
 #include "controllers/graph/weights/weights_choice.h"
 
 #include <utility>

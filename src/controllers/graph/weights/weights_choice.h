@@ -25,11 +25,12 @@ void inherit_weights(kinds::Component& component, const kube::ObjectMeta& owner)
 
 struct WeightsChoice {
   std::string annotation = {};
-  std::vector<weights::Reference> references = {};
+  std::vector<weights::Reference> references = {};  // the DynamoModels that it names
   std::optional<std::int64_t> size_bytes = {};
 };
 
-// For a component with managed weights. Error kInvalid names the annotation and what to write.
+// Parses the annotations of a component for which has_managed_weights() holds. A failure is
+// kInvalid, and its message names the annotation and the expected form.
 [[nodiscard]] Result<WeightsChoice> read_weights_choice(const kinds::Component& component);
 
 }  // namespace dynamod::controllers::graph

@@ -1,4 +1,3 @@
-// No message repeats a model argument that is no name, because a URL may hold a password.
 #include "controllers/graph/weights/weights_engine.h"
 
 #include <algorithm>
@@ -146,6 +145,7 @@ Result<> check_weights_engine(const kinds::Component& component, std::string_vie
   }
   const engines::OptionValue* model = stated_option(line, engines::Option::kModel);
   if (model != nullptr && is_path_or_url(model->word)) {
+    // The message does not quote the argument, because a URL may contain a password.
     return refuse(
         "the engine's model argument must be a name such as Qwen/Qwen3-8B, not a path or a URL: "
         "write the DynamoModel's spec.modelName there, and the location in its spec.source.uri");

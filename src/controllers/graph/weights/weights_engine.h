@@ -14,7 +14,8 @@ namespace dynamod::controllers::graph {
 inline constexpr std::string_view kWeightsFilesPath = "/dynamod/weights";
 inline constexpr std::string_view kWeightsHubPath = "/dynamod/hub";
 
-// "" for what the command does not show.
+// The model and revision that an engine's command asks for. Each is "" if the command does not
+// state it literally.
 struct EngineModel {
   std::string name = {};
   std::string revision = {};
@@ -26,11 +27,13 @@ struct EngineModel {
 // Adds --served-model-name where the engine's metrics would lose the model's name. Idempotent.
 void keep_served_name(kinds::Component& component, std::string_view framework);
 
-// Error kInvalid, with the setting and the remedy, if the engine would not start from the cache.
+// Checks that the engine would start from the agent's hub cache. A failure is kInvalid, and its
+// message names the setting at fault and the remedy.
 [[nodiscard]] Result<> check_weights_engine(const kinds::Component& component,
                                             std::string_view framework);
 
-// What the engine may miss in the cache, after keep_served_name(). One sentence each.
+// Returns one sentence for each setting that is allowed but likely to cause trouble, such as a
+// second model that the offline engine cannot download. Call it after keep_served_name().
 [[nodiscard]] std::vector<std::string> weights_warnings(const kinds::Component& component,
                                                         std::string_view framework);
 

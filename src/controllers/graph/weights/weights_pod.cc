@@ -1,5 +1,3 @@
-// The kubelet starts the engine when the agent's startup probe has passed, and stops the agent
-// last.
 #include "controllers/graph/weights/weights_pod.h"
 
 #include <algorithm>
@@ -98,7 +96,8 @@ Result<> check_weights_mounts(const json::object& container) {
   return {};
 }
 
-// A failure is reported in the model's status. A restart would fix none, and slow a download.
+// The probe never gives up, because a restart would fix no failure and would slow the download.
+// Failures are reported in the model's status instead.
 json::object weights_probe(const json::object& agent) {
   const json::value port = named(array_in(agent, "ports"), "system") != nullptr
                                ? json::value("system")

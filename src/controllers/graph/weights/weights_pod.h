@@ -1,5 +1,7 @@
-// Completes a pod whose agent fetches the base weights before the engine starts. Pure; for graphs
-// and for `dynamod inject`.
+// Sets up a pod so that its agent fetches the base weights before the engine starts. The agent
+// becomes a native sidecar, and the kubelet starts the engine only when the agent's startup probe
+// reports verified weights. The engine mounts them read-only, as an offline Hugging Face cache. The
+// functions are pure, and serve both graphs and `dynamod inject`.
 #pragma once
 
 #include <string_view>
@@ -10,8 +12,9 @@
 
 namespace dynamod::controllers::graph {
 
-// Adds the two volumes, unless the pod has them. Before add_agent(), which sizes the adapter cache
-// by them. Error kInvalid if the annotations or the engine's settings cannot work.
+// Adds the volumes for the files and the hub cache, unless the pod has them. Call it before
+// add_agent(), which sizes the adapter cache by them. It fails with kInvalid if the annotations or
+// the engine's settings cannot work.
 [[nodiscard]] Result<> add_weights_volumes(json::object& pod_spec,
                                            const kinds::ComponentDeploymentSpec& component);
 

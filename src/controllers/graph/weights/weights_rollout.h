@@ -11,7 +11,7 @@
 
 namespace dynamod::controllers::graph {
 
-// For progressDeadlineSeconds, where it means that there is no deadline.
+// Kubernetes treats this value of progressDeadlineSeconds as no deadline.
 inline constexpr std::int64_t kNoProgressDeadline = std::numeric_limits<std::int32_t>::max();
 
 // Adds the annotation that keeps each worker until its replacement is ready, unless the user's

@@ -1,4 +1,3 @@
-// The queues, the choice of an agent, and the back-off after a failure.
 #include "controllers/model/calls/resolver.h"
 
 #include <algorithm>
@@ -23,7 +22,8 @@ constexpr Duration kAgentRetryMax = std::chrono::seconds(30);
 // Thousands of models may name a store that is gone.
 constexpr Duration kSourceRetryFirst = std::chrono::seconds(30);
 constexpr Duration kSourceRetryMax = std::chrono::minutes(5);
-// With up to so many jobs, the end of an outage is noticed sooner: each pause is used six times.
+// With at most this many jobs, retries during an outage are more frequent, so that its end is
+// noticed sooner: the pause starts at kOutageRetryFirst, and doubles after every six failures.
 constexpr std::size_t kFewJobs = 64;
 constexpr Duration kOutageRetryFirst = std::chrono::seconds(5);
 
@@ -99,7 +99,7 @@ void Resolver::forget_fleet(const std::string& fleet) {
   for (const lora::Enforcement needs : kEnforcements) fleets_.erase({fleet, needs});
 }
 
-// Drops the job of an earlier version.
+// Returns the job for this version, or null. A job for another version is dropped.
 std::shared_ptr<Resolver::Job> Resolver::find_job(const kinds::DynamoModel& model, Track track,
                                                   const ModelVersion& version) {
   const auto found = jobs_.find({model.metadata.key(), track});

@@ -1,5 +1,6 @@
-// Asks one agent for the revision of a version. Calls are queued for each fleet
-// and spread over its agents. Nothing is retried here: the model's next plan submits it again.
+// Resolves sources: it asks one agent which revision a model's URI points to, so that all workers
+// then load the same content. Calls are queued for each fleet (the workers of one base model) and
+// spread over its agents. A failure is recorded with a retry time; the planner submits the retry.
 #pragma once
 
 #include <deque>
@@ -27,8 +28,8 @@ class Resolver {
   // `client` and the context's services outlive the resolver. stop() it before it is destroyed.
   Resolver(const Context& context, worker::WorkerClient& client, OnChange on_change);
 
-  // Calls wait while none of the workers has a suitable agent. Those on an agent that has stopped
-  // answering move to another.
+  // Sets the fleet's agents. Calls stay queued while none is suitable, and calls on an agent that
+  // has stopped answering move to another.
   void set_workers(const std::string& fleet, const std::vector<WorkerView>& workers);
   [[nodiscard]] bool has_agent(const std::string& fleet, const ModelVersion& version) const;
 
@@ -36,13 +37,14 @@ class Resolver {
   [[nodiscard]] bool is_busy(const std::string& fleet) const;
   void forget_fleet(const std::string& fleet);
 
-  // Of this version on the track; an empty one if that was not submitted. A source with an interval
-  // that is seen for the first time becomes due at a random time within it, so that a restart
-  // causes no burst.
+  // Returns the resolution of `version` on this track, which is empty if none was submitted. One
+  // for another version is discarded. When a source with an interval is first seen, it becomes due
+  // at a random time within that interval, so that a restart causes no burst of calls.
   [[nodiscard]] Resolution find(const kinds::DynamoModel& model, Track track,
                                 const ModelVersion& version, std::optional<Duration> interval = {});
 
-  // Never waits. It replaces the track's earlier version, whose result is then ignored.
+  // Queues a resolve and returns at once. It replaces one for another version on the same track,
+  // whose result is then ignored.
   void submit(const std::string& fleet, const kinds::DynamoModel& model, const ResolveCall& call);
 
   void forget(const kube::ObjectKey& model, Track track) { jobs_.erase({model, track}); }

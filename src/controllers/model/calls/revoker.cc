@@ -1,4 +1,3 @@
-// The log of each fleet, and one sender for each agent that is behind.
 #include "controllers/model/calls/revoker.h"
 
 #include <algorithm>

@@ -29,9 +29,10 @@ class Revoker {
 
   // A new agent, or a restarted one, gets the whole log.
   void set_workers(const std::string& fleet, const std::vector<WorkerView>& workers);
-  // Never waits. A UID that is in the log is ignored.
+  // Appends the UID to the fleet's log unless it is already there. Delivery runs in the background.
   void revoke(const std::string& fleet, const kube::ObjectKey& model, const std::string& uid);
-  // Empty once all have confirmed it. Until then, the first few pods that are failing to.
+  // Returns nothing once every agent has confirmed the revocation. Until then it returns the first
+  // few pods whose agents fail or do not answer, which may be an empty list.
   [[nodiscard]] std::optional<std::vector<Text>> unconfirmed(const std::string& fleet,
                                                              const std::string& uid) const;
   // Forgets the fleet if its log has expired, and returns whether it did.
@@ -51,7 +52,7 @@ class Revoker {
     bool answers = true;     // false: it is not called, but deletions wait for it
     std::uint64_t next = 0;  // the first position that it has not confirmed
     bool is_sending = false;
-    bool has_failed = false;  // its last call
+    bool has_failed = false;  // its last call has failed
   };
 
   struct Journal {

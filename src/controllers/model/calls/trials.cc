@@ -1,4 +1,3 @@
-// The memory of each trial, and the calls to agents.
 #include "controllers/model/calls/trials.h"
 
 namespace dynamod::controllers::model {

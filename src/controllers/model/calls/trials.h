@@ -1,5 +1,6 @@
-// Runs the trials of all models: remembers their answers, and queues their calls for each worker.
-// Nothing is retried here; an answer wakes the model, and its plan decides.
+// Sends the calls of all models' trials (state/trial.h), and remembers the answers. Its queues are
+// separate from those of kept copies, so a trial takes none of their call slots. Nothing is retried
+// here: an answer triggers a reconcile, and the plan decides.
 #pragma once
 
 #include <deque>
@@ -19,7 +20,7 @@ namespace dynamod::controllers::model {
 
 class Trials {
  public:
-  // All outlive the object. stop() it before it is destroyed.
+  // The services must outlive the object. Call stop() before destroying it.
   struct Services : Context {
     const WorkerPool& pool;
     worker::WorkerClient& client;
@@ -49,7 +50,7 @@ class Trials {
 
   using RunPtr = std::shared_ptr<Run>;
 
-  // A run has at most one for each worker.
+  // A queued call. A run has at most one for each worker.
   struct Call {
     std::weak_ptr<Run> run = {};
     Text incarnation = {};
@@ -61,7 +62,8 @@ class Trials {
     std::size_t running = 0;
   };
 
-  // A pod's UID, and whether the calls are checks: those of an outage must not delay a release.
+  // The pod's UID, and whether the calls are checks. Checks have their own queue, so that the many
+  // checks during an outage do not delay updates and canaries.
   using QueueKey = std::pair<Text, bool>;
 
   void submit(const RunPtr& run, const TrialPlan& plan, const TrialCall& call);

@@ -1,4 +1,3 @@
-// Ranks the candidates, and takes the first of each group.
 #include "controllers/model/placement/copies.h"
 
 #include <algorithm>

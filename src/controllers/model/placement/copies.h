@@ -38,7 +38,8 @@ struct SlotShares {
   friend bool operator==(const SlotShares&, const SlotShares&) = default;
 };
 
-// `host_slots` 0 means no limit.
+// Divides a worker's host slots. All models come first. If there are OnDemand models, up to a
+// quarter of the slots is then reserved for requests. A `host_slots` of 0 means no limit.
 [[nodiscard]] SlotShares share_slots(std::uint32_t host_slots, SlotDemand demand);
 
 }  // namespace dynamod::controllers::model

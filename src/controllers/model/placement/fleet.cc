@@ -1,4 +1,3 @@
-// Turns a fleet into candidates.
 #include "controllers/model/placement/fleet.h"
 
 #include <algorithm>

@@ -1,4 +1,5 @@
-// The workers of one base model as placement sees them, and the copies that it assigns there. Pure.
+// A Fleet is an immutable snapshot of one base model's workers, which all its models share.
+// assign_copies() chooses among them for one model. Pure.
 #pragma once
 
 #include <cstdint>
@@ -48,7 +49,7 @@ struct Occupancy {
   SlotDemand demand;
 
   [[nodiscard]] SlotShares shares(const WorkerView& worker) const;
-  // For one more kept copy.
+  // Returns whether the worker has a slot for one more kept copy.
   [[nodiscard]] bool has_room(const WorkerView& worker) const;
   // Returns whether each of the workers can keep this many models. Every new worker then loads
   // them all, so they must also be few.
@@ -60,7 +61,7 @@ struct CopiesWanted {
   std::size_t copies = 0;             // in each group
   std::size_t spares = 0;             // in addition, where there is room
   std::vector<std::size_t> own = {};  // sorted indexes of workers where the model has a slot
-  lora::Enforcement needs = lora::Enforcement::kNone;  // of a worker
+  lora::Enforcement needs = lora::Enforcement::kNone;  // what a worker must be able to enforce
   std::set<Text> avoided = {};                // pods whose engines fail this model's requests
   bool accepts_fewer = false;                 // in a group with too few workers
   std::span<const std::size_t> offered = {};  // These workers count as usable already.
@@ -72,7 +73,8 @@ struct Assignment {
   std::optional<Obstacle> shortage = {};
 };
 
-// A model never loses a slot that it has, even on a worker that is overfull.
+// Chooses the workers for one model, and says why if there are too few. A worker where the model
+// already has a slot remains a candidate even if it is overfull.
 [[nodiscard]] Assignment assign_copies(const Occupancy& occupancy, const CopiesWanted& wanted);
 
 // Whether one of the workers `offered`, if usable and with room, would get a copy of the model. The

@@ -1,4 +1,3 @@
-// Keeps the entries and their index by worker in step.
 #include "controllers/model/placement/ledger.h"
 
 #include <algorithm>

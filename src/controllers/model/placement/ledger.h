@@ -26,7 +26,7 @@ struct LedgerEntry {
   std::size_t wanted = 0;       // copies in each group
   bool is_short = false;        // fewer are assigned
   std::vector<KeptCopy> copies = {};
-  lora::Enforcement needs = lora::Enforcement::kNone;  // of a worker
+  lora::Enforcement needs = lora::Enforcement::kNone;  // what a worker must be able to enforce
 
   friend bool operator==(const LedgerEntry&, const LedgerEntry&) = default;
 };
@@ -39,7 +39,7 @@ class Ledger {
   // An entry that neither wants nor has copies removes the model. Returns whether anything changed.
   bool set(const kube::ObjectKey& model, LedgerEntry entry);
 
-  // An empty entry for an unknown model.
+  // Returns an empty entry for an unknown model.
   [[nodiscard]] const LedgerEntry& find(const kube::ObjectKey& model) const;
 
   [[nodiscard]] const std::map<kube::ObjectKey, LedgerEntry>& entries() const { return entries_; }

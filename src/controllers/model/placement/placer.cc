@@ -1,4 +1,3 @@
-// Assigning one model's copies. placer_refresh.cc keeps the fleets up to date.
 #include "controllers/model/placement/placer.h"
 
 #include <algorithm>
@@ -18,7 +17,8 @@ namespace {
 // Freed slots are offered in batches, because each offer examines every model with kept copies.
 constexpr Duration kSlotOfferPause = std::chrono::seconds(1);
 
-// An update takes a copy out of service on workers that cannot hold two versions.
+// Returns how many extra copies to assign. An update takes a copy out of service on workers that
+// cannot hold two versions, so one spare serves meanwhile.
 std::size_t spares_for(const ModelWorld& world) {
   const PlacementView& view = *world.placement;
   if (view.replaces_in_place || !world.applied) return 0;

@@ -1,5 +1,9 @@
-// Keeps the fleet and the ledger of each base model, assigns the copies of its models, and enqueues
-// the models that a change of a worker concerns.
+// Decides which workers should hold each model. An All model goes to every worker in service. A
+// placed model (Replicas or OnDemand) gets workers with free slots, chosen by rendezvous hashing so
+// that a change of the fleet moves few copies.
+//
+// The Placer keeps a Fleet and a Ledger for each base model, and enqueues the models that a
+// worker's change affects. It also owns the Resolver, the Revoker and the FrontendLists.
 #pragma once
 
 #include <functional>
@@ -41,7 +45,7 @@ struct PlacedBase {
 
 class Placer {
  public:
-  // All outlive the placer.
+  // The services must outlive the placer.
   struct Services : Context {
     Caches& caches;
     const WorkerPool& pool;
@@ -54,14 +58,17 @@ class Placer {
 
   Placer(Services services, Enqueue enqueue);
 
+  // Call for every change of a model. It enters a newly seen placed model in the ledger from its
+  // stored status, and revokes a deleted one. One of the arguments may be null.
   void model_changed(const ModelPtr& before, const ModelPtr& now);
-  // A pod or a slice with this base key has changed, or what a worker says about itself. A
-  // namespace alone stands for all of its base models.
+  // Marks a fleet as stale after a change of a pod, an EndpointSlice or a worker's traits. `base`
+  // is a base key, or a namespace for all of its base models.
   void workers_changed(const std::string& base);
   // Acts on those changes now. Otherwise a timer does, so that several are taken together.
   void refresh_scheduled();
 
-  // Up to date, and valid until the next await.
+  // Returns the current state of the model's base model. The reference is valid until the next
+  // await.
   [[nodiscard]] PlacedBase& base_of(const kinds::DynamoModel& model);
 
   // Sets world.placement, and returns the workers that the reconcile must examine, by pod name: for
@@ -69,13 +76,15 @@ class Placer {
   // that the model may have on workers.
   [[nodiscard]] std::vector<EndpointView> assign(ModelWorld& world,
                                                  const std::vector<std::string>& names);
-  // Enters the observed copies in the ledger. No await may come between assign() and this.
+  // Enters the model's copies in the ledger. No await may come between assign() and this call, or
+  // another model could be assigned the same slot.
   void record(const ModelWorld& world);
 
-  // For a lora of any policy, before assign(): completes world.source and world.canary.
+  // Adds the resolver's results to world.source and world.canary. Call it for every LoRA model,
+  // before assign().
   void observe_resolution(ModelWorld& world);
 
-  // Likewise completes world.frontends.
+  // Sets world.frontends if the workers are Dynamo's and use versioned names.
   void observe_frontends(ModelWorld& world);
   // Starts the plan's resolves, and its calls to frontends.
   void resolve(const kinds::DynamoModel& model, const ModelPlan& plan);

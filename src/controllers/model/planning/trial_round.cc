@@ -1,4 +1,3 @@
-// Counts the answers of the workers that are asked.
 #include "controllers/model/planning/trial_round.h"
 
 #include <algorithm>

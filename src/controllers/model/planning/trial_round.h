@@ -1,5 +1,6 @@
-// One round of a trial on any track: whom it asks, what they have answered, and which calls are
-// due. Pure.
+// Plans a trial (state/trial.h) for one reconcile. The caller selects workers with the ask methods,
+// reads their answers so far from tally(), and calls finish() to add the due calls to the agenda.
+// Nothing is sent from here. Pure.
 #pragma once
 
 #include <cstddef>
@@ -24,9 +25,10 @@ inline constexpr std::size_t kTrialSparesMax = 3;
                                                           lora::Enforcement needs,
                                                           std::size_t count);
 
+// Summarises the answers of the workers that a round has selected.
 struct TrialTally {
   std::size_t asked = 0;
-  std::size_t spares = 0;  // of those
+  std::size_t spares = 0;  // how many of `asked` were added by ask_spares()
   std::int32_t loaded = 0;
   std::int32_t inherited = 0;  // an earlier process may have loaded it, and the answer is awaited
   std::size_t unknown = 0;
@@ -36,16 +38,16 @@ struct TrialTally {
   bool has_no_output = false;
   bool is_running = false;
   std::string digest = {};
-  const WorkerView* holder = nullptr;        // This is the first worker that has loaded it.
-  SteadyTime loaded_at = SteadyTime::min();  // The last one has loaded it at this time.
-  std::optional<Failure> failure = {};       // the first, with its pod; a refusal comes last
+  const WorkerView* holder = nullptr;        // the first worker that has loaded the version
+  SteadyTime loaded_at = SteadyTime::min();  // when the latest load ended
+  std::optional<Failure> failure = {};       // the first failed load, or else the first refusal
 
   [[nodiscard]] bool none_can_load() const { return asked > 0 && asked == failed + refused; }
 };
 
 class TrialRound {
  public:
-  // How long after its last call or failure a copy is asked for again; nothing for never.
+  // Returns how long after its last call or failure a worker is called again, or nothing for never.
   using Period = std::function<std::optional<Duration>(const WorkerView&, const TrialCopy&)>;
 
   // `world` outlives the round.
@@ -69,8 +71,8 @@ class TrialRound {
     return progress_->attempt == trial_.attempt ? progress_->deaths : 0;
   }
 
-  // Adds the trial to the agenda, with the calls that are due. Without a period it only stays
-  // alive.
+  // Adds the trial to the agenda, with the calls that are due. With a null `period` it plans no
+  // calls, but the trial's answers are kept. Call it once.
   TrialPlan& finish(Agenda& agenda, const Period& period);
 
  private:

@@ -1,4 +1,3 @@
-// Ranks the claims on one name.
 #include "controllers/model/state/name_owner.h"
 
 #include <algorithm>

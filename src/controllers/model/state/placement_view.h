@@ -19,7 +19,7 @@ namespace dynamod::controllers::model {
   return model.spec.policy() != kinds::PlacementPolicy::kAll;
 }
 
-// A trainer waits for each version of such a model.
+// Returns whether a trainer publishes the model's versions. It waits for each, so latency matters.
 [[nodiscard]] inline bool is_published(const kinds::DynamoModel& model) {
   return !model.metadata.annotation(kinds::kPublisherAnnotation).empty();
 }
@@ -53,12 +53,12 @@ struct PlacementView {
   bool is_provisional = false;            // answers that are on their way may change the obstacle
   bool replaces_in_place = false;         // every worker can hold two versions side by side
   bool is_everywhere = false;             // each worker is a group, because Dynamo is too old
-  // Of a published model, which needs no more copies than there are workers: the sizes of the
-  // groups that have fewer.
+  // The sizes of the groups with fewer workers than `copies`. It is filled only for a published
+  // model, which needs no more copies than there are workers.
   std::map<std::uint64_t, std::size_t> small_groups = {};
   std::optional<SteadyTime> recheck_at = {};  // A load that still runs then gets a substitute.
-  // Of a deleted model: set until every agent has confirmed the deletion. It names the first few
-  // pods that are failing to.
+  // For a deleted model, this is set until every agent has confirmed the deletion. It names the
+  // first few pods whose agents fail to confirm.
   std::optional<std::vector<Text>> unrevoked = {};
 };
 

@@ -1,4 +1,3 @@
-// Numbers, names and prunes a model's revisions.
 #include "controllers/model/state/revisions.h"
 
 #include <algorithm>

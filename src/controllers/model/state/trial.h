@@ -21,9 +21,9 @@ namespace dynamod::controllers::model {
 // What an agent lists about a model beside its kept copy: a loaded copy, or a recent failure.
 struct DemandReport {
   Text pod_uid = {};
-  std::string source = {};  // of a failure
+  std::string source = {};  // set for a failure
   std::string revision = {};
-  std::string digest = {};  // of a copy
+  std::string digest = {};  // set for a loaded copy
   std::optional<lora::EndpointReason> failure = {};
 
   friend bool operator==(const DemandReport&, const DemandReport&) = default;
@@ -45,32 +45,34 @@ struct TrialCopy {
   };
 
   State state = State::kUnknown;
-  Failure failure = {};     // of the last three states
-  std::string digest = {};  // of kLoaded
+  Failure failure = {};     // set in kRefused, kFailed and kNoOutput
+  std::string digest = {};  // set in kLoaded
   SteadyTime loaded_at = {};
   Text incarnation = {};
   std::size_t attempt = 0;            // TrialPlan::attempt at the last call
-  std::optional<SteadyTime> at = {};  // of the last call or failure; absent if a call is due
-  unsigned failures = 0;              // in a row
-  bool lacks_slot = false;            // of kRefused
-  bool is_running = false;            // or queued
+  std::optional<SteadyTime> at = {};  // when it was last called or failed; empty if a call is due
+  unsigned failures = 0;              // counts consecutive failures
+  bool lacks_slot = false;            // the worker refused because it has no room
+  bool is_running = false;            // a call is queued or in flight
 
   [[nodiscard]] bool has_failed() const {
     return state == State::kFailed || state == State::kNoOutput;
   }
 };
 
+// What this process has learned in the trial of one version.
 struct TrialProgress {
   ModelVersion version = {};
   std::map<Text, TrialCopy> copies = {};  // by pod UID
   std::optional<SteadyTime> since = {};   // empty before the first round
   std::size_t attempt = 0;                // see TrialPlan
-  unsigned deaths = 0;                    // of engines, during the loads of that attempt
-  SteadyTime gateway_seen_at = {};        // or when no worker could have reported one
+  unsigned deaths = 0;                    // how often an engine died during that attempt's loads
+  // When a worker last reported a gateway, or no worker was able to report one.
+  SteadyTime gateway_seen_at = {};
 };
 
 struct TrialCall {
-  const WorkerView* worker = nullptr;  // of the world
+  const WorkerView* worker = nullptr;  // points into the ModelWorld
   PeerHints hints = {};
 };
 

@@ -19,7 +19,7 @@ struct UpdateTrial {
   };
 
   State state = State::kNone;
-  std::optional<Failure> failure = {};  // of kFailed; empty if its loads have ended engines
+  std::optional<Failure> failure = {};  // set in kFailed, unless the loads have crashed engines
   SteadyTime since = {};
   Listing listing = {};
 
@@ -39,7 +39,7 @@ struct CheckResult {
   };
 
   State state = State::kPassing;
-  Failure failure = {};  // of the last three states
+  Failure failure = {};  // set in the last three states
 };
 
 //   kNone --> kLoading --> kServing --> kPromoting --> kNone
@@ -77,7 +77,7 @@ enum class CanaryCause : std::uint8_t {
 struct CanaryResult {
   CanaryState state = CanaryState::kNone;
   CanaryCause cause = CanaryCause::kNone;
-  Text pod = {};                    // that causes a rejection
+  Text pod = {};                    // the pod that causes a rejection
   kinds::CanaryStatus status = {};  // it has a weight only in kServing and kPromoting
   std::optional<Failure> load_failure = {};
   std::optional<Failure> resolve_failure = {};

@@ -1,4 +1,3 @@
-// Puts a model's status together, and decides how soon it is written.
 #include <algorithm>
 #include <map>
 #include <utility>
@@ -45,7 +44,7 @@ std::int32_t scale_replicas(const ModelWorld& world) {
   return std::min(copies, static_cast<std::int32_t>(world.placement->copies));
 }
 
-// Everything but the conditions.
+// Returns the next status without its conditions.
 kinds::DynamoModelStatus status_fields(const ModelWorld& world, const ModelPlan& plan,
                                        WallTime now) {
   const kinds::DynamoModel& model = *world.model;

@@ -1,4 +1,3 @@
-// Which status changes may wait, and for how long.
 #include "controllers/model/status/status_pacing.h"
 
 #include <algorithm>

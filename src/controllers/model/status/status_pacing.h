@@ -19,12 +19,13 @@ struct ByteRate {
 
 // The rates are shared by all models.
 struct StatusPacingOptions {
-  // While endpoints keep changing. The burst lets one model on 200 workers write 30 times.
+  // The rate while endpoints keep changing. The burst lets one model on 200 workers write 30 times.
   ByteRate changing = {.bytes_per_second = 20 << 10, .burst_bytes = 2 << 20};
-  // For models whose endpoints have not changed for `quiet_period`.
+  // The rate for models whose endpoints have not changed for `quiet_period`.
   ByteRate quiet = {.bytes_per_second = 512 << 10, .burst_bytes = 512 << 10};
   Duration quiet_period = std::chrono::seconds(20);
-  // For conditions that an outage changes on many models: about 50 OnDemand models a second.
+  // The rate for conditions that an outage changes on many models: about 50 OnDemand models a
+  // second.
   ByteRate health = {.bytes_per_second = 100'000, .burst_bytes = 200'000};
 };
 
@@ -75,14 +76,15 @@ class StatusPacer {
         health_(options.health),
         quiet_period_(options.quiet_period) {}
 
-  // Write `status` if the result is not after `now`. Otherwise ask again then, or on a change.
+  // Returns when `status` may be written. If that is after `now`, ask again then or on a change.
   [[nodiscard]] SteadyTime due(Ticket& ticket, const kinds::DynamoModelStatus& status,
                                SteadyTime now);
   // As due(), for a change that changes_health().
   [[nodiscard]] SteadyTime health_due(Ticket& ticket, const kinds::DynamoModelStatus& status,
                                       SteadyTime now);
 
-  // The stored status is current. A reservation in the future is kept for the next change.
+  // Call when the stored status is current. A reservation in the future is kept for the next
+  // change.
   static void finish(Ticket& ticket, SteadyTime now);
 
  private:

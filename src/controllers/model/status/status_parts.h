@@ -1,4 +1,6 @@
-// What each endpoint and each condition of a status says. model_status.cc puts them together. Pure.
+// The parts of report_model(), which derives a model's status from the same observation and plan as
+// the calls. They turn the planner's typed results into reasons and messages, and model_status.cc
+// puts them together. Pure.
 #pragma once
 
 #include <cstddef>
@@ -13,10 +15,10 @@
 
 namespace dynamod::controllers::model {
 
-// Of status.lastHandledReconcileAt. An annotation may have 256 kB.
+// Limits status.lastHandledReconcileAt, which copies an annotation that may have 256 kB.
 inline constexpr std::size_t kHandledRequestBytesMax = 256;
 
-// Who hears about a model that is not ready.
+// How widely the cause of an unready model applies, which decides where it is reported.
 enum class Scope : std::uint8_t {
   kEndpoints,  // each endpoint reports its own cause
   kExpected,   // nobody needs to act
@@ -35,44 +37,44 @@ struct Readiness {
 void put_endpoints(const ModelWorld& world, const ModelPlan& plan, WallTime now,
                    kinds::DynamoModelStatus& status);
 
-// Why the wanted version fails on this worker, with its pod; nothing if that does not matter.
+// Returns why the wanted version fails on this worker, or nothing if there is no failure to report.
 [[nodiscard]] std::optional<Failure> failure_of(const EndpointPlan& endpoint);
 
-// "w-0: no space left", or the bare message of a failure without a pod.
+// Formats a failure as "w-0: no space left", or as the bare message if it has no pod.
 [[nodiscard]] std::string message_with_pod(const Failure& failure);
 
-// `status` has its endpoints and their counts.
+// Derives EndpointsReady. `status` must already have its endpoints and their counts.
 [[nodiscard]] Readiness readiness(const ModelWorld& world, const ModelPlan& plan,
                                   const kinds::DynamoModelStatus& status);
 
-// What managed base weights make of the condition Ready; nothing if the endpoints decide it.
+// Returns the Ready condition if status.weights decides it, and nothing if the endpoints do.
 [[nodiscard]] std::optional<Readiness> weights_readiness(const kinds::DynamoModelStatus& status);
 
-// These conditions exist only while they are true.
+// These return the causes of the conditions Stalled, FetchFailed, ContentDiffers and Degraded.
+// Without a cause, the condition is removed from the status.
 [[nodiscard]] std::optional<Obstacle> stall(const ModelWorld& world);
 [[nodiscard]] std::optional<Obstacle> fetch_failure(const ModelWorld& world, const ModelPlan& plan);
 [[nodiscard]] std::optional<Obstacle> content_difference(const ModelPlan& plan);
 [[nodiscard]] std::optional<Obstacle> degradation(const ModelWorld& world, const ModelPlan& plan,
                                                   const kinds::DynamoModelStatus& status);
 
-// CanaryReady, of a canary that is not CanaryState::kNone.
+// Returns the reason and message of CanaryReady. The canary's state must not be kNone.
 [[nodiscard]] Obstacle canary_condition(const ModelWorld& world, const CanaryResult& canary);
 
 // The reason and message of a stored condition; nothing if it is absent.
 [[nodiscard]] std::optional<Obstacle> stored_cause(const ModelWorld& world, std::string_view type);
-// The same, if it is about the current spec.
+// Like stored_cause(), but also returns nothing if the condition is about an earlier generation.
 [[nodiscard]] std::optional<Obstacle> current_cause(const ModelWorld& world, std::string_view type);
 
 // Whether the stored status is from before the current value of dynamod.dev/reconcile.
 [[nodiscard]] bool has_unreported_request(const kinds::DynamoModel& model);
 
-// Why the trial of an update has failed.
 [[nodiscard]] Failure trial_failure(const UpdateTrial& trial);
 
-// "w-0: Timeout: no answer", for the first few of these.
+// Formats the first few failures, each like "w-0: Timeout: no answer".
 [[nodiscard]] std::string failures_text(const std::vector<Failure>& failures);
 
-// The names in PlacementView::unrevoked.
+// Formats the pods in PlacementView::unrevoked for a message.
 [[nodiscard]] std::string unrevoked_text(const ModelWorld& world);
 
 }  // namespace dynamod::controllers::model

@@ -1,4 +1,3 @@
-// Ready repeats the message of EndpointsReady or Stalled, so shortening those loses nothing.
 #include "controllers/model/status/status_size.h"
 
 #include <algorithm>
@@ -44,6 +43,8 @@ void fit_on_demand_status(kinds::DynamoModelStatus& status) {
   };
   leave_out_prefixes(counted.accepted);
   if (counted.canary) leave_out_prefixes(counted.canary->accepted);
+  // Ready usually repeats the message of EndpointsReady or Stalled, so those are shortened before
+  // it.
   constexpr std::array kRepeats = {kinds::kServicesFoundCondition, kinds::kEndpointsReadyCondition};
   constexpr std::array kCauses = {kinds::kStalledCondition,     kinds::kContentDiffersCondition,
                                   kinds::kFetchFailedCondition, kinds::kCanaryReadyCondition,

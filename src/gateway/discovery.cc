@@ -1,4 +1,3 @@
-// The informer of models stores a Model and the little metadata that it needs itself.
 #include "gateway/discovery.h"
 
 #include <utility>
@@ -14,6 +13,7 @@ namespace {
 
 constexpr const char* kByBaseHash = "base-hash";
 
+// The informer stores only a Model and the little metadata that it needs itself, to save memory.
 struct StoredModel {
   kube::ObjectMeta metadata;
   std::optional<Model> model;

@@ -19,11 +19,11 @@ class Discovery {
   void start();
   Task<> stop();
 
-  // Calls `handler` whenever synced() may have changed. Before start().
+  // Calls `handler` whenever synced() may have changed. Register it before start().
   void on_contact(const std::function<void()>& handler);
-  // Succeeds from the end of the first lists on. Until then the error says what is missing.
+  // Succeeds once models and pods have both been listed. Until then the error says what is missing.
   [[nodiscard]] Result<> synced() const;
-  // Both watches are being answered.
+  // Returns true while the API server answers both watches.
   [[nodiscard]] bool is_connected() const;
 
   [[nodiscard]] std::size_t untried_workers() const { return followers_.untried(); }

@@ -1,4 +1,3 @@
-// Assembly, readiness, and the metrics that are computed for each scrape.
 #include "gateway/gateway.h"
 
 #include <utility>

@@ -1,5 +1,5 @@
-// A gateway without its request path: discovery, readiness and metrics, on one thread. Each thread
-// that serves requests has a RequestHandler (requests/request_handler.h) on shared().
+// The gateway's main thread, which owns the SharedState and runs discovery, readiness and metrics.
+// Each thread that serves requests has a RequestHandler (requests/request_handler.h) on shared().
 #pragma once
 
 #include <optional>
@@ -15,7 +15,7 @@
 
 namespace dynamod::gateway {
 
-// All outlive the gateway.
+// The services must outlive the gateway.
 struct GatewayServices : Context {
   client::KubeClient& client;
   http::Transport& workers;  // for the holdings streams

@@ -1,4 +1,3 @@
-// The frontend knows adapters only by name, and learns of loads and evictions late.
 #include "gateway/frontend/frontend_dispatcher.h"
 
 #include <algorithm>
@@ -85,6 +84,8 @@ Async<> report_use(DispatchServices* services, Target target, WorkerPtr worker) 
 
 }  // namespace
 
+// During a rollout the frontend draws a generation of workers at random, and refuses a pin into
+// another. No worker has seen such a request, so it is sent again without using the retry budget.
 Task<AttemptOrShortage> FrontendDispatcher::attempt(WorkerQuery query, SteadyTime hold_end) {
   for (;;) {
     const std::size_t redraws = redraws_;
@@ -250,6 +251,8 @@ void FrontendDispatcher::on_sent() {
   if (!may_lag_ && !was_doubtful_) exchange_.drop_body_above(http::kSpareBodyPressureMax);
 }
 
+// Sends the request, and decides what the answer means. The same status can stand for a frontend
+// that lags behind a load, a refused pin or a failed worker, so the plan helps to tell them apart.
 Task<Attempt> FrontendDispatcher::send(FrontendPlan plan) {
   const Url frontend = *services_.shared.options.frontend;
   const Target& target = exchange_.target;
@@ -369,6 +372,8 @@ Attempt FrontendDispatcher::accept(Answer answer, FrontendPlan plan) {
   return {.answer = std::move(answer)};
 }
 
+// Retries while the frontend may still be learning the model's name. The limit makes a name that it
+// will never know end in an error.
 Task<std::optional<Attempt>> FrontendDispatcher::wait_for_frontend(FrontendAnswer answer) {
   const ModelPtr model = exchange_.target.model;
   const SteadyTime now = services_.clock.now();

@@ -1,6 +1,5 @@
-// In front of Dynamo: has the agents load an OnDemand adapter, passes the fair queue, and forwards
-// the request to Dynamo's frontend under a name that the frontend knows. The request is held while
-// the frontend cannot serve it. A failure counts against a worker only if every role was pinned.
+// Sends a request to Dynamo's frontend, which chooses the worker and bypasses the agents. The
+// frontend knows adapters only by name, and learns of loads and evictions late.
 #pragma once
 
 #include <map>
@@ -14,6 +13,10 @@
 
 namespace dynamod::gateway {
 
+// Each attempt makes a plan (frontend_plan.h), has the agents load the adapter if needed, passes
+// the base model's GatewayQueue, and sends the request under a name that the frontend knows. The
+// request is held while the frontend cannot serve it. A failure counts against a worker only if
+// every role was pinned, because otherwise the gateway does not know which worker failed.
 class FrontendDispatcher final : public Dispatcher {
  public:
   FrontendDispatcher(DispatchServices& services, Exchange& exchange, TaskGroup& background)
@@ -29,7 +32,7 @@ class FrontendDispatcher final : public Dispatcher {
   // Enters the fair queue once. Returns false if the request must wait there.
   [[nodiscard]] bool takes_turn(const FrontendFleet& fleet);
   Task<Attempt> clear_conflicts(std::vector<WorkerPtr> workers, SteadyTime hold_end);
-  // Returns the digest of the worker's copy, which may be "".
+  // Has the worker's agent load the target. Returns the digest of its copy, which may be "".
   Task<std::expected<std::string, Attempt>> ensure(WorkerPtr worker, SteadyTime hold_end);
   Task<Attempt> send(FrontendPlan plan);
   [[nodiscard]] std::string name_at_frontend(const FrontendPlan& plan) const;
@@ -51,7 +54,7 @@ class FrontendDispatcher final : public Dispatcher {
   [[nodiscard]] Attempt lost_call(WorkerPtr worker, const Error& error) const;
   void start_background(FrontendPlan& plan);
 
-  // While the request is queued, so that a hot adapter gains copies.
+  // A queued request keeps counting towards its holders' load, so that a hot adapter gains copies.
   std::optional<std::vector<Assignment>> queued_holders_;
   std::string load_ = "hit";
   bool distrusts_holders_ = false;  // the frontend has failed since the last ensure

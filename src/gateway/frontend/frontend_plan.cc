@@ -1,5 +1,3 @@
-// The balancer places copies and chooses a name; the frontend chooses among that name's holders,
-// unless the request is pinned.
 #include "gateway/frontend/frontend_plan.h"
 
 #include <algorithm>
@@ -252,6 +250,8 @@ struct FrontendPlanner {
   std::vector<Assignment> surplus = {};  // they cannot end while the lock is held
 };
 
+// The check for conflicts and the choice of holders share one hold of the router's lock, so that
+// two requests cannot both start loading different weights under one name.
 FrontendPlan plan_for_frontend(const Router& router, const Target& target,
                                const FrontendQuery& query, const Clock& clock) {
   FrontendPlan plan;

@@ -1,5 +1,6 @@
-// What must happen before a request may go to Dynamo's frontend, which knows adapters only by name
-// and sends its requests around the agents.
+// Decides what must happen before a request may go to Dynamo's frontend, which knows adapters only
+// by name. The balancer places copies and chooses a name. The frontend then chooses among that
+// name's holders, unless the request is pinned, which means that a header names its worker.
 #pragma once
 
 #include <optional>
@@ -15,7 +16,7 @@
 
 namespace dynamod::gateway {
 
-// When a request gets Pins::kAll, if the router mode honours them.
+// Says when a request is pinned for all roles, if the frontend's router mode honours pins.
 enum class Steering : std::uint8_t { kIfInDoubt, kAlways, kNever };
 
 struct FrontendQuery {
@@ -39,28 +40,32 @@ struct FrontendPlan {
   // planned.
   std::vector<WorkerPtr> conflicts;
   std::optional<Shortage> shortage;  // kWorkers: some role has no holder and cannot get one now
-  // One for each role, the decode role first. There are none if the frontend needs no help.
+  // There is one holder for each role, decode first, or none if the frontend needs no help.
   std::vector<Assignment> holders;
   Pins pins = Pins::kNone;
-  bool has_generations = false;   // The frontend may draw among several.
-  bool has_changed = false;       // the copies, so recently that the frontend may not know it
-  bool may_be_versioned = false;  // the adapter's name, because some worker has versioned names
-  std::string digest;             // of the holders' copies, if they have a versioned name
+  bool has_generations = false;  // The frontend may draw among several.
+  // The copies have changed so recently that the frontend may not know it yet.
+  bool has_changed = false;
+  // The adapter's name may include its digest, because some worker has versioned names.
+  bool may_be_versioned = false;
+  std::string digest;                    // of the holders' copies, if they have a versioned name
   std::vector<Assignment> extra_copies;  // for a hot adapter; the request does not wait for them
   std::vector<WorkerPtr> use_reports;
   FrontendFleet fleet;
 };
 
-// `clock` outlives the plan's assignments.
+// Makes the plan, and counts the request on the chosen holders. It does no I/O. `clock` must
+// outlive the plan's assignments.
 [[nodiscard]] FrontendPlan plan_for_frontend(const Router& router, const Target& target,
                                              const FrontendQuery& query, const Clock& clock);
 
-// The workers on which the frontend would find other weights under `name`. These hold another
-// model's copy, or another version that demand has loaded.
+// Returns the workers on which the frontend would find other weights under `name`. These hold
+// another model's copy, or another version that was loaded on demand.
 [[nodiscard]] std::vector<WorkerId> find_conflicts(const FleetView& fleet,
                                                    const placement::Version& version,
                                                    std::string_view name);
-// The holders that could evict the version, once a second, and otherwise none.
+// Returns the holders to tell that the version is in use: their agents see no requests, and might
+// evict it. It returns them at most once a second, and otherwise none.
 [[nodiscard]] std::vector<WorkerId> take_use_reports(const FleetView& fleet, HeldVersion& held,
                                                      SteadyTime now);
 

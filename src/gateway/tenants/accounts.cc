@@ -1,4 +1,3 @@
-// A scrape copies the totals, and formats them without a lock.
 #include "gateway/tenants/accounts.h"
 
 #include <algorithm>
@@ -85,6 +84,7 @@ void Accounts::age(SteadyTime now) {
   }
 }
 
+// The totals are copied first, so that formatting them holds up no request.
 std::string Accounts::metrics_text() const {
   std::vector<std::pair<std::string, Account::Totals>> all;
   {

@@ -1,5 +1,5 @@
-// What each tenant has used in this gateway, for its limits and for the metrics. Safe to use from
-// any thread.
+// Counts what each tenant has used in this gateway, for its limits and for the metrics. Any thread
+// may use it.
 #pragma once
 
 #include <cstddef>
@@ -30,14 +30,14 @@ struct Account {
     double first_byte_seconds = 0;
   };
 
-  std::mutex mutex;  // for all
+  std::mutex mutex;  // It guards the other members.
   Totals totals;
   RateLimiter limiter;
 };
 
 using AccountPtr = std::shared_ptr<Account>;
 
-// One request of a tenant, from its head to its end. Errors are those of RateLimiter.
+// Counts one request against its tenant's limits. Its errors come from RateLimiter.
 class TenantRequest {
  public:
   struct End {
@@ -46,16 +46,17 @@ class TenantRequest {
     std::optional<Duration> first_byte = std::nullopt;  // of a successful answer
   };
 
-  // finish() must follow once.
+  // The caller must call finish() exactly once, even if the request is refused.
   TenantRequest(AccountPtr account, const TenantLimits& limits, SteadyTime now);
 
-  // Set if the request is over a limit from the start.
+  // Returns the error for the client if the request is over a limit.
   [[nodiscard]] const std::optional<inference::ApiError>& refusal() const { return refusal_; }
 
-  // How many requests the tenant had in flight before this one.
+  // Returns how many requests the tenant had in flight before this one.
   [[nodiscard]] std::uint64_t earlier_requests() const { return earlier_requests_; }
 
-  // Call at most once, and only without a refusal.
+  // Reserves tokens against the tenant's limit, or returns the refusal. Call it at most once, and
+  // only if the request has not been refused.
   [[nodiscard]] std::optional<inference::ApiError> reserve(std::uint64_t tokens, SteadyTime now);
   void add_headers(SteadyTime now, http::Headers& headers) const;
   void finish(const End& end, SteadyTime now);

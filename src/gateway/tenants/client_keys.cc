@@ -1,4 +1,3 @@
-// A replaced tenant stays valid for its running requests.
 #include "gateway/tenants/client_keys.h"
 
 #include <utility>

@@ -18,13 +18,13 @@ namespace dynamod::gateway {
 
 struct Tenant {
   std::string name = {};  // for an unnamed key, "key:" and its key_id()
-  bool is_named = false;  // so it is isolated from the others
+  bool is_named = false;  // A named tenant is isolated from the others; see isolation.h.
   std::uint32_t weight = 1;
   ModelAccess access = ModelAccess::everything();
   TenantLimits limits = {};
   AccountPtr account = {};
   std::string default_salt = {};     // of a named tenant, for requests without their own
-  bool allows_shared_cache = false;  // so it may also use routes on which the salt is ignored
+  bool allows_shared_cache = false;  // It may also use routes that ignore the salt.
   std::optional<PublishRights> publish = std::nullopt;
 };
 
@@ -32,19 +32,20 @@ using TenantPtr = std::shared_ptr<const Tenant>;
 
 class ClientKeys {
  public:
-  // `text` is a keys file. Returns the number of keys. With none, every request is refused. An
-  // error of parse_keys_file() leaves the previous keys. A tenant keeps its account.
+  // Replaces all keys with those of the keys file `text`, and returns their number. With none,
+  // every request is refused. If the file is invalid, the previous keys stay. A tenant keeps its
+  // account, and running requests keep the Tenant with which they began.
   [[nodiscard]] Result<std::size_t> replace(std::string_view text);
 
-  // The tenant of the key in `Authorization: Bearer` or else in `x-api-key`; nothing if the request
-  // must be refused. Before the first replace() no key is needed, and the tenant is null. Only
-  // SHA-256 digests are compared, so the time reveals nothing about a key.
+  // Returns the tenant of the key in `Authorization: Bearer` or else in `x-api-key`, or nothing if
+  // the request must be refused. Before the first replace() no key is needed, and the tenant is
+  // null. Only SHA-256 digests are compared, so the timing reveals nothing about a key.
   [[nodiscard]] std::optional<TenantPtr> identify(const http::Headers& headers) const;
 
-  // The same for the named tenant that a port stands for. It need not have a key.
+  // Works like identify(), for a port that stands for a named tenant. That tenant needs no key.
   [[nodiscard]] std::optional<TenantPtr> find(const std::string& name) const;
 
-  // Of the keys' tenants, or without keys of the models.
+  // Returns the tenants' accounts. Without keys, each model has an account instead.
   [[nodiscard]] Accounts& accounts() { return accounts_; }
 
  private:

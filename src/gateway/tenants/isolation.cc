@@ -1,4 +1,3 @@
-// A tenant's name has no line feed, so the parts of a hashed text cannot be confused.
 #include "gateway/tenants/isolation.h"
 
 #include <algorithm>
@@ -29,6 +28,7 @@ constexpr auto kControlHeaders =
 
 }  // namespace
 
+// A tenant's name has no line feed, so the parts of the hashed text cannot be confused.
 std::string tenant_salt(std::string_view tenant, std::string_view client_salt) {
   return to_hex(sha256(fmt::format("{}\n{}", tenant, client_salt)).substr(0, kSaltBytes));
 }

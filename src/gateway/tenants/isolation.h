@@ -1,4 +1,5 @@
-// What keeps a named tenant away from the caches, the responses and the share of others. Pure.
+// Pure functions that keep a named tenant from using the caches, the stored responses or the share
+// of the engine that belong to others.
 #pragma once
 
 #include <optional>
@@ -9,8 +10,8 @@
 
 namespace dynamod::gateway {
 
-// The `cache_salt` that the engine gets. `client_salt` may be empty. No other tenant can cause the
-// same value.
+// Returns the `cache_salt` that the engine gets. `client_salt` may be empty. No other tenant can
+// produce the same value.
 [[nodiscard]] std::string tenant_salt(std::string_view tenant, std::string_view client_salt);
 
 // Removes the headers that choose a priority, a rank or a worker.
@@ -26,7 +27,7 @@ struct ResponseOwner {
 // Appends a seal to the ID that an agent has returned. Clients keep it, so its form must not
 // change.
 [[nodiscard]] std::string seal_response_id(std::string_view id, const ResponseOwner& owner);
-// The agent's ID, without checking the seal; "" if there is none.
+// Returns the agent's ID without checking the seal, or "" if there is no seal.
 [[nodiscard]] std::string_view without_seal(std::string_view sealed);
 [[nodiscard]] bool has_valid_seal(std::string_view sealed, const ResponseOwner& owner);
 

@@ -1,4 +1,3 @@
-// One task for each worker: connect, read lines, and reconnect with backoff.
 #include "gateway/workers/followers.h"
 
 #include <algorithm>

@@ -1,4 +1,5 @@
-// Follows the holdings stream of each worker's agent, and passes its updates to the router.
+// Follows the holdings stream of each worker's agent, and passes its updates to the router. The
+// stream reports the worker's readiness, its copies of adapters and its load.
 #pragma once
 
 #include <map>
@@ -15,12 +16,14 @@
 
 namespace dynamod::gateway {
 
-// Three missed heartbeats.
+// An agent counts as lost after three missed heartbeats.
 inline constexpr Duration kAgentSilenceLimit = 3 * placement::kHeartbeatInterval;
 // How long requests keep waiting for an engine that is not ready, if its agent does not judge its
 // progress. A busy engine may miss a probe and still answer.
 inline constexpr Duration kEngineUnreadyLimit = std::chrono::seconds(30);
 
+// Runs one task for each worker, which reconnects with a backoff. A worker whose stream has failed
+// gets no new requests until its next snapshot.
 class Followers {
  public:
   // `transport`, `router` and `token` outlive it.
@@ -30,7 +33,7 @@ class Followers {
   // Adds, updates or, without `pod`, removes the worker with this pod name.
   void set(const std::string& name, std::optional<WorkerPod> pod);
 
-  // The number of workers whose first connection has neither succeeded nor failed.
+  // Returns the number of workers whose first connection has neither succeeded nor failed.
   [[nodiscard]] std::size_t untried() const;
 
   Task<> stop() { return tasks_.stop(); }

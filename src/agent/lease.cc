@@ -1,4 +1,3 @@
-// The headers of a carried request, and the words of its answer.
 #include "agent/lease.h"
 
 #include <algorithm>

@@ -26,11 +26,11 @@ inline constexpr Duration kHoldDefault = std::chrono::seconds(30);
 inline constexpr Duration kHoldMax = std::chrono::minutes(10);
 // A dead engine fails its poll at once; a busy SGLang may take 20 s to pass it.
 inline constexpr Duration kRecheckAfterDeathLimit = std::chrono::milliseconds(250);
-// Of names, UIDs and revisions, which are stored for each copy and sent to every gateway.
+// Limits names, UIDs and revisions, which are stored for each copy and sent to every gateway.
 inline constexpr std::size_t kIdentifierSizeMax = 1024;
 
-// With a UID, it asks for that version. Without one, `model` is the name of a kept copy or of the
-// base model, and "" is the base model too.
+// Describes which weights a request needs. With a UID, it asks for that version. Without one,
+// `model` is the name of a kept copy or of the base model, and "" is the base model too.
 struct CarriedRequest {
   std::string model = {};  // the client's name
   placement::Version version = {};
@@ -48,16 +48,16 @@ struct CarriedRequest {
   friend bool operator==(const CarriedRequest&, const CarriedRequest&) = default;
 };
 
-// From the headers of protocol/placement/version.h; absent ones leave their defaults. Error
+// Reads the headers of protocol/placement/version.h; absent ones leave their defaults. Fails with
 // kBadRequest for a malformed value, a UID without a name or source, or a URI with another hash.
 [[nodiscard]] Result<CarriedRequest> read_carried_request(const http::Headers& headers);
 
-// The refusal of a model that another worker may serve. `why` is for people.
+// Returns a refusal that tells the gateway to try another worker. `why` goes into its message.
 [[nodiscard]] placement::Refusal elsewhere(
     const CarriedRequest& request, std::string_view why,
     placement::Refusal::Cause cause = placement::Refusal::Cause::kOther);
 
-// What the request had to wait for.
+// Says what the request waited for: nothing, a load from the disk, or a download and a load.
 enum class LoadKind : std::uint8_t { kHit, kDisk, kFetch };
 // The value of placement::kLoadHeader.
 [[nodiscard]] std::string_view to_string(LoadKind kind);
@@ -111,27 +111,29 @@ using LeaseResult = std::expected<Lease, placement::Refusal>;
 
 class WorkTracker;
 
-// It outlives its leases.
+// The interface through which the carrier gets leases. It must outlive them.
 class LeaseSource {
  public:
   virtual ~LeaseSource() = default;
 
-  // Waits for a load for at most `request.hold`. After that, or after a cancellation, the load
-  // continues only if it needs no busy slot.
+  // Returns a lease on a copy that serves the request's version, or a refusal. It waits for a load
+  // for at most `request.hold`. After that, or after a cancellation, the load continues only if it
+  // needs no busy slot.
   [[nodiscard]] virtual Task<LeaseResult> acquire(CarriedRequest request) = 0;
 
-  // Whether a load for requests still lacks the version's files.
+  // Returns true if a load on demand is still waiting for the version's files.
   [[nodiscard]] virtual bool is_downloading(const placement::Version& /*version*/) const {
     return false;
   }
 
-  // For a lease that has waited in the queue: why its request cannot go to the engine now.
+  // Checks a lease that has waited in the queue. Returns a refusal if the engine can no longer take
+  // its request.
   [[nodiscard]] virtual std::optional<placement::Refusal> confirm(const Lease& /*lease*/) const {
     return std::nullopt;
   }
 
-  // Whether a request that is still queued must end its lease and acquire another, because a load
-  // needs the copy's slot.
+  // Returns true if a request that is still queued must end its lease and acquire another, because
+  // a load needs the copy's slot.
   [[nodiscard]] virtual bool is_preempted(const CarriedRequest& /*request*/,
                                           const Lease& /*lease*/) const {
     return false;
@@ -153,7 +155,7 @@ class LeaseSource {
   // if the engine lists none.
   [[nodiscard]] virtual std::string base_name_for(const std::string& name) const { return name; }
 
-  // Null if the engine's work is not reported.
+  // Returns null if the engine's work is not reported.
   [[nodiscard]] virtual WorkTracker* work() { return nullptr; }
 };
 

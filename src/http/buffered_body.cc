@@ -1,4 +1,3 @@
-// Reading shared pieces, with one replaced range.
 #include "http/buffered_body.h"
 
 #include <algorithm>

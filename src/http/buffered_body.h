@@ -29,8 +29,8 @@ class BufferedBody {
 
   [[nodiscard]] std::uint64_t size() const { return size_; }
 
-  // A Body with a size() that reads the bytes from the start, at most 64 KiB at a time. `splice`
-  // must lie within the bytes.
+  // Returns a Body of known size that reads the bytes from the start, at most 64 KiB at a time.
+  // `splice` applies only to that Body, and must lie within the bytes.
   [[nodiscard]] std::unique_ptr<Body> open(Splice splice = {}) const;
 
  private:

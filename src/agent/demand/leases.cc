@@ -1,4 +1,3 @@
-// A hit takes a few lookups and no suspension. Everything else goes through hold().
 #include "agent/demand/leases.h"
 
 #include <utility>

@@ -25,6 +25,10 @@ inline constexpr Duration kCheckLimit = std::chrono::seconds(3);
 
 enum class CheckResult : std::uint8_t { kPassed, kFailed, kDropped };
 
+// A request whose version is loaded gets its lease without suspending. Any other is held, either
+// for a kept copy that is on its way or for a load by DemandLoader, which all requests for that
+// version share. Only a request that carries the source's URI can start a load. A request that
+// names a version never gets a copy that does not match it, however stale its gateway's view is.
 class Leases final : public LeaseSource {
  public:
   // All outlive the object.
@@ -55,7 +59,8 @@ class Leases final : public LeaseSource {
 
   [[nodiscard]] WorkTracker* work() override { return &services_.adapters.work(); }
 
-  // As acquire(), for a request that will bypass the agent.
+  // Works like acquire(), for a request that will reach the engine without passing the agent. The
+  // copy is then protected from eviction for kEnsuredFor.
   [[nodiscard]] Task<LeaseResult> ensure(CarriedRequest request);
   // Sends the engine one minimal request for a copy that the caller has leased. It passes unless
   // the engine fails or drops it.
@@ -70,7 +75,7 @@ class Leases final : public LeaseSource {
   class Held;
 
   [[nodiscard]] std::optional<placement::Refusal> refusal_for(const CarriedRequest& request) const;
-  // Nothing if the request has to wait or needs a load.
+  // Returns nothing if the request has to wait or needs a load.
   [[nodiscard]] std::optional<LeaseResult> answer_now(const CarriedRequest& request, LoadKind kind);
   [[nodiscard]] std::optional<LeaseResult> answer_by_name(const std::string& name, LoadKind kind);
   [[nodiscard]] bool is_kept_copy_coming(const CarriedRequest& request) const;

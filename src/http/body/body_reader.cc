@@ -1,4 +1,3 @@
-// A body that waits for memory is not read, so TCP slows its client down.
 #include "http/body/body_reader.h"
 
 #include <algorithm>

@@ -1,4 +1,5 @@
-// Reads request bodies into memory, within the budget. One for each thread.
+// Reads request bodies into memory, within a MemoryBudget. A body that waits for memory is not
+// read, so TCP slows its client down. Each thread needs its own reader.
 #pragma once
 
 #include <array>
@@ -22,7 +23,7 @@ struct ReadBody {
   std::string bytes;
 };
 
-// Error kRateLimited, for a request that the budget does not admit.
+// Returns the kRateLimited error for a request that the budget does not admit.
 [[nodiscard]] Error out_of_memory();
 
 class BodyReader {
@@ -36,9 +37,9 @@ class BodyReader {
         wait_limit_(wait_limit),
         bytes_max_(bytes_max) {}
 
-  // `length` is the Content-Length, if there is one. Errors: kTooLarge beyond
-  // `bytes_max`, kRateLimited if no memory became free, kTimeout for a slow upload,
-  // and those of the body. `owner` is that of MemoryBudget, and outlives the call.
+  // Reads the whole body, and charges it to the tenant `owner`, which must outlive the call.
+  // `length` is the Content-Length, if there is one. Fails with kTooLarge beyond `bytes_max`,
+  // kRateLimited if no memory became free, kTimeout for a slow upload, or the body's own error.
   [[nodiscard]] Async<ReadBody> read(std::unique_ptr<Body> body,
                                      std::optional<std::uint64_t> length,
                                      std::string_view owner = {});

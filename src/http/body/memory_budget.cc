@@ -1,5 +1,3 @@
-// Atomic counts, without a lock. Threads that reserve at the same moment may exceed the total by
-// one body each.
 #include "http/body/memory_budget.h"
 
 #include <algorithm>

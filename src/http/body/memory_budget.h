@@ -45,13 +45,13 @@ class Reservation {
   ~Reservation() { shrink_to(0); }
 
   void shrink_to(std::size_t bytes);
-  // For an owner that was not known at first. Returns false if a new request of that owner would be
-  // refused.
+  // Moves the reservation to an owner that was not known at first. Returns false if a new request
+  // of that owner would be refused.
   [[nodiscard]] bool assign_to(std::string_view owner);
 
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
-  // From 0 to about 1: how full its part of the budget is, or the whole if that is fuller.
+  // Returns how full its part of the budget is, or the whole if that is fuller, from 0 to about 1.
   [[nodiscard]] double pressure() const;
 
  private:
@@ -66,18 +66,20 @@ class Reservation {
   MemoryUse use_ = MemoryUse::kRequest;
 };
 
-// It outlives its reservations. An `owner` is a tenant, or "" while that is unknown.
+// The budget takes no lock, so threads that reserve at the same moment may exceed the total by one
+// body each. It must outlive its reservations. An `owner` is a tenant, or "" while that is unknown.
 class MemoryBudget {
  public:
   // A quarter of `body_bytes` is for medium bodies, and the rest for large ones.
   explicit MemoryBudget(const MemoryLimits& limits);
 
-  // Each returns nothing if there is no room now. A use that has nothing admits any one.
+  // Each returns nothing if there is no room now. A MemoryUse without reservations admits one of
+  // any size, so that a body above its limit can still be served alone.
   [[nodiscard]] std::optional<Reservation> try_admit_request(std::string_view owner);
   [[nodiscard]] std::optional<Reservation> try_reserve(std::size_t body_bytes,
                                                        std::string_view owner = {});
-  // For an owner that has less than an eighth of the body's class, which may then exceed its limit
-  // by half. So one tenant's waiting requests do not keep another's from being read.
+  // Lets the body's class exceed its limit by half, if the owner has less than an eighth of it. So
+  // one tenant's waiting requests do not keep another's from being read.
   [[nodiscard]] std::optional<Reservation> try_overdraw(std::size_t body_bytes,
                                                         std::string_view owner);
 

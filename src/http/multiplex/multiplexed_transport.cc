@@ -1,4 +1,3 @@
-// One task for each peer owns its connection.
 #include "http/multiplex/multiplexed_transport.h"
 
 #include <algorithm>
@@ -15,10 +14,10 @@ namespace {
 // A larger body would wait for many windows, and delay the requests behind it.
 constexpr std::uint64_t kMultiplexedBodyBytesMax = std::uint64_t{256} << 10;
 constexpr Duration kMultiplexedConnectLimit = std::chrono::seconds(2);
-// After a connection on which the peer did not speak HTTP/2 after all.
+// HTTP/2 is not tried for this long after a peer has offered it and then not spoken it.
 constexpr Duration kRefusedPause = std::chrono::minutes(1);
 
-// HTTP/1.1 takes the rare rest, and has the errors for it.
+// Returns true if the request can go by HTTP/2. Only the HTTP/1.1 transport handles the rare cases.
 bool is_usual(const Request& request, const SendOptions& options) {
   std::size_t head_bytes = request.target.size();
   for (const auto& [name, value] : request.headers.fields())
@@ -102,6 +101,7 @@ Async<Response> MultiplexedTransport::send_stream(std::shared_ptr<Http2Session> 
   co_return Response{stream->status, std::move(stream->headers), std::move(body)};
 }
 
+// One such task for each peer owns its connection.
 Async<> MultiplexedTransport::keep_connection(Url peer, std::string address) {
   Peer& entry = peers_.at(address);
   auto dialing =

@@ -13,7 +13,8 @@
 
 namespace dynamod::http {
 
-// Errors are those of PooledTransport. One thread uses it. Call stop() before destroying it.
+// Large or unusual requests always go by HTTP/1.1. The errors are the same as PooledTransport's.
+// Only one thread may use it. Call stop() before destroying it.
 class MultiplexedTransport final : public Transport {
  public:
   // The references outlive it. `silence_limit` is that of PoolOptions.

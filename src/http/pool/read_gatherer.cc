@@ -1,4 +1,3 @@
-// An epoll instance that nothing waits for, so data on its sockets wake no thread.
 #include "http/pool/read_gatherer.h"
 
 #include <algorithm>

@@ -10,7 +10,8 @@
 
 namespace dynamod::http {
 
-// One thread uses it.
+// The sockets are in an epoll instance that nothing waits on, so their data wakes no thread. Only
+// one thread may use the gatherer.
 class ReadGatherer {
  public:
   // A socket that the event loop does not watch meanwhile.
@@ -18,7 +19,7 @@ class ReadGatherer {
    public:
     virtual ~Socket() = default;
     virtual void on_readable() = 0;
-    // The load has fallen. It must remove itself.
+    // The load has fallen, and the socket must remove itself from the gatherer.
     virtual void on_calm() = 0;
   };
 

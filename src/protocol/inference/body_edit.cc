@@ -1,5 +1,3 @@
-// A member is removed by overwriting it with spaces, and added at the end. No key is left twice,
-// which Dynamo's frontend would refuse.
 #include "protocol/inference/body_edit.h"
 
 #include <algorithm>
@@ -105,6 +103,8 @@ bool lacks_stream_usage(const Route& route, const RequestFacts& facts) {
   return has_option && facts.is_stream && stream_options_with_usage(facts.stream_options);
 }
 
+// A member is removed by overwriting it with spaces, and added at the end, so no bytes move. No
+// edited key is left twice, which Dynamo's frontend would refuse.
 http::BufferedBody edit_body(const Route& route, const RequestFacts& facts, const BodyEdit& edit,
                              std::string& body) {
   if (route.format != BodyFormat::kJson) return http::BufferedBody(std::move(body));

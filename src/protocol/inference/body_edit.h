@@ -11,11 +11,11 @@
 
 namespace dynamod::inference {
 
-// Whether a member lets a client choose its priority or its rank, or name state in the engine that
-// may be another client's: a cache, a session, a response.
+// Returns true if the member lets a client choose its priority or its rank, or name state in the
+// engine that may be another client's: a cache, a session or a response.
 [[nodiscard]] bool is_control_member(std::string_view key);
 
-// Whether the answer is a stream that reports its usage only if the request is changed to ask.
+// Returns true if the answer is a stream that reports its usage only if the request is edited.
 [[nodiscard]] bool lacks_stream_usage(const Route& route, const RequestFacts& facts);
 
 struct BodyEdit {
@@ -29,7 +29,8 @@ struct BodyEdit {
   std::string model = {};         // Unless it is empty, it becomes the body's last member.
 };
 
-// `facts` are what scan_request() found in `body`, which is taken. Takes linear time.
+// Moves from `body`, and returns it with the edit applied, in linear time. `facts` must be what
+// scan_request() found in it. A body that is not JSON stays unchanged.
 [[nodiscard]] http::BufferedBody edit_body(const Route& route, const RequestFacts& facts,
                                            const BodyEdit& edit, std::string& body);
 

@@ -1,4 +1,3 @@
-// An event ends with an empty line, and a line with LF, CRLF or CR.
 #include "protocol/inference/event_framer.h"
 
 #include <utility>
@@ -9,7 +8,7 @@ namespace dynamod::inference {
 
 namespace {
 
-// Whether `last` belongs to the ending of an empty line.
+// Returns true if `last` ends an empty line, and so an event. A line ends with LF, CRLF or CR.
 bool ends_event(char third_last, char second_last, char last) {
   const auto ends_line = [](char c) { return c == '\n' || c == '\r'; };
   if (second_last == '\r' && last == '\n') return ends_line(third_last);

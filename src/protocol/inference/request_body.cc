@@ -1,4 +1,3 @@
-// What holds for a request body in any format: its headers, and the rules for the model's name.
 #include "protocol/inference/request_body.h"
 
 #include <algorithm>

@@ -53,33 +53,35 @@ struct PromptMembers {
   std::string_view sound = {};       // the file of a form
 };
 
-// Likewise for find_session(). The first two are strings, without their quotes.
+// The members that find_session() reads. The first two are strings, without their quotes.
 struct SessionMembers {
   std::string_view session_id = {};
   std::string_view cache_key = {};
   std::string_view metadata = {};
 };
 
+// Everything that gateways and agents read from a body. Its views point into that body.
 struct RequestFacts {
-  // Absent also if it is null or empty. For Operation::kNative it may be `lora_path`. For
-  // kInvocations its name may be from the header; if the body lacks the member, it is then an empty
-  // range after the opening brace.
+  // The model's name, unless it is missing, null or empty. For Operation::kNative it may come from
+  // `lora_path`. For kInvocations it may come from the header; if the body lacks the member, it is
+  // then an empty range after the opening brace.
   std::optional<BodyField> model = std::nullopt;
   // The bytes in the body of the last `user` that is a string, for decode_user().
   std::string_view user = {};
-  // Of Operation::kResponses. The ID is absent unless it has 1 to kResponseIdBytesMax bytes.
+  // Only Operation::kResponses has this ID, and only if it has 1 to kResponseIdBytesMax bytes.
   std::optional<BodyField> previous_response = std::nullopt;
   bool is_background = false;
-  // Of Operation::kNative. Its name is "" if it is null.
+  // Only Operation::kNative has this member. Its name is "" if it is null.
   std::optional<BodyField> lora_path = std::nullopt;
   PromptMembers prompt = {};
   SessionMembers session = {};
   bool is_stream = false;
   std::string_view stream_options = {};  // the bytes of the last such member's value
   bool has_controls = false;             // see is_control_member()
-  bool names_caches = false;    // A request for tokens has a member that can hold keys of caches.
-  bool names_media = false;     // by a part's `uuid`, which is a key of vLLM's cache
-  bool names_response = false;  // also if the ID is not one for `previous_response`
+  bool names_caches = false;  // A request for tokens has a member that can hold keys of caches.
+  bool names_media = false;   // A part of the prompt has a `uuid`, which is a key of vLLM's cache.
+  // The body names a previous response, even if its ID is not valid for `previous_response`.
+  bool names_response = false;
 };
 
 using ScanResult = std::expected<RequestFacts, ApiError>;
@@ -91,10 +93,10 @@ using ScanResult = std::expected<RequestFacts, ApiError>;
 [[nodiscard]] ScanResult scan_request(const Route& route, const http::Headers& headers,
                                       std::string_view body);
 
-// The first kUserBytesMax bytes of the value. `bytes` is empty, or what scan_request() found.
+// Decodes RequestFacts::user, and returns its first kUserBytesMax bytes.
 [[nodiscard]] std::string decode_user(const Route& route, std::string_view bytes);
 
-// The bytes that take the place of a BodyField's.
+// Encodes `name` in the route's body format, so that it can replace a BodyField's bytes.
 [[nodiscard]] std::string encode_model(const Route& route, std::string_view name);
 
 // `field` is what scan_request() found in `body`.

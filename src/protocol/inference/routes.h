@@ -13,7 +13,7 @@
 
 namespace dynamod::inference {
 
-// Whose shape errors have.
+// The API that a route belongs to, which determines the format of its errors.
 enum class Api : std::uint8_t { kOpenAi, kAnthropic };
 
 enum class BodyFormat : std::uint8_t { kJson, kMultipart, kNone };
@@ -48,7 +48,7 @@ enum class Operation : std::uint8_t {
   kDescribe,  // facts about the model or its tokenizer
 };
 
-// False where the engine's HTTP server answers by itself, as it does beside a frozen model.
+// Returns false if the engine's HTTP server answers by itself, even while its model is frozen.
 [[nodiscard]] bool runs_model(Operation operation);
 
 struct Route {
@@ -66,7 +66,7 @@ inline constexpr std::size_t kRoutesMax = 64;
 // The longest time limit that a gateway can set for an answer.
 inline constexpr Duration kAnswerLimitMax = std::chrono::hours(24);
 
-// Is answered from the catalogue, never forwarded.
+// The gateway answers this path from its catalogue, and never forwards it.
 inline constexpr std::string_view kModelsPath = "/v1/models";
 
 [[nodiscard]] std::span<const Route> routes();

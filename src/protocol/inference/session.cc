@@ -1,4 +1,3 @@
-// A proxy may drop a client's header or a member, so each form of one ID gives the same bytes.
 #include "protocol/inference/session.h"
 
 #include <algorithm>
@@ -58,6 +57,7 @@ std::string_view session_in_metadata(std::string_view metadata) {
 
 }  // namespace
 
+// A proxy may drop a client's header or a member, so each form of one ID gives the same bytes.
 Session find_session(const http::Headers& headers, const RequestFacts& facts) {
   Session session{.user = facts.user};
   const auto* best = kSessionHeaders.end();

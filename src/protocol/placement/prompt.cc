@@ -1,4 +1,3 @@
-// All hashes are XXH3, whose values are fixed since xxHash 0.8.
 #include "protocol/placement/prompt.h"
 
 #include <bit>
@@ -11,6 +10,7 @@ namespace dynamod::placement {
 
 namespace {
 
+// All hashes are XXH3, whose values are fixed since xxHash 0.8.
 std::uint64_t chained_hash(std::uint64_t before, std::string_view text) {
   return XXH3_64bits_withSeed(text.data(), text.size(), before);
 }

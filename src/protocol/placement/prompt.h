@@ -20,14 +20,15 @@ inline constexpr std::size_t kMediaBytes = 4 * kBlockBytes;
 
 struct Prompt {
   std::uint64_t size_bytes = 0;
-  // One for each whole block. It covers the salt and all blocks up to this one.
+  // There is one hash for each whole block. It covers the salt and all blocks up to this one, so
+  // equal hashes mean equal prefixes.
   std::vector<std::uint64_t> blocks = {};
   std::uint64_t session = 0;  // 0 if the request names none
 
   friend bool operator==(const Prompt&, const Prompt&) = default;
 };
 
-// Takes linear time. The result does not depend on how a text is split over calls.
+// Builds a Prompt in linear time. The result does not depend on how a text is split over calls.
 class PromptHasher {
  public:
   // Both may be empty.
@@ -52,7 +53,7 @@ class PromptScope {
  public:
   explicit PromptScope(const Version& version);
 
-  // Of one of a Prompt's blocks, or of its session.
+  // Returns this version's key for the hash of a Prompt's block or session.
   [[nodiscard]] std::uint64_t key_of(std::uint64_t hash) const { return hash ^ scope_; }
 
  private:

@@ -1,5 +1,3 @@
-// A stage is one word, in a header or on a line. The real head is a line with "status" and the
-// number, a line for each header, and an empty line.
 #include "protocol/placement/stage.h"
 
 #include <algorithm>

@@ -1,5 +1,5 @@
-// Where a request is until its answer begins. An agent reports this, so that its gateway knows
-// whether an engine has seen a request that is abandoned.
+// A stage says where a request is until its answer begins. An agent reports it, so that its gateway
+// knows whether an engine has seen a request that is abandoned.
 //
 // Proxies drop interim responses (102), so a request that waits gets a staged answer: a head with
 // status 202, and a body with one line for each stage, then the real head, then the real body.
@@ -16,13 +16,13 @@
 
 namespace dynamod::placement {
 
-// From a gateway that wants the reports. Agents of 0.2.0 ignore it.
+// A gateway sends this header to ask for the reports. Agents of 0.2.0 ignore it.
 inline constexpr std::string_view kReportStagesHeader = "x-dynamod-report-stages";
 // Its value if the gateway reads staged answers. With any other value, and from agents of 0.3.0,
 // all reports are interim responses.
 inline constexpr std::string_view kStagesInBody = "body";
 
-// Of one line of a staged answer, and of its real head. It is twice the limit of HTTP's heads.
+// Limits one line of a staged answer, and its real head. It is twice the limit of an HTTP head.
 inline constexpr std::size_t kStagedHeadBytesMax = std::size_t{128} << 10;
 
 // A request without a report is taken to be at the engine.
@@ -32,16 +32,17 @@ enum class Stage : std::uint8_t {
   kAtEngine,
 };
 
-// The headers of an interim response.
+// Returns the headers of an interim response that reports `stage`.
 [[nodiscard]] http::Headers stage_report(Stage stage);
 // Returns nothing for another interim response.
 [[nodiscard]] std::optional<Stage> read_stage_report(const http::Headers& headers);
 
-// The head with which a staged answer begins.
+// Returns the head with which a staged answer begins.
 [[nodiscard]] http::Response staged_answer();
 [[nodiscard]] bool is_staged_answer(const http::Response& response);
 
-// The two parts of a staged answer's body that precede the real body.
+// These encode what precedes the real body. A stage is one word on a line. The real head is a line
+// with "status" and the number, a line for each header, and an empty line.
 [[nodiscard]] std::string encode_stage(Stage stage);
 [[nodiscard]] std::string encode_real_head(const http::Response& response);
 

@@ -1,4 +1,3 @@
-// A departure lowers the cap by one. An answer raises it by a fraction, or by more if it is early.
 #include "protocol/placement/queue/batch_cap.h"
 
 #include <algorithm>

@@ -1,5 +1,6 @@
-// The number of requests that one tenant may have in an engine whose batch makes its clients time
-// out. It settles where about one client in 33 still does. Pure.
+// Limits how many requests one tenant has in an engine, if a large batch slows the answers so much
+// that its clients time out. A timeout lowers the cap by one, and an answer raises it by a
+// fraction, or by more if it is early. It settles where about one client in 33 still times out.
 #pragma once
 
 #include <cstddef>
@@ -10,7 +11,7 @@
 
 namespace dynamod::placement {
 
-// In both calls, `running` is the number of the tenant's requests in the engine.
+// In every call, `running` is the number of the tenant's requests in the engine.
 class BatchCap {
  public:
   // There is no cap until a departure is due to the batch.

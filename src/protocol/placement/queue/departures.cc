@@ -1,4 +1,3 @@
-// All times are parts or multiples of the patience, so the rules hold for any timeout.
 #include "protocol/placement/queue/departures.h"
 
 #include <algorithm>

@@ -1,5 +1,6 @@
-// What a queue concludes from clients that give up: how long they wait, whether that shows an
-// overload, and whether a further request has any chance. Pure.
+// Detects overload from departures, which are clients that give up before their answer. It learns
+// how long they wait, and whether a further request has any chance. Its times scale with that wait,
+// so no timeout has to be configured. It does no I/O and reads no clock.
 #pragma once
 
 #include <cstddef>
@@ -43,19 +44,19 @@ class Departures {
   // cancelled group is a single event, and does not count however large it is.
   [[nodiscard]] bool is_overloaded(SteadyTime now) const;
 
-  // Whether a client that has waited for `wait` is more patient than those that leave.
+  // Returns true if a client that has waited for `wait` is more patient than those that leave.
   [[nodiscard]] bool is_outlasted_by(Duration wait, SteadyTime now) const;
 
-  // Whether `client` has outlasted the others before, and has not left lately.
+  // Returns true if `client` has outlasted the others before, and has not left lately.
   [[nodiscard]] bool is_patient(ClientId client, SteadyTime now) const;
 
   // Returns how long `waiting` requests take to start at the recent rate, or Duration::max() if
   // none has started lately.
   [[nodiscard]] Duration time_to_start(std::size_t waiting, SteadyTime now) const;
 
-  // Whether a new request should be refused while `waiting` others wait. It should if its own
-  // client keeps giving up and has never shown that it waits longer, the queue cannot start within
-  // the patience, and enough fresh requests have just arrived.
+  // Returns true if a new request should be refused while `waiting` others wait: its own client
+  // keeps giving up and has never shown that it waits longer, the queue cannot start within the
+  // patience, and enough fresh requests have just arrived.
   [[nodiscard]] bool is_hopeless(ClientId client, std::size_t waiting, SteadyTime now) const;
 
  private:

@@ -34,18 +34,19 @@ struct Choice {
 // Returns how long the request would occupy the engine: its prefill, and a load that it causes.
 [[nodiscard]] Duration work_of(const Candidate& worker, const Demand& demand);
 
+// Returns the cost of sending the request to this worker, in seconds:
 //   download, unless on its disk + queued work + 4 x work_of()
 //     + 0.03 x requests in flight + batch slots lacking - bonus
 [[nodiscard]] double cost_of(const Candidate& worker, const Demand& demand);
 
-// The cheapest available worker that holds the version or may load it, except that:
+// Returns the cheapest available worker that holds the version or may load it, except that:
 //   - A loaded copy whose breaker is half-open comes first, and then each standing in turn.
 //   - A request waits for a download only if no worker has loaded the version, and starts one only
 //     if none is loading it. So a burst causes one download.
 //   - A further copy also costs half of its load for each request that it would stall. On a full
 //     worker it also costs the load that brings the evicted adapter back.
 //   - Taking a batch slot costs nothing while half of the fleet's are free, and up to 4 beyond
-//   that.
+//     that.
 //   - Each request beyond 6, and beyond 1.1 x the mean + 1, adds 0.1 to its worker's cost.
 //   - If a worker without the files would have been cheaper, or all holders are much busier than
 //     another worker, that one gets a background copy. For this, the requests on a hot adapter's

@@ -39,8 +39,7 @@ struct PoolOptions {
 // - kInvalid: a scheme other than http, a line break in the head, or a body of another length than
 //   declared. An error of the request's body is returned as it is.
 // - A response may arrive before the request's body is sent; the rest is then dropped. The
-// request's
-//   body is not used after send() has returned.
+//   request's body is not used after send() has returned.
 // - The response's body is never null and returns bytes as they arrive. A truncated body ends with
 //   kMayHaveArrived, after the bytes that did arrive.
 // - kUnavailable also if the peer closed a kept connection before the request reached it.

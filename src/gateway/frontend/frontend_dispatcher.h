@@ -16,7 +16,7 @@ namespace dynamod::gateway {
 // Each attempt makes a plan (frontend_plan.h), has the agents load the adapter if needed, passes
 // the base model's GatewayQueue, and sends the request under a name that the frontend knows. The
 // request is held while the frontend cannot serve it. A failure counts against a worker only if
-// every role was pinned, because otherwise the gateway does not know which worker failed.
+// the request was pinned to it.
 class FrontendDispatcher final : public Dispatcher {
  public:
   FrontendDispatcher(DispatchServices& services, Exchange& exchange, TaskGroup& background)
@@ -62,7 +62,7 @@ class FrontendDispatcher final : public Dispatcher {
   bool was_doubtful_ = false;  // since the last load
   bool may_lag_ = false;       // the frontend may not know the name yet
   unsigned breaks_ = 0;
-  unsigned discards_ = 0;  // So many answers may have come from the base model.
+  unsigned discards_ = 0;  // Counts answers that may have come from the base model.
   std::size_t redraws_ = 0;
   std::size_t misses_ = 0;  // This counts the answers that the name is unknown or not ready.
   bool was_held_ = false;

@@ -56,7 +56,7 @@ enum class Presence : std::uint8_t { kAbsent, kOnDisk, kDownloading, kLoading, k
 // Describes what a worker already has that makes this request cheaper there.
 struct Affinity {
   Presence presence = Presence::kAbsent;
-  std::uint32_t requests = 0;      // So many requests are using its copy.
+  std::uint32_t requests = 0;      // Counts the requests that use its copy.
   std::uint32_t cached_bytes = 0;  // Its prefix cache has this much of the prompt.
   Duration bonus = {};             // it is taken off the cost
 };

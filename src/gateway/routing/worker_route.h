@@ -60,7 +60,7 @@ struct WorkerRoute {
   std::uint64_t ticket = 0;  // orders the movable requests of a worker; 0 for others
   bool is_backlog = false;   // Balancer::reconsider() may move it
   std::uint64_t first_tokens_seen = 0;
-  std::uint32_t progress_seen = 0;  // So many calls of reconsider() saw the worker start a request.
+  std::uint32_t progress_seen = 0;  // Counts the calls of reconsider() that saw new output.
 };
 
 }  // namespace dynamod::gateway

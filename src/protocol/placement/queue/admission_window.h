@@ -45,8 +45,8 @@ class AdmissionWindow {
   // What the agent sees without the engine's help.
   struct Traffic {
     std::size_t in_flight = 0;
-    std::size_t streams = 0;         // So many of the requests in flight are streams.
-    std::size_t silent_streams = 0;  // So many streams have had no output yet.
+    std::size_t streams = 0;         // Counts the requests in flight that are streams.
+    std::size_t silent_streams = 0;  // Counts the streams without output so far.
   };
 
   [[nodiscard]] std::size_t size() const { return size_; }

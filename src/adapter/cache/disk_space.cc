@@ -1,4 +1,3 @@
-// Reads statvfs and words the error.
 #include "adapter/cache/disk_space.h"
 
 #include <algorithm>

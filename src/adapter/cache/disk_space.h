@@ -14,13 +14,14 @@ struct DiskSpace {
   std::uint64_t free_bytes = 0;
 };
 
-// Of the volume that holds `path`. Blocking.
+// Returns the size and free space of the volume that holds `path`. It blocks.
 [[nodiscard]] Result<DiskSpace> disk_space(const std::string& path);
 
-// Kept free for the journal and for other users of the volume: 5 % of it, at most 256 MiB.
+// Returns how much to keep free for the journal and for other users of the volume: 5 % of it, but
+// at most 256 MiB.
 [[nodiscard]] std::uint64_t reserve_of(const DiskSpace& disk);
 
-// The reserve, or `percent` of the volume if that is more.
+// Returns reserve_of(), or `percent` of the volume if that is more.
 [[nodiscard]] std::uint64_t free_target_of(const DiskSpace& disk, unsigned percent);
 
 struct NoRoom {
@@ -28,7 +29,7 @@ struct NoRoom {
   DiskSpace disk;
   std::uint64_t limit_bytes = 0;  // --cache-size; 0 for none
   std::uint64_t wanted_bytes = 0;
-  std::uint64_t held_bytes = 0;       // by engines
+  std::uint64_t held_bytes = 0;       // the content that engines use
   std::uint64_t removable_bytes = 0;  // the rest of the cache
 };
 

@@ -1,4 +1,3 @@
-// The root directory's mode is the only record of whether a cache is shared.
 #include "adapter/cache/sharing.h"
 
 #include <array>

@@ -1,4 +1,5 @@
-// A cache directory that agents of different users write, such as a node's hostPath. Blocking.
+// Lets agents that run as different users write one cache directory, such as a node's hostPath. The
+// root directory's mode is the only record that a cache is shared. All calls block.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,3 @@
-// Selects one directory of an archive.
 #include "adapter/download/archive_layout.h"
 
 #include <algorithm>

@@ -29,8 +29,8 @@ struct ArchiveEntry {
 // where checkpoint-N counts only if there is no other; of a repeated path the last is used, as tar
 // does. Error kInvalid, with the directories, if several qualify, or if two layers have one file.
 [[nodiscard]] Result<std::vector<ArchiveEntry>> select_adapter(std::vector<ArchiveEntry> entries);
-// The same for a container image, whose other directories may have files of any name. Error
-// kInvalid also if it has no adapter.
+// Like select_adapter(), but for a container image, whose other directories may have files of any
+// name. It also fails with kInvalid if the image has no adapter.
 [[nodiscard]] Result<std::vector<ArchiveEntry>> select_image_adapter(
     std::vector<ArchiveEntry> entries);
 

@@ -1,4 +1,3 @@
-// The limits of the config and of the tokenizer's files.
 #include "adapter/download/file_limits.h"
 
 #include <fmt/format.h>

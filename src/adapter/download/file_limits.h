@@ -8,7 +8,7 @@
 
 namespace dynamod::adapter {
 
-// Error kInvalid, with the size and the limit. Weights and archives are limited by the cache alone.
+// Fails with kInvalid if the file is too large. Only the cache's size limits weights and archives.
 [[nodiscard]] Result<> check_file_size(std::string_view name, std::uint64_t size_bytes);
 
 }  // namespace dynamod::adapter

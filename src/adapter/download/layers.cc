@@ -1,4 +1,3 @@
-// Archives are recognised by their names, which the source chooses.
 #include "adapter/download/layers.h"
 
 #include <algorithm>

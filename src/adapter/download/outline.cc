@@ -1,4 +1,3 @@
-// Range requests for the config, the safetensors header and the added tokens.
 #include "adapter/download/outline.h"
 
 #include <algorithm>
@@ -25,7 +24,8 @@ Async<std::string> read_json_file(RemoteFile remote) {
   co_return co_await download_prefix(std::move(remote), "", size);
 }
 
-// Empty for a large header, since any number of outlines may be read at once.
+// Returns nothing for a large header. That bounds the memory, since many outlines may be read at
+// once.
 Async<std::optional<std::string>> read_weights_start(RemoteFile remote) {
   const std::uint64_t size = remote.file.size;
   CO_TRY(std::string start, co_await download_prefix(remote, "", std::min(size, kFirstReadBytes)));

@@ -1,4 +1,3 @@
-// The table of supported keys, and the messages about a Secret.
 #include "adapter/secrets/source_secret.h"
 
 #include <algorithm>

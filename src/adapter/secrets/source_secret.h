@@ -1,5 +1,5 @@
-// A Kubernetes Secret as the credentials of a source: its opt-in, its prefixes and the keys that
-// may be used. Pure.
+// Reads a Kubernetes Secret as the credentials of a source. The Secret must opt in with a label,
+// and may restrict its use to some URI prefixes. Only known keys are read. Pure.
 #pragma once
 
 #include <string>
@@ -25,7 +25,7 @@ struct SourceSecret {
   std::string scope = {};
   std::string version = {};  // a hash of the values and prefixes; never stored or shown
 
-  // Error kForbidden, which names the annotation.
+  // Fails with kForbidden if the Secret has prefixes and none of them covers the URI.
   [[nodiscard]] Result<> check_covers(std::string_view uri) const;
   // Replaces each value in `message` by "<KEY>". Values that `uri` contains are left, or its author
   // could test guesses.
@@ -34,11 +34,12 @@ struct SourceSecret {
   [[nodiscard]] std::string authorization() const;
 };
 
-// `object` is the API server's answer. Error kForbidden, which quotes no value.
+// Parses a Secret as the API server returns it. A failure is kForbidden, and quotes no value.
 [[nodiscard]] Result<SourceSecret> read_source_secret(const std::string& name,
                                                       const json::value& object);
 
-// The same error for a Secret that does not exist and for one that has not opted in.
+// Returns the error for a Secret that is missing or has not opted in. Both get the same text, so
+// that it does not reveal which Secrets exist.
 [[nodiscard]] Error secret_not_offered(const std::string& name);
 
 // Error kForbidden with the commands that grant access. `refusal` is the API server's message for

@@ -1,5 +1,3 @@
-// A Secret without an endpoint uses the agent's, with its own credentials. That endpoint is the
-// administrator's choice, so the address rule does not apply to it.
 #include "adapter/secrets/source_setup.h"
 
 #include <map>
@@ -68,7 +66,7 @@ Env aws_settings_of(const SourceSecret& secret, const AwsConfig& own) {
   return Env(std::move(values));
 }
 
-// It has no local cache: other credentials have filled that.
+// The result has no local hub cache, because other credentials have filled that.
 HubAccess hub_access_of(const SourceSecret& secret, const HubAccess& own) {
   HubAccess access{.endpoint = secret.env.get("HF_ENDPOINT", own.endpoint),
                    .token = secret.env.get("HF_TOKEN", secret.env.get("HUGGING_FACE_HUB_TOKEN")),
@@ -116,7 +114,8 @@ std::shared_ptr<Source> web_source(SourceAssembly& assembly, const OwnAccess& ow
   return std::make_shared<HttpSource>(*assembly.covered, assembly.secret->authorization());
 }
 
-// For the agent's endpoints under a Secret: only where they redirect to is restricted.
+// A Secret without an endpoint uses the agent's. That endpoint is the administrator's choice, so
+// the address rule applies only to where it redirects.
 SourceGuard own_endpoint_guard(SourceRestrictions restrictions, const lora::SourceTerms& terms) {
   restrictions.restrict_addresses = true;
   return SourceGuard(restrictions, {.allowed = terms.allowed});

@@ -22,8 +22,8 @@ struct OwnAccess {
   std::function<std::unique_ptr<http::Transport>(const std::string& ca_bundle)> make_transport;
 };
 
-// For further kinds of sources. It outlives them. With a Secret, both transports trust its CA
-// bundle.
+// What the `add` callback of build_sources() needs to create further sources. It outlives them.
+// With a Secret, both transports trust the Secret's CA bundle.
 struct SourceSetup {
   Credentials credentials;
   http::Transport& web;  // for hosts that a model's URI names

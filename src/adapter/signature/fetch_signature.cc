@@ -1,4 +1,3 @@
-// Finds the signature, then reads it into memory.
 #include "adapter/signature/fetch_signature.h"
 
 #include <chrono>

@@ -1,4 +1,3 @@
-// ECDSA and X.509 path validation. The system's CAs are never used, and nothing is fetched.
 #include "adapter/signature/signer.h"
 
 #include <array>

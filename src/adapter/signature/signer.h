@@ -1,4 +1,5 @@
-// Whether a bundle was signed by a trusted key, or under a trusted CA. Pure; uses OpenSSL.
+// Checks that a bundle was signed by a trusted key, or under a trusted CA. It never uses the
+// system's CAs, and fetches nothing. Pure; uses OpenSSL.
 #pragma once
 
 #include "adapter/signature/bundle.h"

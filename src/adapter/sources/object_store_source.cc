@@ -1,4 +1,3 @@
-// Pages through listings and selects the files of adapters.
 #include "adapter/sources/object_store_source.h"
 
 #include <algorithm>

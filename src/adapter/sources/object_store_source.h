@@ -1,5 +1,6 @@
-// What S3, Cloud Storage and Blob Storage share: an adapter is the objects directly under a prefix,
-// or one archive, and "/*" stands for the directories under a prefix.
+// The base class of the sources for S3, Cloud Storage and Blob Storage. An adapter there is either
+// the objects directly under a prefix or one archive, and "/*" stands for the directories under a
+// prefix. This class selects the files; a subclass lists pages, and describes and opens objects.
 #pragma once
 
 #include <cstdint>
@@ -24,7 +25,7 @@ struct ObjectPage {
   std::string next;                      // continuation token; "" on the last page
 };
 
-// What follows the last "/".
+// Returns the part of the key after its last "/".
 [[nodiscard]] std::string object_name(const std::string& key);
 
 // A bucket is a URI's authority, and keys and prefixes are in terms of its path.
@@ -49,13 +50,13 @@ class ObjectStoreSource : public Source {
 
   explicit ObjectStoreSource(lora::SourceScheme scheme) : scheme_(scheme) {}
 
-  // "s3://bucket/key"
+  // Returns the object's URI, such as "s3://bucket/key".
   [[nodiscard]] std::string place(const std::string& bucket, const std::string& key) const;
 
-  // Up to 1,000 entries. `next` is that of the previous page; "" for the first.
+  // Lists up to 1,000 entries. `next` is the previous page's token, or "" for the first page.
   virtual Async<ObjectPage> list_page(std::string bucket, std::string prefix, Depth depth,
                                       std::string next) = 0;
-  // One object, without the permission to list.
+  // Describes one object. It must work without the permission to list the bucket.
   virtual Async<SourceFile> describe_object(std::string bucket, std::string key) = 0;
   // Whether a listed or described file needs with_details() before it is read. By default none
   // does.

@@ -1,4 +1,3 @@
-// The limits on findings.
 #include "adapter/verify/findings.h"
 
 #include <algorithm>

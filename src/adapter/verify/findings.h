@@ -14,12 +14,14 @@ class Findings {
   // `report` outlives the object.
   Findings(AdapterReport& report, const EngineLimits& engine) : report_(report), engine_(engine) {}
 
-  // For a fault of the adapter itself, or a limit that the engine is known to have.
+  // Refuses the adapter for a fault of its own, or for a limit that the engine is known to have.
   void refuse(std::string_view message,
               lora::EndpointReason reason = lora::EndpointReason::kInvalidAdapter);
-  // For what the engine does not support. It is only a note if its version is newer than the rules.
+  // Refuses a feature that the engine does not support. If the engine is newer than the rules, it
+  // may have gained the feature, so this only adds a note.
   void refuse_unsupported(std::string_view message);
-  // The same, but also only a note if the engine's flags are not known.
+  // Like refuse_unsupported(), but only adds a note unless the engine is known to have default
+  // flags.
   void refuse_by_default(std::string_view message);
   void note(std::string_view message);
 
@@ -29,11 +31,10 @@ class Findings {
     return engines::has_behavior(engine_.kind(), engine_.version, behavior);
   }
 
-  // " (vLLM 0.33 and later EFFECT)", or "" for an engine that never has the behaviour.
+  // Returns a text such as " (vLLM 0.33 and later EFFECT)", or "" if no version has the behaviour.
   [[nodiscard]] std::string later_versions(engines::Behavior behavior,
                                            std::string_view effect) const;
 
-  // "vLLM" or "SGLang".
   [[nodiscard]] std::string_view engine_name() const;
 
  private:

@@ -1,4 +1,3 @@
-// Tests all values in a 64-bit word at once, without branches, so that the loop vectorizes.
 #include "adapter/verify/weight_scan.h"
 
 #include <algorithm>
@@ -42,6 +41,7 @@ bool is_float_dtype(std::string_view dtype) {
   return float_bits_of(dtype).sign != 0;
 }
 
+// Tests all values in a 64-bit word at once, without branches, so that the loop vectorizes.
 Values scan_values(std::string_view dtype, std::string_view piece, Values before) {
   const FloatBits bits = float_bits_of(dtype);
   const char* data = piece.data();

@@ -12,7 +12,7 @@
 
 namespace dynamod::adapter {
 
-// Real ones have more than 60 MB.
+// The limit is generous because real indexes can exceed 60 MB.
 inline constexpr std::uint64_t kIndexBytesMax = std::uint64_t{1} << 30;
 
 // Maps each shard to the module_key() of its tensors. Beyond two million, further ones are omitted.

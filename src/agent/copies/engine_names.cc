@@ -1,4 +1,3 @@
-// A name is versioned only if encoding its parts gives it back.
 #include "agent/copies/engine_names.h"
 
 #include "base/text/url.h"
@@ -15,6 +14,7 @@ std::optional<std::string> parse_versioned_name(std::string_view engine_name,
   const std::size_t mark = engine_name.find('@');
   if (mark == std::string_view::npos || digest.empty()) return std::nullopt;
   const Result<std::string> name = percent_decode(engine_name.substr(0, mark));
+  // A name is versioned only if encoding its parts produces it again.
   if (!name || engine_name_of(Naming::kVersioned, *name, digest) != engine_name) {
     return std::nullopt;
   }

@@ -79,6 +79,8 @@ std::vector<ResidentPtr> EngineSlots::rivals(const Resident& wanted,
   return found;
 }
 
+// The name is awaited before a turn is taken, so that this wait holds up no other load. Another
+// load may take the name during the wait for a slot, which starts the loop again.
 Task<EngineSlots::PlaceResult> EngineSlots::place(Demand demand) {
   Resident wanted = describe(demand.name, std::move(demand.weights));
   wanted.tenant = std::move(demand.tenant);
@@ -179,8 +181,8 @@ std::optional<LoadTurns::Turn> EngineSlots::turn_to_yield_to() const {
   });
 }
 
-// Of the load whose turn it is. A trial waits a little for an idle slot, unless that would delay a
-// request.
+// Returns whether the load whose turn it is should stop waiting. A trial waits briefly for an idle
+// slot, unless that would delay a request.
 bool EngineSlots::should_give_up() const {
   const Duration waited = services_.clock.now() - current_.since;
   if (waited >= kSlotWaitLimit) return true;

@@ -1,4 +1,3 @@
-// Classifies each spare, then takes as many of each class as the excess needs.
 #include "agent/copies/eviction.h"
 
 #include <algorithm>
@@ -83,7 +82,8 @@ bool may_preempt(const Resident& spare, std::size_t share, std::size_t waiting_s
   return !pressure.tenant.empty() && share > (is_overdue ? waiting_share : (2 * waiting_share) + 1);
 }
 
-// From the load of a tenant that has `waiting_share` copies, and so can replace one of its own.
+// Returns whether the spare is safe from the waiting load, whose tenant has `waiting_share` copies
+// and can replace one of its own instead.
 bool is_protected(const Resident& spare, std::size_t share, std::size_t waiting_share,
                   const SlotPressure& pressure, SteadyTime now) {
   if (share == 0 || waiting_share < 2 || spare.tenant == pressure.tenant) return false;
@@ -127,7 +127,8 @@ EvictionPlan plan_evictions(std::span<const Resident* const> spares, const SlotP
     if (standing == Standing::kBusy) plan.close.push_back(i);
   }
   std::size_t needed = pressure.excess - std::min(pressure.excess, leaving + plan.evict.size());
-  // It may be the accepted version, and the load a trial that fails.
+  // The waiting model's own copy is spared if possible: it may be the accepted version, and the
+  // load a trial that fails.
   const auto is_own = [&](std::size_t i) {
     return spares[i]->role == Role::kDemand &&
            std::ranges::count(spares[i]->versions, pressure.uid, &placement::Version::uid) > 0;

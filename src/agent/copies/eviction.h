@@ -1,4 +1,6 @@
-// Which spare residents leave the engine. Pure.
+// Decides which spares (residents that the operator does not keep) leave the engine. Only an idle
+// spare is evicted. A busy one is first closed, so that it takes no new requests; if it is also
+// preempted, its queued requests must release it. Pure.
 #pragma once
 
 #include <chrono>
@@ -40,12 +42,13 @@ using TenantCopies = std::unordered_map<std::string_view, std::size_t>;
 [[nodiscard]] TenantCopies count_tenant_copies(std::span<const Resident* const> spares,
                                                SteadyTime now);
 
+// How short of slots the engine is, and which load is waiting for one.
 struct SlotPressure {
   std::size_t excess = 0;  // residents, and a load that waits for a slot, beyond the host slots
   Duration lasted = {};
-  std::size_t unloads_max = SIZE_MAX;  // that the engine's budget allows now
-  std::string_view uid = {};           // of the model whose load waits for a slot
-  std::string_view tenant = {};        // of that load
+  std::size_t unloads_max = SIZE_MAX;  // how many unloads the engine's budget allows now
+  std::string_view uid = {};           // the model whose load waits for a slot
+  std::string_view tenant = {};        // the tenant of that load
   bool is_contested = false;           // another tenant's load waits behind it, or has passed it
   bool needs_idle_slot = false;        // no request waits for that load, so it closes no copy
 };
@@ -59,14 +62,15 @@ struct EvictionPlan {
   bool lacks_idle_slot = false;   // the load needs one, and none is idle or about to be free
 };
 
-// Evicts what has expired, then idle residents for the excess: released ones, those beyond
-// kTenantShareIdleMax, and then the least recently used of the tenant that has the most. If that is
-// not enough, it closes those with the fewest requests, but none for a load that needs an idle
-// slot. Another version of the waiting model that demand loaded leaves only if no other resident
-// can. A tenant with more than twice the copies of another takes none of its slots, and waits for
-// one of its own; so does one with as many, within kTenantActiveIdleMax. A tenant with N copies
-// preempts a busy copy of one with 2 N + 2 at once, so that it waits only for the running requests,
-// and not for another tenant's queue.
+// Evicts what has expired, and then idle spares until the excess is covered: first released ones,
+// then those beyond kTenantShareIdleMax, then the least recently used of the tenant with the most
+// copies. If that is not enough, it closes those with the fewest requests, except for a load that
+// needs an idle slot. A demand copy of the waiting model itself leaves only if no other can.
+//
+// Tenants are protected from each other. One with two or more copies takes no slot from a tenant
+// with fewer than half as many, nor a recently used slot (kTenantActiveIdleMax) from one with no
+// more copies than itself. A tenant with N copies immediately preempts a busy copy of one with at
+// least 2N + 2, so that it waits only for running requests and not for the other's queue.
 [[nodiscard]] EvictionPlan plan_evictions(std::span<const Resident* const> spares,
                                           const SlotPressure& pressure, SteadyTime now);
 

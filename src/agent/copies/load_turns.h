@@ -1,4 +1,5 @@
-// The order in which loads reach the engine: one at a time, taking the tenants in turn. Pure.
+// Orders the demand loads that wait for the engine. One has its turn at a time, and tenants take
+// turns round-robin, so that one tenant's many loads cannot starve another's. Pure.
 #pragma once
 
 #include <algorithm>
@@ -15,7 +16,8 @@ class LoadTurns {
   // The round, and the order of arrival.
   using Turn = std::pair<std::uint64_t, std::uint64_t>;
 
-  // A tenant has one load in each round. Each load of the tenant "" counts as another's.
+  // Queues a load. A tenant gets one load in each round. Each load without a tenant ("") is treated
+  // as if it had a tenant of its own.
   [[nodiscard]] Turn take(const std::string& tenant) {
     std::uint64_t round = round_ + 1;
     if (!tenant.empty()) {
@@ -57,7 +59,7 @@ class LoadTurns {
  private:
   std::optional<Turn> current_;
   std::map<Turn, std::string> waiting_;               // with their tenants
-  std::map<std::string, std::uint64_t> last_rounds_;  // of the tenants with later ones
+  std::map<std::string, std::uint64_t> last_rounds_;  // by tenant, if later than round_
   std::uint64_t round_ = 0;
   std::uint64_t arrivals_ = 0;
 };

@@ -1,4 +1,5 @@
-// One adapter in the engine, which takes one host slot.
+// A resident is one copy of an adapter in the engine, and takes one host slot. Each request that
+// uses it holds a lease, and it is never unloaded while it has one.
 #pragma once
 
 #include <cstdint>
@@ -13,6 +14,7 @@
 
 namespace dynamod::agent {
 
+// Identifies the files that a resident was loaded from.
 struct Weights {
   std::string directory = {};  // "" if the engine does not say
   std::string digest = {};     // "" outside the cache
@@ -33,7 +35,7 @@ struct Resident : Lifecycle {
   SteadyTime state_since{};
   std::uint32_t leases = 0;
   bool is_revoked = false;      // Every model that it answered for is deleted.
-  SteadyTime reserved_until{};  // for requests that bypass the agent
+  SteadyTime reserved_until{};  // It counts as busy until then, for requests that bypass the agent.
   SteadyTime last_used{};
   std::uint64_t use_order = 0;  // the highest was used last
   std::string tenant = {};      // whose request used it last; "" without an API key

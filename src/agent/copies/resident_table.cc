@@ -1,4 +1,3 @@
-// Keeps roles, kept names and the index of copies consistent with each other.
 #include "agent/copies/resident_table.h"
 
 #include <algorithm>

@@ -15,20 +15,21 @@
 
 namespace dynamod::agent {
 
-// What the record of a kept name says; see adapter_record.h.
+// What the AdapterRecord of a kept name holds or is loading; see claim_of().
 struct Claim {
   std::optional<Weights> held = {};
   placement::Version version = {};  // of `held`; its UID may be ""
   bool moves = false;               // the operator releases it when the pod terminates
   std::optional<Weights> next = {};
-  std::optional<placement::Version> incoming = {};  // it is being loaded
+  std::optional<placement::Version> incoming = {};  // the version that is being loaded
   bool is_confirmed = false;  // what the engine has under the name can only be `held`
   bool is_changing = false;
 
   friend bool operator==(const Claim&, const Claim&) = default;
 };
 
-// During an update side by side, the old version is serving while the new one is staged.
+// The residents of one kept name. During a side-by-side update, the old version is `serving` while
+// the new one is `staged`. At rest, both refer to the same resident.
 struct KeptName {
   Claim claim = {};
   ResidentPtr staged = {};   // the last one that was loaded for the name
@@ -44,7 +45,7 @@ class ResidentTable {
   ResidentTable(const Clock& clock, RequestPath path) : clock_(clock), copies_(path) {}
 
   [[nodiscard]] ResidentPtr find(const std::string& engine_name) const;
-  // Null if the operator has nothing to do with the name.
+  // Returns null if the name has neither a claim nor a staged resident.
   [[nodiscard]] const KeptName* find_kept(const std::string& name) const;
 
   [[nodiscard]] const Residents& all() const { return residents_; }
@@ -59,25 +60,27 @@ class ResidentTable {
 
   [[nodiscard]] CopyIndex& copies() { return copies_; }
 
-  // Its engine name must be free, and its role must not be kKept: stage() makes it that.
+  // Adds a spare. Its engine name must be free, and its role must not be kKept; stage() sets that.
   ResidentPtr add(Resident resident);
-  // One that has left is removed. It loses its versions unless it is loaded and wanted, or is a
-  // spare that a frontend may still reach.
+  // Applies a lifecycle event, and removes the resident if it has left the engine. A resident that
+  // is no longer loaded or wanted stops answering for its versions, unless it is a spare that a
+  // frontend may still reach.
   void apply(const ResidentPtr& resident, ResidentEvent event);
 
   void set_claim(const std::string& name, Claim claim);
-  // A resident that is then neither staged nor serving becomes superseded, or unwanted if it
-  // answers for no version. `resident` may be null.
+  // Makes `resident`, which may be null, the staged copy of a kept name. A resident that is then
+  // neither staged nor serving becomes superseded, or unwanted if it answers for no version.
   void stage(const std::string& name, const ResidentPtr& resident);
-  // The model's other versions that demand loaded on the same track become outdated. With a
-  // frontend they have the model's former name, which another model may take, so they become
-  // unwanted.
+  // Makes `resident` answer the requests for `version`. The model's other demand copies on the same
+  // track become outdated. If a frontend routes by name they become unwanted instead, because they
+  // have the model's former name, which another model may take.
   void bind(const placement::Version& version, const ResidentPtr& resident,
             Track track = Track::kStable);
-  // For a deleted model. Spares that answer for no other model become unwanted.
+  // Call when a model is deleted. Its spares become unwanted unless they answer for another model.
   void drop_model(const std::string& uid);
 
-  // Counts a request. `copy` and `resident` may be null.
+  // Counts a request, and protects the resident from unloading, until the lease ends. `copy` and
+  // `resident` may be null.
   [[nodiscard]] Lease lease(CopyPtr copy, ResidentPtr resident, LoadKind load);
   // Keeps a resident from eviction without counting a request.
   [[nodiscard]] Lease pin(ResidentPtr resident);

@@ -1,4 +1,3 @@
-// One load: fetch, place in the engine, bind to the version. Nothing here is journaled.
 #include "agent/demand/demand_loader.h"
 
 #include <algorithm>

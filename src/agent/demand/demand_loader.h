@@ -1,5 +1,7 @@
-// The loads that requests cause: at most one for each version, a bounded number in all. A load
-// continues when its requests have gone, unless it is superseded or needs a busy slot.
+// Loads an adapter when a request needs it: it fetches the files, gets a slot from EngineSlots, and
+// binds the copy to the requested version. Requests for the same version share one load. A load
+// continues when its requests have gone, unless it is superseded or needs a busy slot. Demand
+// copies are not journaled.
 #pragma once
 
 #include <cstddef>
@@ -15,13 +17,14 @@
 
 namespace dynamod::agent {
 
-// They fetch concurrently, then queue for the engine.
+// Limits the loads in progress. They fetch concurrently, and then queue for the engine.
 inline constexpr std::size_t kDemandLoadsMax = 128;
-// When they are full, a key that has fewer than kSmallTenantLoadsMax of them may use this many
-// more.
+// Beyond that limit, this many more loads are reserved for tenants that have fewer than
+// kSmallTenantLoadsMax in progress.
 inline constexpr std::size_t kDemandLoadsReserve = 64;
 inline constexpr std::size_t kSmallTenantLoadsMax = 4;
 
+// One load in progress. Requests wait on `changed` until `outcome` is set.
 struct DemandLoad {
   struct Loaded {
     EngineSlots::Placed placed;  // pinned until the last waiting request has its lease
@@ -32,7 +35,7 @@ struct DemandLoad {
 
   DemandLoad(Fetcher& fetcher, const CarriedRequest& wanted);
 
-  CarriedRequest request;  // the first one
+  CarriedRequest request;  // the request that started the load
   Fetcher::Fetch fetch;
   std::shared_ptr<LoadWaiters> waiters = std::make_shared<LoadWaiters>();
   std::optional<SteadyTime> fetched_at;
@@ -44,7 +47,7 @@ struct DemandLoad {
 
 class DemandLoader {
  public:
-  // All outlive the loader.
+  // The services must outlive the loader.
   struct Services : Context {
     Storage& storage;
     Adapters& adapters;
@@ -55,9 +58,11 @@ class DemandLoader {
 
   Task<> stop() { return tasks_.stop(); }
 
-  // Null if the version is not being loaded.
+  // Returns null if the version is not being loaded.
   [[nodiscard]] std::shared_ptr<DemandLoad> find(const placement::Version& version) const;
-  // The request has a URI, and its version is not being loaded.
+  // Starts a load in the background. It refuses if too many loads are running or, except for the
+  // operator's checks, if the same load has just failed. The request must have a URI, and its
+  // version must not be loading already.
   [[nodiscard]] std::expected<std::shared_ptr<DemandLoad>, placement::Refusal> start(
       const CarriedRequest& request);
   // Whether the version is being loaded, or start() would accept it.

@@ -1,4 +1,3 @@
-// Feeds the ledger, and mirrors it on disk.
 #include "agent/engine/prefix_cache_guard.h"
 
 #include <utility>

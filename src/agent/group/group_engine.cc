@@ -1,4 +1,3 @@
-// After a fetch the followers have the files already, and only confirm them and add the link.
 #include "agent/group/group_engine.h"
 
 #include <memory>
@@ -16,6 +15,8 @@ Async<> GroupEngine::load(std::string name, std::string folder) {
         traits().reads_links ? engine::SglangLinks::entry_of({name, folder}) : "";
     if (!link.empty()) reserved = leader_.reserve_link(link);
     const bool is_rollback = take_rollback(name, folder);
+    // After a fetch the followers already have the files, so they only confirm them and add the
+    // link.
     const Replication confirmed = co_await leader_.replicate(digest, link);
     if (!confirmed && !is_rollback)
       co_return fail(Error::Kind::kPeerFailed, confirmed.error().message());

@@ -1,4 +1,3 @@
-// Each follower has tasks of its own, so a dead one delays no other.
 #include "agent/group/group_leader.h"
 
 #include <array>

@@ -1,5 +1,7 @@
-// The leader's side of sync_api.h: it gives followers the files of a load, and regularly tells them
-// what its cache holds. Its state is that cache, so a restart loses nothing.
+// Copies adapters to the other nodes of a multinode engine, with the protocol of sync_api.h. The
+// leader gives its followers the files of each load, and regularly tells them what its cache holds.
+// That cache is its only state, so a restart loses nothing. Each follower has its own tasks, so a
+// dead one delays no other.
 #pragma once
 
 #include <chrono>
@@ -22,7 +24,7 @@ namespace dynamod::agent {
 inline constexpr Duration kGroupSyncPeriod = std::chrono::seconds(10);
 // How long a load waits for a follower's first answer. A restart of its agent fits into it.
 inline constexpr Duration kFollowerAnswerLimit = std::chrono::seconds(5);
-// Of one sync. The follower gives up a slow copy by itself.
+// The time limit of one sync. It is generous, because a follower abandons a slow copy by itself.
 inline constexpr Duration kGroupSyncLimit = std::chrono::minutes(10);
 
 class GroupLeader final : public http::Handler {
@@ -35,7 +37,7 @@ class GroupLeader final : public http::Handler {
     http::Transport& transport;
   };
 
-  // `name` is the agent's in its cache.
+  // `name` is the name under which this agent keeps its holds in the cache.
   GroupLeader(Services services, std::string name, std::vector<Url> followers);
 
   // Blocking; call after the store is open and before the first request. `next` gets the requests

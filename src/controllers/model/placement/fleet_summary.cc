@@ -1,4 +1,3 @@
-// The requirements of each policy, and the messages that name what is missing.
 #include "controllers/model/placement/fleet_summary.h"
 
 #include <algorithm>

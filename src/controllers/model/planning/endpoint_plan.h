@@ -47,9 +47,9 @@ enum class Loaded : std::uint8_t {
   kOther,   // The copy has another version, or an unknown one.
 };
 
-// What inspect() found on a worker. The states before kBusy rule out a load. Code compares states
-// with < and >, so their order matters. A copy's terms (CopyTerms) are what a load sends besides
-// the name and the source.
+// What inspect() found on a worker. The states before kBusy rule out a load of the wanted version.
+// Code compares states with < and >, so their order matters. A copy's terms (CopyTerms) are what a
+// load sends besides the name and the source.
 enum class CopyState : std::uint8_t {
   kUnexamined,  // The name is a former one, or the model's mode loads nothing.
   kPodNotReady,

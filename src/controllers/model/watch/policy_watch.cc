@@ -1,4 +1,3 @@
-// Most changes concern few models, so each is compared under both policies before it is enqueued.
 #include "controllers/model/watch/policy_watch.h"
 
 #include <utility>

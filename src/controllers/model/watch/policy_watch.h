@@ -1,4 +1,5 @@
-// Enqueues the models that a change of the source policy concerns.
+// Provides the current source policy, and enqueues the models that a change of it affects. Most
+// changes affect few models, so each is first compared under the old and the new policy.
 #pragma once
 
 #include <functional>

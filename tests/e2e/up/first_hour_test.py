@@ -55,7 +55,9 @@ class User:
     def run(self, script, status=0):
         unprivileged = ["unshare", "--map-user=1000", "--map-group=1000"] if os.geteuid() == 0 else []
         output = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}
-        done = subprocess.run([*unprivileged, "sh", "-ec", script], cwd=self.home, env=self.environment, timeout=600, **output)
+        done = subprocess.run(
+            [*unprivileged, "sh", "-ec", script], cwd=self.home, env=self.environment, timeout=600, **output
+        )
         assert done.returncode == status, done.stdout
         return done.stdout
 
@@ -75,7 +77,9 @@ def user(machine):
 def test_the_six_commands(user, verb):
     started = user.serve() if verb == "serve" else user.run("dynamod demo --engine mock --detach")
     assert started.endswith("  dynamod down\n")
-    printed = user.run("dynamod apply -f support.yaml; dynamod list; dynamod ask support Hello; dynamod why support; dynamod down")
+    printed = user.run(
+        "dynamod apply -f support.yaml; dynamod list; dynamod ask support Hello; dynamod why support; dynamod down"
+    )
     assert matches(TRANSCRIPT, printed), printed
     assert "nothing runs" in user.run("dynamod list", status=1)
 
@@ -101,7 +105,9 @@ def test_nothing_changes_while_several_targets_could_be_meant(user):
 def test_settings_without_an_effect_are_named(user):
     user.serve()
     manifest = MANIFEST.format(uri=PIRATE).replace("modelType: lora, ", "")
-    (user.home / "support.yaml").write_text(manifest.replace("support}", "support, annotations: {dynamod.dev/prob: x}}"))
+    (user.home / "support.yaml").write_text(
+        manifest.replace("support}", "support, annotations: {dynamod.dev/prob: x}}")
+    )
     for command in ("apply -f support.yaml", "status"):
         printed = user.run(f"dynamod {command}")
         assert "modelType: lora" in printed and "did you mean dynamod.dev/probe?" in printed

@@ -32,7 +32,9 @@ _BLOCK = re.compile(
 # Other suites run these: tests/e2e/packages, cluster and demo.
 _RUN_ELSEWHERE = re.compile(r"make |helm |dynamod runtime install ")
 # Views follow a change after a moment, so a block of only these commands is repeated until it matches.
-_READS = re.compile(r"export |kubectl (get|logs) |(kubectl dynamo|dynamod( kubectl)?) (list|status|why|doctor|rollout history)")
+_READS = re.compile(
+    r"export |kubectl (get|logs) |(kubectl dynamo|dynamod( kubectl)?) (list|status|why|doctor|rollout history)"
+)
 _READ_SECONDS = 30
 _STEP_SECONDS = 600  # only ends a command that hangs
 # The reader opens the printed address, and then stops the server.
@@ -108,7 +110,11 @@ class Walkthrough:
         checkout = shutil.copytree(REPOSITORY / "examples", home / "dynamod" / "examples").parent
         for name in ("deploy", "tools"):
             (checkout / name).symlink_to(REPOSITORY / name)
-        environment = {key: value for key, value in self._machine.environment().items() if not key.startswith(("XDG_", "KUBECONFIG"))}
+        environment = {
+            key: value
+            for key, value in self._machine.environment().items()
+            if not key.startswith(("XDG_", "KUBECONFIG"))
+        }
         environment |= {"HOME": str(home), "DYNAMOD_PORT": str(self._machine.port)}
         sdks = workers.ensure_environment("sdks") / "bin"
         environment["PATH"] = f"{install_plugin(home / 'bin')}:{sdks}:{environment['PATH']}"

@@ -83,9 +83,11 @@ export function Row({ model, index, columns, active, qualified }: RowProps) {
           title={`${keyOf(model)}: ${model.summary}${lastUse(model)}`}
         >
           <HealthIcon health={model.health} />
-          <a class="clip keeps-end" href={href.model(model)} tabIndex={-1}><bdi>
-            {qualified && <span class="muted">{model.namespace}/</span>}
-            {shownName(model)}</bdi>
+          <a class="clip keeps-end" href={href.model(model)} tabIndex={-1}>
+            <bdi>
+              {qualified && <span class="muted">{model.namespace}/</span>}
+              {shownName(model)}
+            </bdi>
           </a>
           {model.canary && <span class="tag canary">canary {model.canary.weight}%</span>}
           <span class="reason clip">{model.health === "Ready" ? "Ready" : model.reason || model.health}</span>

@@ -47,7 +47,7 @@ export function AttentionCard({ fleet, isLive }: { fleet: Fleet; isLive: boolean
               <Item
                 key={`${item.subject} ${keyOf(item)} ${item.command} ${item.summary.replace(/\d+/g, "")}`}
                 item={item}
-fleet={fleet}
+                fleet={fleet}
                 qualified={qualified}
               />
             ))}

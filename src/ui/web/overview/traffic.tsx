@@ -60,7 +60,9 @@ export function BusiestCard({ fleet }: { fleet: Fleet }) {
                 const name = qualified ? clientKey(each) : each.modelName;
                 return (
                   <tr key={clientKey(each)}>
-                    <td class="name flexible keeps-end" title={name}><bdi>{model ? <a href={href.model(model)}>{name}</a> : name}</bdi></td>
+                    <td class="name flexible keeps-end" title={name}>
+                      <bdi>{model ? <a href={href.model(model)}>{name}</a> : name}</bdi>
+                    </td>
                     <td class="number">{decimal(each.all.requests)}</td>
                     <td class="number">{decimal(each.all.errors)}</td>
                     <td class="number">{percent(each.hitRate)}</td>

@@ -79,13 +79,6 @@ nav:
   - Concepts:
       - How dynamod works: concepts.md
       - Benchmarks: benchmarks.md
-      - Internals:
-          - Architecture: architecture.md
-          - Embedded API server: api-server.md
-          - Simulation: simulation.md
-          - Dependencies: dependencies.md
-          - Tests: repository/tests/README.md
-          - Contributing: repository/CONTRIBUTING.md
   - Reference:
       - Settings:
           - DynamoModel: reference/dynamomodel.md
@@ -119,3 +112,12 @@ nav:
       - Project:
           - Changelog: repository/CHANGELOG.md
           - Security policy: repository/SECURITY.md
+  - Contribute:
+      - Contributing: repository/CONTRIBUTING.md
+      - Architecture: internals/architecture.md
+      - Calls to agents: internals/agent-protocol.md
+      - Stored formats: internals/stored-formats.md
+      - Embedded API server: internals/api-server.md
+      - Tests: repository/tests/README.md
+      - Simulation: internals/simulation.md
+      - Dependencies: internals/dependencies.md

@@ -1,4 +1,4 @@
-# Everything that comes from outside, each with its reason in docs/dependencies.md.
+# Everything that comes from outside, each with its reason in docs/internals/dependencies.md.
 find_package(Threads REQUIRED)
 find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS json)
 find_package(OpenSSL REQUIRED)

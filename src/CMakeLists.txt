@@ -1,4 +1,4 @@
-# What every layer compiles with, then the layers from the ground up. See docs/architecture.md.
+# What every layer compiles with, then the layers from the ground up. See docs/internals/architecture.md.
 add_library(dynamod_common INTERFACE)
 target_include_directories(dynamod_common INTERFACE ${CMAKE_SOURCE_DIR}/src)
 target_link_libraries(dynamod_common INTERFACE Threads::Threads Boost::headers Boost::json fmt::fmt)

@@ -1,4 +1,4 @@
-# Whole-system simulation of the operator in one thread, in virtual time, from seeds. See docs/simulation.md.
+# Whole-system simulation of the operator in one thread, in virtual time, from seeds. See docs/internals/simulation.md.
 if(NOT TARGET GTest::gmock_main)
   return()
 endif()

@@ -35,7 +35,7 @@ def declared_layers(cmake: str) -> list[Layer]:
 
 
 def documented_layers(document: str) -> dict[str, set[str] | None]:
-    """The rows "| `src/<layer>` | holds | may use |" of docs/architecture.md; None means every layer but testing."""
+    """The rows "| `src/<layer>` | holds | may use |" of docs/internals/architecture.md; None means every layer but testing."""
     rows = {}
     for name, uses in re.findall(r"^\| `src/([\w/]+)` \|[^|]*\| *([^|]*?) *\|$", document, re.MULTILINE):
         rows[name] = None if uses == "all but testing" else set(uses.split()) - {"-"}

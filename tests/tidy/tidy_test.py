@@ -42,17 +42,17 @@ class Repository(unittest.TestCase):
                           for problem in rules.include_problems(path, text, known)])
 
     def test_layers_use_what_the_architecture_allows(self):
-        rows = rules.documented_layers((ROOT / "docs" / "architecture.md").read_text())
+        rows = rules.documented_layers((ROOT / "docs/internals/architecture.md").read_text())
         problems = []
         for layer in layers().values():
             if layer.name not in rows:
-                problems.append(f"docs/architecture.md has no row for src/{layer.name}")
+                problems.append(f"docs/internals/architecture.md has no row for src/{layer.name}")
             elif rows[layer.name] is not None and layer.uses - rows[layer.name]:
                 extra = " ".join(sorted(layer.uses - rows[layer.name]))
-                problems.append(f"src/{layer.name}/CMakeLists.txt uses {extra}, which docs/architecture.md does not allow")
+                problems.append(f"src/{layer.name}/CMakeLists.txt uses {extra}, which docs/internals/architecture.md does not allow")
             elif rows[layer.name] is None and "testing" in layer.uses:
                 problems.append(f"src/{layer.name}/CMakeLists.txt uses testing")
-        problems += [f"docs/architecture.md has a row for src/{name}, which does not exist" for name in rows
+        problems += [f"docs/internals/architecture.md has a row for src/{name}, which does not exist" for name in rows
                      if not (SRC / name).is_dir()]
         self.expect_none(problems)
 
@@ -231,7 +231,7 @@ class Machines(unittest.TestCase):
         for text in ("see /work/x", "in /root/.cache", "from proxy.golang.org", "design.md section 4",
                      "shared/reference/worker.md"):
             self.assertEqual(1, len(list(rules.machine_problems(text))), text)
-        for text in ("/v1/network/x", "build/root/x", "docs/architecture.md", "/var/lib/work/x"):
+        for text in ("/v1/network/x", "build/root/x", "docs/internals/architecture.md", "/var/lib/work/x"):
             self.assertEqual([], list(rules.machine_problems(text)), text)
 
 

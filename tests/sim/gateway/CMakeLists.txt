@@ -1,4 +1,4 @@
-# Gateways, agents and operators together, under traffic and faults. See docs/simulation.md.
+# Gateways, agents and operators together, under traffic and faults. See docs/internals/simulation.md.
 add_executable(gateway_sim_test
   ../pod_reporter.cc ../seeds.cc ../sim_operator.cc
   canary_test.cc chaos_test.cc cluster.cc engine_process.cc environment.cc gateway_process.cc kubelets.cc models.cc

@@ -34,11 +34,11 @@ def declared_layers(cmake: str) -> list[Layer]:
     return layers
 
 
-def documented_layers(document: str) -> dict[str, set[str] | None]:
-    """The rows "| `src/<layer>` | holds | may use |" of docs/internals/architecture.md; None means every layer but testing."""
+def allowed_layers(table: str) -> dict[str, set[str] | None]:
+    """Returns what each layer in layers.txt may use. None means every layer but testing."""
     rows = {}
-    for name, uses in re.findall(r"^\| `src/([\w/]+)` \|[^|]*\| *([^|]*?) *\|$", document, re.MULTILINE):
-        rows[name] = None if uses == "all but testing" else set(uses.split()) - {"-"}
+    for name, uses in re.findall(r"^([\w/]+): *(.*)$", table, re.MULTILINE):
+        rows[name] = None if uses == "all but testing" else set(uses.split())
     return rows
 
 

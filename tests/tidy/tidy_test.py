@@ -42,17 +42,17 @@ class Repository(unittest.TestCase):
                           for problem in rules.include_problems(path, text, known)])
 
     def test_layers_use_what_the_architecture_allows(self):
-        rows = rules.documented_layers((ROOT / "docs/internals/architecture.md").read_text())
+        rows = rules.allowed_layers(Path(__file__).with_name("layers.txt").read_text())
         problems = []
         for layer in layers().values():
             if layer.name not in rows:
-                problems.append(f"docs/internals/architecture.md has no row for src/{layer.name}")
+                problems.append(f"tests/tidy/layers.txt has no row for src/{layer.name}")
             elif rows[layer.name] is not None and layer.uses - rows[layer.name]:
                 extra = " ".join(sorted(layer.uses - rows[layer.name]))
-                problems.append(f"src/{layer.name}/CMakeLists.txt uses {extra}, which docs/internals/architecture.md does not allow")
+                problems.append(f"src/{layer.name}/CMakeLists.txt uses {extra}, which tests/tidy/layers.txt does not allow")
             elif rows[layer.name] is None and "testing" in layer.uses:
                 problems.append(f"src/{layer.name}/CMakeLists.txt uses testing")
-        problems += [f"docs/internals/architecture.md has a row for src/{name}, which does not exist" for name in rows
+        problems += [f"tests/tidy/layers.txt has a row for src/{name}, which does not exist" for name in rows
                      if not (SRC / name).is_dir()]
         self.expect_none(problems)
 
@@ -132,9 +132,8 @@ class Includes(unittest.TestCase):
         self.assertEqual([], self.problems("http/b_test.cc", "testing/sim.h"))
         self.assertEqual(1, len(self.problems("http/b.cc", "testing/sim.h")))
 
-    def test_reads_the_document(self):
-        rows = rules.documented_layers("| folder | holds | may use |\n| `src/base` | x, `y` | - |\n"
-                                       "| `src/controllers/model` | z | base http |\n| `src/cli` | w | all but testing |\n")
+    def test_reads_the_table(self):
+        rows = rules.allowed_layers("# pure: x\nbase:\ncontrollers/model: base http\n\ncli: all but testing\n")
         self.assertEqual({"base": set(), "controllers/model": {"base", "http"}, "cli": None}, rows)
 
 

@@ -96,7 +96,6 @@ nav:
           - Routing: reference/routing.md
           - Failing workers: reference/failures.md
           - Overload: reference/overload.md
-          - Canaries: reference/canaries.md
           - Keys, limits and usage: reference/tenants.md
           - Fair queue: reference/fair-queue.md
       - Loading:
@@ -106,7 +105,6 @@ nav:
           - Publishing: reference/publishing.md
           - Agent: reference/agent.md
           - Slots: reference/agent-slots.md
-          - Groups: reference/agent-groups.md
           - Injection: reference/injection.md
           - Tokens and access rules: reference/access.md
       - Project:

@@ -86,8 +86,7 @@ nav:
           - Annotations and labels: reference/annotations.md
           - Command line: reference/cli.md
       - Status:
-          - Conditions and reasons: reference/reasons.md
-          - Events: reference/events.md
+          - Conditions, reasons and events: reference/reasons.md
           - Metrics and logs: reference/metrics.md
       - Requests:
           - Gateway: reference/gateway.md

@@ -48,6 +48,7 @@ markdown_extensions:
 nav:
   - Start:
       - Overview: index.md
+      - Manage models with DynamoModel: models.md
       - Install: install.md
       - Run the demo: demo.md
       - Serve your own model: serving.md

@@ -19,6 +19,7 @@ from walkthrough import Walkthrough, matches, steps_of
 @pytest.mark.parametrize(
     ("page", "answer", "count"),
     [
+        ("docs/models.md", "mock answer from adapter acme/support", 2),
         ("docs/demo.md", "mock answer from adapter captain", 2),
         ("docs/publishing.md", "mock answer from adapter policy@", 1),
         ("docs/serving.md", "mock answer from adapter robot", 1),

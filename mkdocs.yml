@@ -48,6 +48,7 @@ markdown_extensions:
 nav:
   - Start:
       - Overview: index.md
+      - Manage models with DynamoModel: models.md
       - Install: install.md
       - Run the demo: demo.md
       - Serve your own model: serving.md
@@ -79,13 +80,6 @@ nav:
   - Concepts:
       - How dynamod works: concepts.md
       - Benchmarks: benchmarks.md
-      - Internals:
-          - Architecture: architecture.md
-          - Embedded API server: api-server.md
-          - Simulation: simulation.md
-          - Dependencies: dependencies.md
-          - Tests: repository/tests/README.md
-          - Contributing: repository/CONTRIBUTING.md
   - Reference:
       - Settings:
           - DynamoModel: reference/dynamomodel.md
@@ -93,8 +87,7 @@ nav:
           - Annotations and labels: reference/annotations.md
           - Command line: reference/cli.md
       - Status:
-          - Conditions and reasons: reference/reasons.md
-          - Events: reference/events.md
+          - Conditions, reasons and events: reference/reasons.md
           - Metrics and logs: reference/metrics.md
       - Requests:
           - Gateway: reference/gateway.md
@@ -103,7 +96,6 @@ nav:
           - Routing: reference/routing.md
           - Failing workers: reference/failures.md
           - Overload: reference/overload.md
-          - Canaries: reference/canaries.md
           - Keys, limits and usage: reference/tenants.md
           - Fair queue: reference/fair-queue.md
       - Loading:
@@ -113,9 +105,17 @@ nav:
           - Publishing: reference/publishing.md
           - Agent: reference/agent.md
           - Slots: reference/agent-slots.md
-          - Groups: reference/agent-groups.md
           - Injection: reference/injection.md
           - Tokens and access rules: reference/access.md
       - Project:
           - Changelog: repository/CHANGELOG.md
           - Security policy: repository/SECURITY.md
+  - Contribute:
+      - Contributing: repository/CONTRIBUTING.md
+      - Architecture: internals/architecture.md
+      - Calls to agents: internals/agent-protocol.md
+      - Stored formats: internals/stored-formats.md
+      - Embedded API server: internals/api-server.md
+      - Tests: repository/tests/README.md
+      - Simulation: internals/simulation.md
+      - Dependencies: internals/dependencies.md

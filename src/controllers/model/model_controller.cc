@@ -48,7 +48,7 @@ Async<runtime::Requeue> ModelController::reconcile(kube::ObjectKey key) {
   const PlanTime now{services_.clock.now(), services_.clock.wall()};
   const ModelPlan plan = plan_model(world, now, options_.plan);
   services_.placer.resolve(*model, plan);
-  services_.trials.apply(*model, plan.trials);
+  services_.trials.apply(*model, plan.agenda.trials);
   if (world.history.replaced || (plan.write_history && !world.history.stored))
     CO_CHECK(co_await history_.record(model, world.history.replaced));
   CO_CHECK(co_await write_intent(model, &plan));
@@ -67,7 +67,7 @@ Async<runtime::Requeue> ModelController::reconcile(kube::ObjectKey key) {
   // Events are paced with the status that they are about.
   if (!write_at || !changes_health(model->status, report.status)) record(*model, report);
   gauges_.set(key, health_of(*model, report.status));
-  std::optional<SteadyTime> next = plan.recheck_at;
+  std::optional<SteadyTime> next = plan.agenda.recheck_at;
   wake_at(next, report.recheck_at);
   wake_at(next, write_at);
   if (plan.awaits_witness && !report.premature) co_return runtime::Requeue{Duration::zero()};

@@ -141,7 +141,8 @@ void Placer::resolve(const kinds::DynamoModel& model, const ModelPlan& plan) {
     frontend_lists_.ask(model.metadata.key(), pod);
   if (!plan.canary.is_active && (model.spec.canary || model.status.canary))
     resolver_.forget(model.metadata.key(), Track::kCanary);
-  for (const ResolveCall& call : plan.resolves) resolver_.submit(base_of(model).id, model, call);
+  for (const ResolveCall& call : plan.agenda.resolves)
+    resolver_.submit(base_of(model).id, model, call);
 }
 
 // The workers that list one of the names.

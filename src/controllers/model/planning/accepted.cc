@@ -31,7 +31,7 @@ bool new_version_serves(const ModelWorld& world, const ModelPlan& plan,
                         const kinds::AcceptedVersion& old) {
   if (is_on_demand(*world.model) && !world.has_assigned_copy()) return !plan.update.holds_back();
   if (kinds::wants_no_copies(world.model->spec))
-    return !plan.versions.is_update || plan.versions.is_promotion();
+    return !plan.goal.versions.is_update || plan.goal.versions.is_promotion();
   const bool is_renamed = old.model_name != world.name();
   // Another model may take a name that this one has given up.
   if (is_renamed && !world.owns(old.model_name)) return true;
@@ -79,7 +79,7 @@ std::optional<kinds::AcceptedVersion> kept_version(const ModelWorld& world) {
 }
 
 kinds::AcceptedVersion next_version(const ModelWorld& world, const ModelPlan& plan) {
-  const Versions& versions = plan.versions;
+  const Versions& versions = plan.goal.versions;
   kinds::AcceptedVersion next = to_status(versions.wanted, world.model->spec.model_name);
   // The next reconcile, or the next process, finds an inherited revision here.
   if (!versions.tracks_revision && (!versions.inherits_revision || plan.is_rolled_out))
@@ -100,7 +100,7 @@ std::optional<kinds::AcceptedVersion> restored_version(const ModelWorld& world,
   const auto& stored = world.status().accepted;
   std::optional<ModelVersion> good = world.history.last_good;
   if (!good || !stored || kinds::is_served_on_demand(world.model->spec, stored) ||
-      has_same_source(*plan.versions.accepted, *good) || world.awaits_worker() ||
+      has_same_source(*plan.goal.versions.accepted, *good) || world.awaits_worker() ||
       std::ranges::none_of(plan.endpoints, &EndpointPlan::has_failed))
     return std::nullopt;
   bool has_copy = false;
@@ -123,7 +123,7 @@ std::optional<kinds::AcceptedVersion> choose_version(const ModelWorld& world,
   if (auto restored = restored_version(world, plan)) return restored;
   const kinds::DynamoModel& model = *world.model;
   const std::optional<kinds::AcceptedVersion>& stored = model.status.accepted;
-  const Versions& versions = plan.versions;
+  const Versions& versions = plan.goal.versions;
   if (!versions.is_unresolved() && !versions.is_unverified()) {
     const bool changes_at_once =
         !stored || (stored->model_name == world.name() && !versions.is_update);
@@ -193,12 +193,12 @@ std::optional<kinds::AcceptedVersion> accepted_version(const ModelWorld& world,
                                                        const ModelPlan& plan) {
   const kinds::DynamoModel& model = *world.model;
   const std::optional<kinds::AcceptedVersion>& stored = model.status.accepted;
-  if (plan.mode == Mode::kDeleting || !world.is_lora()) return std::nullopt;
+  if (plan.goal.mode == Mode::kDeleting || !world.is_lora()) return std::nullopt;
   if (world.conflict_owner && world.problems.empty()) {
     const bool keeps_former_name = model.spec.suspend && stored && world.owns(stored->model_name);
     if (!keeps_former_name) return std::nullopt;
   }
-  const bool is_frozen = plan.mode != Mode::kActive;
+  const bool is_frozen = plan.goal.mode != Mode::kActive;
   auto next = is_frozen ? kept_version(world) : choose_version(world, plan);
   if (next)
     put_placement(model, !stored || (!is_frozen && can_follow_placement(world, plan, *next)),

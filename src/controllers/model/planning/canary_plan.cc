@@ -79,7 +79,7 @@ CanaryResult active_result(const ModelWorld& world, const ModelPlan& plan,
 std::optional<CanaryResult> inactive_result(const ModelWorld& world, const ModelPlan& plan) {
   const kinds::DynamoModel& model = *world.model;
   const kinds::DynamoModelSpec& spec = model.spec;
-  const std::optional<ModelVersion>& promoted = plan.versions.promoted;
+  const std::optional<ModelVersion>& promoted = plan.goal.versions.promoted;
   if (promoted && plan.accepted && !has_same_source(*promoted, from_status(*plan.accepted))) {
     CanaryResult result{.state = CanaryState::kPromoting, .status = *model.status.canary};
     result.status.accepted = to_status(*promoted, plan.accepted->model_name);
@@ -91,7 +91,7 @@ std::optional<CanaryResult> inactive_result(const ModelWorld& world, const Model
   if (world.canary.rejection) return {{CanaryState::kRejected, CanaryCause::kSpec}};
   if (!plan.accepted) return {{CanaryState::kWaiting, CanaryCause::kNoStableVersion}};
   const std::optional<ModelVersion> stored = as_accepted_canary(model, world.canary.version);
-  const bool follows_spec = !spec.suspend && plan.mode != Mode::kIdle;
+  const bool follows_spec = !spec.suspend && plan.goal.mode != Mode::kIdle;
   if (kinds::wants_no_copies(spec) && (follows_spec || model.status.ready_endpoints == 0)) {
     CanaryResult result{CanaryState::kWaiting, CanaryCause::kScaledToZero};
     // The accepted revision stays, so that the same weights serve after a scale-up.

@@ -39,7 +39,7 @@ Step CopyPlan::step() const {
   if (desired == Desired::kNothing)
     return needs_unload(worker, adapter) ? Step::kUnload : Step::kNone;
   if (!needs_load()) return state == CopyState::kOtherTerms ? Step::kAmend : Step::kNone;
-  return state <= CopyState::kMissing ? Step::kLoad : Step::kReload;
+  return needs_first_load() ? Step::kLoad : Step::kReload;
 }
 
 bool surely_absent(const WorkerView& worker, const AdapterView& adapter) {

@@ -48,8 +48,7 @@ enum class Loaded : std::uint8_t {
 };
 
 // What inspect() found on a worker. The states before kBusy rule out a load of the wanted version.
-// Code compares states with < and >, so their order matters. A copy's terms (CopyTerms) are what a
-// load sends besides the name and the source.
+// A copy's terms (CopyTerms) are what a load sends besides the name and the source.
 enum class CopyState : std::uint8_t {
   kUnexamined,  // The name is a former one, or the model's mode loads nothing.
   kPodNotReady,
@@ -104,7 +103,15 @@ struct CopyPlan {
   [[nodiscard]] Step due() const { return blocker == Blocker::kNone ? step() : Step::kNone; }
 
   [[nodiscard]] bool needs_load() const {
-    return state >= CopyState::kSuperseded && state <= CopyState::kContradicted;
+    return needs_first_load() || state == CopyState::kOutdated || state == CopyState::kContradicted;
+  }
+
+  [[nodiscard]] bool needs_first_load() const {
+    return state == CopyState::kSuperseded || state == CopyState::kMissing;
+  }
+
+  [[nodiscard]] bool has_wanted_version() const {
+    return state == CopyState::kOtherTerms || state == CopyState::kCurrent;
   }
 
   [[nodiscard]] bool is_leaving() const {
@@ -139,7 +146,7 @@ struct EndpointPlan : CopyPlan {
   [[nodiscard]] Loaded remaining() const { return is_leaving() ? Loaded::kNo : loaded; }
 
   [[nodiscard]] bool is_ready() const {
-    return state >= CopyState::kOtherTerms && worker.pod_ready && !is_leaving();
+    return has_wanted_version() && worker.pod_ready && !is_leaving();
   }
 };
 

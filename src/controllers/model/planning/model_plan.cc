@@ -28,7 +28,7 @@ Goal goal_of(const ModelWorld& world) {
 }
 
 bool is_rolled_out(const ModelWorld& world, const ModelPlan& plan) {
-  if (plan.versions.is_unresolved() || plan.update.holds_back() || plan.listing.holds_back())
+  if (plan.goal.versions.is_unresolved() || plan.update.holds_back() || plan.listing.holds_back())
     return false;
   bool has_copy = false;
   for (const EndpointPlan& one : plan.endpoints) {
@@ -82,7 +82,7 @@ Deletion plan_deletion(const ModelWorld& world, PlanTime now, const PlanOptions&
 }
 
 void note_wait(const CopyPlan& copy, ModelPlan& plan) {
-  wake_at(plan.recheck_at, copy.recheck_at);
+  wake_at(plan.agenda.recheck_at, copy.recheck_at);
   plan.awaits_witness |= copy.blocker == Blocker::kStatusWrite;
   plan.awaits_status |= copy.blocker == Blocker::kHandoverStatus;
 }
@@ -90,15 +90,15 @@ void note_wait(const CopyPlan& copy, ModelPlan& plan) {
 // Plans the kept copies and the annotation that records them. The annotation is decided before
 // pace(), because it says whether a rollout is in progress.
 void plan_copies(const ModelWorld& world, PlanTime now, ModelPlan& plan) {
-  plan.endpoints = inspect(world, plan);
-  if (plan.mode == Mode::kActive)
-    plan.versions.wanted.digest = verified_digest(plan.versions, plan.endpoints);
-  desire(world, plan, plan.endpoints, now.steady);
-  std::optional<Applied> applied = next_applied(world, plan, plan.endpoints);
-  pace(world, plan, applied && applied->from, plan.endpoints, now);
-  plan.actions = diff(world, plan, plan.endpoints);
+  plan.endpoints = inspect(world, plan.goal);
+  if (plan.goal.mode == Mode::kActive)
+    plan.goal.versions.wanted.digest = verified_digest(plan.goal.versions, plan.endpoints);
+  desire(world, plan.goal, plan.endpoints, now.steady);
+  std::optional<Applied> applied = next_applied(world, plan.goal, plan.endpoints);
+  pace(world, plan.goal, applied && applied->from, plan.endpoints, now);
+  plan.actions = diff(world, plan.goal, plan.endpoints);
 
-  if (applied && plan.mode == Mode::kActive && !plan.actions.empty()) applied->unsent = false;
+  if (applied && plan.goal.mode == Mode::kActive && !plan.actions.empty()) applied->unsent = false;
   if (applied != world.applied) plan.write_applied = std::move(applied);
   for (const EndpointPlan& one : plan.endpoints) {
     note_wait(one, plan);
@@ -109,27 +109,27 @@ void plan_copies(const ModelWorld& world, PlanTime now, ModelPlan& plan) {
 }  // namespace
 
 ModelPlan plan_model(const ModelWorld& world, PlanTime now, const PlanOptions& options) {
-  ModelPlan plan{goal_of(world), {}};
+  ModelPlan plan{.goal = goal_of(world)};
   plan_copies(world, now, plan);
   const bool has_finalizer = world.model->metadata.has_finalizer(kinds::kFinalizer);
-  if (plan.mode == Mode::kActive) {
-    plan_resolve(world, plan, now.steady, plan);
-    plan.update = plan_update_trial(world, plan.versions, now.steady, plan);
+  if (plan.goal.mode == Mode::kActive) {
+    plan_resolve(world, plan.goal, now.steady, plan.agenda);
+    plan.update = plan_update_trial(world, plan.goal.versions, now.steady, plan.agenda);
     plan.listing = plan.update.listing.holds_back()
                        ? plan.update.listing
-                       : check_listing(world, plan, plan.endpoints, now.wall);
-    if (plan.listing.holds_back()) wake_at(plan.recheck_at, now.steady + kListingRecheck);
-    if (world.placement) wake_at(plan.recheck_at, world.placement->recheck_at);
+                       : check_listing(world, plan.goal, plan.endpoints, now.wall);
+    if (plan.listing.holds_back()) wake_at(plan.agenda.recheck_at, now.steady + kListingRecheck);
+    if (world.placement) wake_at(plan.agenda.recheck_at, world.placement->recheck_at);
     plan.is_rolled_out = is_rolled_out(world, plan);
     if (!has_finalizer) plan.finalizer = FinalizerChange::kAdd;
-  } else if (plan.mode == Mode::kDeleting && has_finalizer) {
-    plan.deletion = plan_deletion(world, now, options, plan);
+  } else if (plan.goal.mode == Mode::kDeleting && has_finalizer) {
+    plan.deletion = plan_deletion(world, now, options, plan.agenda);
     if (plan.deletion.is_over) plan.finalizer = FinalizerChange::kRemove;
   }
-  plan.write_history = plan_history(world, plan, now.steady, plan);
+  plan.write_history = plan_history(world, plan, now.steady, plan.agenda);
   plan.accepted = accepted_version(world, plan);
-  plan.canary = plan_canary(world, plan, now.steady, plan);
-  plan.check = plan_check(world, plan.accepted, now.steady, plan);
+  plan.canary = plan_canary(world, plan, now.steady, plan.agenda);
+  plan.check = plan_check(world, plan.accepted, now.steady, plan.agenda);
   return plan;
 }
 

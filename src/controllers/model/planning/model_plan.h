@@ -47,7 +47,9 @@ struct Agenda {
 };
 
 // The decisions of one reconcile. It has references into its ModelWorld, which must outlive it.
-struct ModelPlan : Goal, Agenda {
+struct ModelPlan {
+  Goal goal = {};
+  Agenda agenda = {};
   std::vector<EndpointPlan> endpoints = {};
   // The controller must store the annotations and add the finalizer before it starts any of the
   // actions, so that a restarted operator knows what to clean up. An empty optional means no write.

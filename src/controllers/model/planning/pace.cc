@@ -64,7 +64,7 @@ class Pacer {
   [[nodiscard]] SteadyTime last_success() const {
     SteadyTime last = SteadyTime::min();
     for (const EndpointPlan& one : all_) {
-      if (one.state >= CopyState::kOtherTerms && one.worker.pod_ready)
+      if (one.has_wanted_version() && one.worker.pod_ready)
         last = std::max(last, since(one, [](const auto& seen) { return seen.ready; }));
     }
     return last;

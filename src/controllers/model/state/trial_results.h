@@ -84,7 +84,8 @@ struct CanaryResult {
   bool is_active = false;  // it calls workers; otherwise its resolution can be discarded
 
   [[nodiscard]] bool is_ready() const {
-    return state >= CanaryState::kServing && cause == CanaryCause::kNone;
+    return (state == CanaryState::kServing || state == CanaryState::kPromoting) &&
+           cause == CanaryCause::kNone;
   }
 };
 

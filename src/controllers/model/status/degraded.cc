@@ -84,7 +84,7 @@ std::optional<Obstacle> sick_holders(const ModelWorld& world, const ModelPlan& p
 }
 
 std::optional<Failure> update_failure(const ModelWorld& world, const ModelPlan& plan) {
-  const Versions& versions = plan.versions;
+  const Versions& versions = plan.goal.versions;
   if (plan.update.state == UpdateTrial::State::kFailed) return trial_failure(plan.update);
   if (world.source.resolution.failure && (versions.is_unresolved() || versions.awaits_secret))
     return world.source.resolution.failure;
@@ -98,7 +98,7 @@ std::optional<Failure> update_failure(const ModelWorld& world, const ModelPlan& 
 std::optional<Obstacle> failed_update(const ModelWorld& world, const ModelPlan& plan,
                                       const kinds::DynamoModelStatus& status) {
   const kinds::DynamoModel& model = *world.model;
-  if (plan.mode != Mode::kActive) return std::nullopt;
+  if (plan.goal.mode != Mode::kActive) return std::nullopt;
   if (plan.listing.state == Listing::State::kOverdue) {
     return explain(to_string(kinds::Reason::kUpdateFailed),
                    {EndpointReason::kTimeout, "the frontend does not list the new version",
@@ -110,14 +110,14 @@ std::optional<Obstacle> failed_update(const ModelWorld& world, const ModelPlan& 
   const bool serves_previous =
       status.outdated_endpoints > 0 ||
       (is_on_demand &&
-       compare(from_status(*plan.accepted), plan.versions.wanted) != Match::kSame) ||
-      (plan.versions.awaits_secret && (is_on_demand || status.ready_endpoints > 0));
+       compare(from_status(*plan.accepted), plan.goal.versions.wanted) != Match::kSame) ||
+      (plan.goal.versions.awaits_secret && (is_on_demand || status.ready_endpoints > 0));
   if (!serves_previous) return std::nullopt;
 
   if (const std::optional<Failure> failure = update_failure(world, plan)) {
     std::string_view cure =
         "the previous version serves; correct spec.source, or run `kubectl dynamo rollout undo`";
-    if (plan.versions.awaits_secret) {
+    if (plan.goal.versions.awaits_secret) {
       cure = failure->reason == EndpointReason::kSourceUnavailable
                  ? "the previous Secret stays in use until the source answers to the new one"
                  : "the previous Secret stays in use; correct spec.source.secretRef or its Secret";

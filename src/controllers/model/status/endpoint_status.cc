@@ -187,14 +187,14 @@ Explanation explain_unload(const CopyPlan& copy, Explanation text) {
 
 Explanation explain(const ModelWorld& world, const ModelPlan& plan, const EndpointPlan& one,
                     const kinds::ModelEndpoint* seen) {
-  if (plan.mode == Mode::kTracked) {
+  if (plan.goal.mode == Mode::kTracked) {
     if (!one.worker.pod_ready) return {kPodNotReady, one.worker.pod_message};
     return {kLoaded, "the pod is ready; nothing is loaded for this type of model"};
   }
-  if (plan.mode == Mode::kConflict)
+  if (plan.goal.mode == Mode::kConflict)
     return {one.worker.callable ? kNameConflict : kPodNotReady,
             "the name belongs to another object"};
-  if (plan.mode == Mode::kDeleting) {
+  if (plan.goal.mode == Mode::kDeleting) {
     Explanation text{kUnloading, "the model is being deleted"};
     if (world.owns(one.name)) text = explain_unload(one, text);
     for (const CopyPlan& copy : one.former) text = explain_unload(copy, text);
@@ -208,7 +208,7 @@ Explanation explain(const ModelWorld& world, const ModelPlan& plan, const Endpoi
     text = {kCoveredByPeer, "has no LoRA handlers; " + one.covered_by->pod_name.str() +
                                 " of its group serves the adapter"};
   }
-  if (plan.handles_request && !plan.versions.is_unresolved() &&
+  if (plan.goal.handles_request && !plan.goal.versions.is_unresolved() &&
       (one.last_failed != nullptr || one.state == CopyState::kContradicted)) {
     text = {one.loaded == Loaded::kNo ? kLoading : kReloading,
             "the load is tried again, as dynamod.dev/reconcile has requested"};
@@ -243,7 +243,7 @@ kinds::ModelEndpoint report_endpoint(const ModelWorld& world, const ModelPlan& p
   kinds::ModelEndpoint endpoint{
       .address = one.worker.origin,
       .pod_name = one.worker.pod_name,
-      .ready = plan.mode == Mode::kTracked ? one.worker.pod_ready : one.is_ready(),
+      .ready = plan.goal.mode == Mode::kTracked ? one.worker.pod_ready : one.is_ready(),
       .lora_fallback_covered = one.is_covered(),
       .pod_uid = one.worker.pod_uid,
       .container_id = one.worker.container_id};
@@ -272,7 +272,7 @@ void put_endpoints(const ModelWorld& world, const ModelPlan& plan, WallTime now,
   const Text wanted = source ? lora::source_text(source->uri) : "";
   status.endpoints.reserve(plan.endpoints.size());
   for (const EndpointPlan& one : plan.endpoints) {
-    const bool is_shown = plan.mode == Mode::kDeleting
+    const bool is_shown = plan.goal.mode == Mode::kDeleting
                               ? std::ranges::binary_search(plan.deletion.debts, one.worker.pod_name,
                                                            {}, &Debt::pod_name)
                               : one.view.is_endpoint;

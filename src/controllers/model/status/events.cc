@@ -267,7 +267,7 @@ Announced Announced::from_status(const kinds::DynamoModel& model, WallTime now) 
 void announce(const ModelWorld& world, const ModelPlan& plan, const Readiness& ready, PlanTime now,
               ModelReport& report) {
   Announcer announcer(world, plan, ready, now, report);
-  if (plan.mode == Mode::kDeleting) return announcer.announce_deletion();
+  if (plan.goal.mode == Mode::kDeleting) return announcer.announce_deletion();
   announcer.announce_problems();
   announcer.announce_revision();
   announcer.announce_readiness();

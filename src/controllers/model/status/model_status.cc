@@ -71,7 +71,8 @@ kinds::DynamoModelStatus status_fields(const ModelWorld& world, const ModelPlan&
     status.replicas = world.discovery_failure ? model.status.replicas : scale_replicas(world);
   }
   const std::string_view request = model.metadata.annotation(kinds::kReconcileAnnotation);
-  const bool is_pending = !world.source.request.empty() && !plan.handles_request && !stall(world);
+  const bool is_pending =
+      !world.source.request.empty() && !plan.goal.handles_request && !stall(world);
   status.last_handled_reconcile_at = request.empty() || is_pending
                                          ? model.status.last_handled_reconcile_at
                                          : cut_utf8(request, kHandledRequestBytesMax);
@@ -154,14 +155,14 @@ bool has_turned(const kinds::DynamoModelStatus& before, const kinds::DynamoModel
 std::optional<SteadyTime> awaits_agent(const ModelWorld& world, const ModelPlan& plan,
                                        SteadyTime now) {
   const bool on_demand = is_on_demand(*world.model);
-  if (plan.mode != Mode::kActive ||
+  if (plan.goal.mode != Mode::kActive ||
       (on_demand && (world.placement->groups.empty() || world.placement->obstacle)))
     return std::nullopt;
   const Resolution& resolution = world.source.resolution;
   SteadyTime since = plan.update.since;
   if (plan.update.state != UpdateTrial::State::kPending) {
     const bool resolves =
-        plan.versions.awaits_secret || (on_demand && plan.versions.is_unresolved());
+        plan.goal.versions.awaits_secret || (on_demand && plan.goal.versions.is_unresolved());
     if (resolution.failure || !resolves) return std::nullopt;
     since = resolution.since.value_or(now);
   }
@@ -208,14 +209,14 @@ ModelReport report_model(const ModelWorld& world, const ModelPlan& plan, PlanTim
   const bool is_first = stored.conditions.empty();
   report.just_began = is_first && !plan.awaits_witness && only_loads_are_missing(status);
   report.urgent =
-      plan.awaits_witness || plan.awaits_status || plan.handles_request ||
+      plan.awaits_witness || plan.awaits_status || plan.goal.handles_request ||
       stored.accepted != status.accepted || !routes_alike(stored.canary, status.canary) ||
       stored.observed_generation != status.observed_generation || has_turned(stored, status);
   if (world.is_lora() && !world.discovery_failure) {
     report.recheck_at = awaits_agent(world, plan, now.steady);
     report.premature =
         (world.awaits_worker() && !is_first) || report.recheck_at ||
-        (plan.mode != Mode::kDeleting && world.placement && world.placement->is_provisional);
+        (plan.goal.mode != Mode::kDeleting && world.placement && world.placement->is_provisional);
   }
   if (!report.premature) announce(world, plan, ready, now, report);
   // A spare copy may be all that pairs the roles, and its unload starts no reconcile.

@@ -22,7 +22,7 @@ constexpr std::size_t kPodsInMessage = 3;
 // The endpoints of a Replicas model report this themselves.
 bool awaits_source(const ModelWorld& world, const ModelPlan& plan) {
   return is_on_demand(*world.model) &&
-         (plan.versions.is_unresolved() || plan.versions.awaits_secret);
+         (plan.goal.versions.is_unresolved() || plan.goal.versions.awaits_secret);
 }
 
 // Nobody waits for an update that an interval has found, and the accepted version serves meanwhile.
@@ -60,7 +60,7 @@ bool has_pending_change(const ModelWorld& world, const ModelPlan& plan) {
   const auto assigned = std::ranges::count_if(world.endpoints, &EndpointView::should_hold);
   const kinds::PlacementPolicy policy = world.model->spec.policy();
   return awaits_source(world, plan) ||
-         (is_on_demand(*world.model) && (!plan.accepted || plan.versions.is_update)) ||
+         (is_on_demand(*world.model) && (!plan.accepted || plan.goal.versions.is_update)) ||
          (plan.accepted && plan.accepted->policy.value_or(policy) != policy) ||
          !has_all_copies(world, plan) ||
          std::cmp_greater(assigned, view.copies * view.groups.size());
@@ -113,7 +113,7 @@ std::optional<Readiness> of_placement(const ModelWorld& world, const ModelPlan& 
               "Waiting for agents to confirm the deletion" + (pods.empty() ? "" : ": " + pods)}}};
   }
   if (view.groups.empty()) return std::nullopt;
-  if (plan.mode == Mode::kDeleting || stall(world)) {
+  if (plan.goal.mode == Mode::kDeleting || stall(world)) {
     if (std::ranges::any_of(world.endpoints, &EndpointView::is_endpoint)) return std::nullopt;
     return {{{word_of(kinds::Reason::kNoReadyEndpoints), "No copy is kept"}}};
   }
@@ -150,7 +150,7 @@ std::string rollout_text(const ModelWorld& world, const ModelPlan& plan) {
     updated += one.loaded == Loaded::kWanted ? 1 : 0;
     if (auto failure = pause.empty() ? failure_of(one) : std::nullopt) pause = {*failure};
   }
-  if (plan.mode != Mode::kActive || !is_rolling || updated == total) return "";
+  if (plan.goal.mode != Mode::kActive || !is_rolling || updated == total) return "";
   return fmt::format("{} of {} updated{}; ", updated, total,
                      pause.empty() ? "" : ", paused: " + failures_text(pause));
 }

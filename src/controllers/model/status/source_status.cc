@@ -24,13 +24,13 @@ constexpr std::size_t kPodsPerDigest = 3;
 std::optional<Obstacle> fetch_failure(const ModelWorld& world, const ModelPlan& plan) {
   const kinds::DynamoModel& model = *world.model;
   const Resolution& resolution = world.source.resolution;
-  if (plan.mode == Mode::kDeleting || stall(world)) return std::nullopt;
+  if (plan.goal.mode == Mode::kDeleting || stall(world)) return std::nullopt;
   // After a restart, the stored condition holds until the source has been tried again.
   if (!resolution.failure)
     return resolution.revision.empty() ? current_cause(world, kinds::kFetchFailedCondition)
                                        : std::nullopt;
   // Ready or Degraded reports these.
-  const Versions& versions = plan.versions;
+  const Versions& versions = plan.goal.versions;
   if (versions.awaits_secret || (is_on_demand(model) && versions.is_unresolved()))
     return std::nullopt;
   const bool is_retried = world.source.interval || versions.is_unresolved();

@@ -245,7 +245,8 @@ Async<std::optional<Duration>> WeightsReconciler::write_status(ModelPtr model,
   json::object weights;
   kube::for_each_field<kinds::WeightsStatus>(
       [&](const auto& field) { weights[field.name] = nullptr; });
-  for (auto& [name, value] : kube::to_json(status).as_object()) weights[name] = std::move(value);
+  json::value present = kube::to_json(status);
+  for (auto& [name, value] : present.as_object()) weights[name] = std::move(value);
   json::object document{{"weights", std::move(weights)}};
   // The schema requires both, and the model controller may not have written a status yet.
   const bool is_first = model->status.conditions.empty();

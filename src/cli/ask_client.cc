@@ -1,10 +1,10 @@
-// Chooses the transport, and prints the answer as it arrives.
 #include "cli/ask_client.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "cli/plugin/session.h"
+#include "local/up/directories.h"
 #include "ui/console.h"
 
 namespace dynamod::cli {
@@ -77,10 +77,13 @@ Async<ui::ModelRoutes> routes_in_cluster(plugin::Session& session, std::string m
     co_return std::unexpected(opened.error());
   }
   auto routes = co_await ui::find_routes(session.client(), session.ns(), std::move(model));
-  if (!routes && routes.error().kind == Error::Kind::kUnavailable) {
-    routes.error().message += "\nthe kubeconfig names the API server " +
-                              session.access().server.origin() +
-                              "; on one machine, `dynamod status` says whether it runs";
+  if (routes) co_return routes;
+  std::string& message = routes.error().message;
+  if (routes.error().kind == Error::Kind::kUnavailable)
+    message += "\nthe kubeconfig names the API server " + session.access().server.origin();
+  for (const std::string& other : find_targets(session.env()).running) {
+    if (other != session.directory())
+      message += "\nto ask another running instance, add --data-dir " + ui::shell_quote(other);
   }
   co_return routes;
 }

@@ -1,7 +1,6 @@
 // One function a kind. A status that is about an older generation says nothing yet.
 #include "ui/object_state.h"
 
-#include <algorithm>
 #include <string_view>
 
 #include <fmt/format.h>

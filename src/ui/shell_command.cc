@@ -1,4 +1,3 @@
-// Single quotes, and ANSI-C quotes for what a terminal must not receive.
 #include "ui/shell_command.h"
 
 #include <algorithm>

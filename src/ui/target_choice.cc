@@ -22,7 +22,7 @@ Result<std::string> choose_target(const Targets& targets, Spelling spelling) {
   if (running.size() == 1 && !has_cluster && named.empty()) return running.front();
   std::string text = named.empty() ? "several instances run" : "KUBECONFIG's instance has stopped";
   if (has_cluster) text = "you could mean a cluster or this machine";
-  text += ". Add one of these:";
+  text += ". Add one of these after the command:";
   if (has_cluster && targets.is_in_pod)
     text += "\n  kubectl (after dynamod), for this pod's cluster";
   if (has_cluster && !targets.cluster.empty())

@@ -12,14 +12,15 @@ namespace dynamod::ui {
 
 namespace {
 
-std::string escape_controls(std::string_view text, std::u32string_view kept) {
+std::string escape_controls(std::string_view text, std::u32string_view kept,
+                            std::string_view prefix = "\\x") {
   const std::string valid = base::replace_invalid_utf8(text);
   std::string safe;
   for (std::string_view rest = valid; !rest.empty();) {
     const auto [value, length] = base::first_code_point(rest);
     const bool is_control = value < 0x20 || (value >= 0x7f && value < 0xa0);
     if (is_control && !kept.contains(value)) {
-      safe += fmt::format("\\x{:02x}", static_cast<unsigned>(value));
+      safe += fmt::format("{}{:02x}", prefix, static_cast<unsigned>(value));
     } else if ((value >= 0x202a && value <= 0x202e) || (value >= 0x2066 && value <= 0x2069)) {
       safe += fmt::format("\\u{:04x}", static_cast<unsigned>(value));
     } else {
@@ -38,6 +39,10 @@ std::string terminal_text(std::string_view text) {
 
 std::string terminal_line(std::string_view text) {
   return escape_controls(text, U"");
+}
+
+std::string terminal_json(std::string_view text) {
+  return escape_controls(text, U"\n", "\\u00");
 }
 
 std::string wrapped(const std::string& start, const std::string& text, std::size_t columns) {

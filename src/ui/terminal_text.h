@@ -11,6 +11,8 @@ namespace dynamod::ui {
 [[nodiscard]] std::string terminal_text(std::string_view text);
 // The same for one line: newlines and tabs are escaped too.
 [[nodiscard]] std::string terminal_line(std::string_view text);
+// JSON allows some controls in its strings. This writes them as \uNNNN, which keeps their value.
+[[nodiscard]] std::string terminal_json(std::string_view text);
 
 inline constexpr std::size_t kUsualColumns = 80;
 

@@ -1,7 +1,6 @@
 // Walks the tree of commands.
 #include "cli/framework/help.h"
 
-#include <algorithm>
 #include <cctype>
 #include <map>
 #include <ranges>

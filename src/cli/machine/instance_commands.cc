@@ -1,7 +1,6 @@
 #include "cli/machine/instance_commands.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "cli/framework/command_line.h"
 #include "cli/machine/status_command.h"

@@ -2,11 +2,10 @@
 #include <map>
 #include <utility>
 
-#include <fmt/format.h>
-
 #include "cli/plugin/commands.h"
 #include "cli/plugin/observe.h"
 #include "kube/client/manifest_apply.h"
+#include "local/up/directories.h"
 #include "local/up/manifest_input.h"
 #include "ui/console.h"
 #include "ui/overview/add_progress.h"
@@ -62,12 +61,11 @@ Async<> run_apply(std::shared_ptr<local::Manifests> manifests, Session& session,
                   Arguments arguments) {
   for (const std::string& warning : manifests->warnings) Session::note("Warning: " + warning);
   client::KindLookup lookup;
-  const client::ApplyTarget target{session.clock(),
-                                   session.transport(),
-                                   session.access(),
-                                   lookup,
-                                   session.commands().data_dir.has_value(),
-                                   session.commands().ns};
+  const ui::ShellCommands commands = session.commands();
+  client::ApplyTarget target{session.clock(), session.transport(), session.access(), lookup};
+  target.creates_namespaces = commands.data_dir.has_value();
+  target.only_namespace = commands.ns;
+  target.keeps_annotations = cli::is_demo_directory(session.directory());
   std::map<std::string, AwaitedModels> by_namespace;
   for (local::Manifest& manifest : manifests->objects) {
     CO_TRY(const auto applied,

@@ -52,12 +52,11 @@ Async<> run_why(Session& session, Arguments arguments) {
   CO_TRY(diagnosis::ModelFacts facts,
          co_await diagnosis::gather_model_facts(make_reader(session), session.ns(),
                                                 arguments.text("NAME"), commands));
-  if (facts.model) {
-    const view::ObserverOptions options{.ns = facts.ns,
-                                        .only_model = facts.model->metadata.name,
-                                        .only_base = facts.model->spec.base_model_name};
-    co_await ask_pods(session, options, &facts);
-  }
+  const view::ObserverOptions options{
+      .ns = facts.ns,
+      .only_model = facts.model ? facts.model->metadata.name : "",
+      .only_base = facts.model ? facts.model->spec.base_model_name : facts.name};
+  co_await ask_pods(session, options, &facts);
   const diagnosis::Report report = diagnosis::diagnose_model(facts, commands);
   CO_CHECK(print_report(session, report));
   co_return exit_status_of(report);

@@ -1,4 +1,3 @@
-// Chooses the kubeconfig, and creates transports when they are first used.
 #include "cli/plugin/session.h"
 
 #include <cstdio>
@@ -21,15 +20,6 @@ namespace {
 
 constexpr std::size_t kConnectThreads = 4;  // each blocks during a TLS handshake
 constexpr const char* kNoTarget = "nothing runs, and there is no kubeconfig: start `dynamod demo`";
-
-// "" unless the kubeconfig is that of a `dynamod serve`, and the program was not run by kubectl.
-std::string serve_logs_command(const SessionOptions& options, const Env& env) {
-  const std::filesystem::path kubeconfig =
-      options.cluster.path.empty() ? env.get("KUBECONFIG") : options.cluster.path;
-  const std::string directory = kubeconfig.parent_path();
-  if (ui::runs_kubectl(options.plugin_name) || !cli::is_serve_directory(directory)) return "";
-  return ui::logs_command_for(directory);
-}
 
 }  // namespace
 
@@ -121,6 +111,11 @@ std::string Session::ns() const {
   return options_.ns.empty() ? access().default_namespace : options_.ns;
 }
 
+std::string Session::directory() const {
+  const std::string& path = options_.cluster.path;
+  return std::filesystem::path(path.empty() ? env_.get("KUBECONFIG") : path).parent_path();
+}
+
 ui::ShellCommands Session::commands() const {
   // A token is a secret, and is not repeated.
   std::vector<std::string> flags;
@@ -132,13 +127,15 @@ ui::ShellCommands Session::commands() const {
   if (options_.cluster.insecure_skip_tls_verify) flags.emplace_back("--insecure-skip-tls-verify");
   add("--as", options_.impersonation.user);
   for (const std::string& group : options_.impersonation.groups) add("--as-group", group);
+  const bool is_serve =
+      !ui::runs_kubectl(options_.plugin_name) && cli::is_serve_directory(directory());
+  const std::string logs = is_serve ? ui::logs_command_for(directory()) : "";
   return {.plugin_name = options_.plugin_name,
           .ns = options_.ns,
           .context = options_.cluster.context,
           .kubeconfig = options_.cluster.path,
           .other_flags = std::move(flags),
-          .logs_command =
-              local_commands_ ? local_commands_->logs_command : serve_logs_command(options_, env_),
+          .logs_command = local_commands_ ? local_commands_->logs_command : logs,
           .data_dir = local_commands_ ? local_commands_->data_dir : std::nullopt};
 }
 

@@ -75,6 +75,7 @@ class Session {
 
   // For commands that the user is told to run.
   [[nodiscard]] ui::ShellCommands commands() const;
+  [[nodiscard]] std::string directory() const;  // This is where the named kubeconfig is.
 
   [[nodiscard]] Context context() { return process_.context(); }
 

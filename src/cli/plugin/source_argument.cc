@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 
-#include "base/document/json_fields.h"
 #include "cli/adapters/adapter_argument.h"
 
 namespace dynamod::plugin {

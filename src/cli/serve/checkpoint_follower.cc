@@ -2,7 +2,6 @@
 // reads files that are being replaced.
 #include "cli/serve/checkpoint_follower.h"
 
-#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>

@@ -9,7 +9,6 @@
 #include <fmt/ranges.h>
 
 #include "base/document/json_fields.h"
-#include "base/with_timeout.h"
 #include "cli/adapters/adapter_world.h"
 #include "cli/serve/running_engine.h"
 #include "cli/serve/served_models.h"

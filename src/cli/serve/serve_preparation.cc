@@ -17,7 +17,6 @@
 #include "local/runtimes/catalog.h"
 #include "local/serve/slot_choice.h"
 #include "local/up/node_host.h"
-#include "protocol/lora/source_uri.h"
 #include "ui/check_report.h"
 #include "ui/console.h"
 #include "ui/terminal_text.h"

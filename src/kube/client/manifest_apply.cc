@@ -64,6 +64,23 @@ Async<json::value> create_or_patch(KubeClient* client, kube::ResourceType type,
   co_return co_await client->merge_patch(type, key, std::move(object), options);
 }
 
+// This write comes first, so that an annotation which the user has removed gets no further warning.
+Async<> keep_annotations(ApplyTarget target, kube::ResourceType type, json::value object) {
+  KubeClient client(target.transport, target.clock, target.access);
+  const kube::ObjectKey key{string_at(object, "metadata.namespace"),
+                            string_at(object, "metadata.name")};
+  const auto stored = co_await client.get(type, key);
+  if (!stored) co_return Result<>();
+  json::object metadata{{"name", key.name}, {"namespace", key.ns}};
+  metadata["annotations"] = object_at(object.get_object(), "metadata.annotations");
+  json::value part = json::object{{"apiVersion", string_at(object, "apiVersion")},
+                                  {"kind", string_at(object, "kind")},
+                                  {"metadata", std::move(metadata)}};
+  const ApplyOptions options{.field_manager = "dynamod-apply"};
+  CO_CHECK(co_await client.apply(type, std::move(part), options));
+  co_return Result<>();
+}
+
 Async<json::value> apply_object(ApplyTarget target, KubeClient* client, json::object object,
                                 std::string default_namespace) {
   const std::string api_version(text_in(object, "apiVersion"));
@@ -89,7 +106,11 @@ Async<json::value> apply_object(ApplyTarget target, KubeClient* client, json::ob
                                 resource.is_namespaced};
   json::value wanted(std::move(object));
   const ApplyOptions options{.field_manager = "dynamod-up"};
+  Result<> kept;
+  if (target.keeps_annotations) kept = co_await keep_annotations(target, type, wanted);
   auto applied = co_await client->apply(type, wanted, options);
+  // An annotation may be valid only together with the new spec.
+  if (applied && !kept) CO_CHECK(co_await keep_annotations(target, type, wanted));
   if (applied || !applied.error().message.contains("duplicate entries for key")) co_return applied;
   co_return co_await create_or_patch(client, type, std::move(wanted));
 }

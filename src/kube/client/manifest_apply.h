@@ -17,6 +17,10 @@ struct ApplyTarget {
   KindLookup& kinds;
   bool creates_namespaces = true;   // On a shared cluster, a missing one is more likely a typo.
   std::string only_namespace = {};  // If it is set, an object in another one is refused.
+  // The demo applies its own manifests at each start, which would remove the annotations that a
+  // user has added, such as the one for API keys. If this is set, a second field manager keeps
+  // them.
+  bool keeps_annotations = false;
 };
 
 struct AppliedManifest {

@@ -1,5 +1,5 @@
 // A Kubernetes API server as a Handler: free of sockets, of files and of real time. One request,
-// step by step, is in docs/api-server.md.
+// step by step, is in docs/internals/api-server.md.
 #pragma once
 
 #include <cstdint>

@@ -8,7 +8,6 @@
 #include "base/document/json_fields.h"
 #include "base/document/yaml.h"
 #include "local/bundle/bundle.h"
-#include "local/demo/model_cache.h"
 #include "local/demo/on_demand.h"
 #include "local/runtimes/catalog.h"
 

@@ -76,12 +76,11 @@ Async<> DemoGuide::restore_models() {
 }
 
 Async<> DemoGuide::show_answers() {
-  if (setup_.on_demand) {
-    CO_CHECK(co_await ask_on_demand());
-  } else {
-    CO_CHECK(co_await ask_each_model());
-  }
-  screen_.say(ui::wrapped("", fmt::format("Answered by {}.", setup_.scenario->label)));
+  Async<> asking = setup_.on_demand ? ask_on_demand() : ask_each_model();
+  const Result<> asked = co_await std::move(asking);
+  if (!asked && asked.error().kind != Error::Kind::kUnauthorized) co_return asked;
+  screen_.say(asked ? ui::wrapped("", fmt::format("Answered by {}.", setup_.scenario->label))
+                    : "The gateway requires an API key. Put yours into DYNAMOD_API_KEY.");
   const std::string base(setup_.scenario->base_model);
   CO_TRY(const std::string url,
          co_await ui::find_base_url(machine_.client(), std::string(kDefaultNamespace), base));

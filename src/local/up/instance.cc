@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "base/document/json_fields.h"
 #include "install/install_names.h"
 #include "local/up/directories.h"
 #include "local/up/running_file.h"

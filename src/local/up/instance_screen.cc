@@ -58,7 +58,9 @@ ui::ShellCommands InstanceScreen::commands() const {
 }
 
 std::string InstanceScreen::logs_advice() const {
-  return "`" + commands().plugin({"logs"}) + "` shows all logs; fix the cause and run it again";
+  ui::ShellCommands after_stop = commands();
+  after_stop.data_dir = instance_.plan.options.data_dir;
+  return "`" + after_stop.plugin({"logs"}) + "` shows all logs; fix the cause and run it again";
 }
 
 Result<> InstanceScreen::greet() {

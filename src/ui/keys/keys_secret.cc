@@ -207,6 +207,9 @@ std::string how_to_require_keys(const GatewaySecrets& found, const std::string& 
   const bool is_unknown = graphs.empty() && !found.has_chart_without_keys;
   if (is_unknown) graphs.emplace_back("GRAPH");
   std::string text = "Once a gateway uses the Secret, it refuses requests without a key:";
+  if (!commands.logs_command.empty())
+    return fmt::format("{}\n  apply its graph with the annotation `{}: {}`", text,
+                       kSecretAnnotation, secret);
   for (const std::string& graph : graphs) {
     text += "\n  " + commands.kubectl({"annotate", "dynamographdeployment", graph,
                                        fmt::format("{}={}", kSecretAnnotation, secret)});

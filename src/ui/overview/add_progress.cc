@@ -2,7 +2,6 @@
 #include "ui/overview/add_progress.h"
 
 #include <algorithm>
-#include <optional>
 #include <span>
 #include <utility>
 

@@ -1,4 +1,3 @@
-// By object name, then by modelName, then by edit distance for a hint.
 #include "ui/plugin/model_lookup.h"
 
 #include <algorithm>
@@ -27,7 +26,7 @@ std::string missing_model_hint(std::string_view name, const std::vector<kinds::D
     return fmt::format("It has no models; `{}` lists those of all namespaces.",
                        commands.in("").kubectl({"get", "dynamomodels", "-A"}));
   }
-  return fmt::format("`{}` lists the models.", commands.kubectl({"get", "dynamomodels"}));
+  return fmt::format("`{}` lists the models.", commands.plugin({"list"}));
 }
 
 }  // namespace

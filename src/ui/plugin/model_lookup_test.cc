@@ -31,8 +31,7 @@ TEST(PickModel, PrefersTheObjectsNameToAModelName) {
 TEST(PickModel, SaysWhatToTypeInstead) {
   EXPECT_EQ(picked("pirat"), R"(namespace team has no model "pirat". Did you mean "pirate"?)");
   EXPECT_THAT(picked("acme/pirates"), ::testing::EndsWith(R"(Did you mean "acme/pirate"?)"));
-  EXPECT_THAT(picked("x"),
-              ::testing::EndsWith("`kubectl get dynamomodels -n team` lists the models."));
+  EXPECT_THAT(picked("x"), ::testing::EndsWith("`kubectl dynamo list -n team` lists the models."));
   EXPECT_EQ(picked("shared"),
             R"(2 models have the modelName "shared". Name one of the objects: one, two)");
   EXPECT_THAT(pick_model("x", {}, "team", {.ns = "team"}).error().message,

@@ -1,4 +1,3 @@
-// kubectl's column widths and indentation.
 #include "ui/plugin/output_text.h"
 
 #include <algorithm>
@@ -8,7 +7,6 @@
 #include <fmt/format.h>
 
 #include "base/document/yaml.h"
-#include "base/text/utf8.h"
 #include "ui/terminal_text.h"
 
 namespace dynamod::ui {
@@ -44,22 +42,6 @@ void append_indented(std::string& out, const json::value& value, const std::stri
   } else {
     out += encode_json(value);
   }
-}
-
-// JSON lets DEL and the C1 controls stand in a string, and a terminal obeys them.
-std::string printable_json(std::string_view text) {
-  const std::string valid = replace_invalid_utf8(text);
-  std::string safe;
-  for (std::string_view rest = valid; !rest.empty();) {
-    const auto [value, length] = first_code_point(rest);
-    if (value >= 0x7f && value < 0xa0) {
-      safe += fmt::format("\\u{:04x}", static_cast<unsigned>(value));
-    } else {
-      safe += rest.substr(0, length);
-    }
-    rest.remove_prefix(length);
-  }
-  return safe;
 }
 
 }  // namespace
@@ -110,7 +92,7 @@ std::string document_text(const json::value& document, OutputFormat format) {
   if (format == OutputFormat::kYaml) return encode_yaml(document);
   std::string out;
   append_indented(out, document, "");
-  return printable_json(out) + "\n";
+  return terminal_json(out) + "\n";
 }
 
 }  // namespace dynamod::ui

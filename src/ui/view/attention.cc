@@ -104,6 +104,7 @@ std::optional<Attention> pod_item(const auto& pod, Subject subject, const Readin
   const bool is_silent = state == Reading::State::kUnreachable ||
                          (state == Reading::State::kRejected && subject == Subject::kGateway);
   if (pod.is_ready && !is_silent) return std::nullopt;
+  const std::string_view sick = subject == Subject::kGateway ? kSickGateway : kSickWorker;
   return Attention{
       .severity = Severity::kWarning,
       .subject = subject,
@@ -112,15 +113,13 @@ std::optional<Attention> pod_item(const auto& pod, Subject subject, const Readin
       .summary = pod.is_ready ? "The pod is ready, but does not answer." : "The pod is not ready.",
       .message = pod.problem,
       .command =
-          fmt::format("kubectl describe pod {} -n {}{}", pod.name, pod.ns, style.cluster_flags)};
+          fmt::format("kubectl describe pod {} -n {}{}", pod.name, pod.ns, style.cluster_flags),
+      .reason = pod.is_ready ? sick : ""};
 }
 
 std::optional<Attention> gateway_item(const Gateway& gateway, const Readings& readings,
                                       const CommandStyle& style) {
-  if (auto item = pod_item(gateway, Subject::kGateway, readings, style)) {
-    if (gateway.is_ready) item->reason = kSickGateway;
-    return item;
-  }
+  if (auto item = pod_item(gateway, Subject::kGateway, readings, style)) return item;
   const auto reading = readings.find({gateway.ns, gateway.name});
   if (reading == readings.end() || reading->second.samples.empty() ||
       !reading->second.samples.back().has_invalid_file)
@@ -151,7 +150,8 @@ Attention sick_item(const View& view, const Worker& worker, const Reading& readi
                     const CommandStyle& style) {
   const bool has_server = std::ranges::any_of(view.workers, [&worker](const Worker& other) {
     return other.is_ready && other.sickness != "stalled" && other.sickness != "paused" &&
-           other.sickness != "down" && other.ns == worker.ns && other.base == worker.base;
+           other.sickness != "down" && other.sickness != "unreachable" && other.ns == worker.ns &&
+           other.base == worker.base;
   });
   const auto* known =
       std::ranges::find(kSicknesses, worker.sickness, [](const auto& row) { return row.first; });
@@ -234,19 +234,21 @@ bool is_reported_with_weights(const View& view, const Worker& worker) {
   });
 }
 
-// A pod that starts beside a ready one of its kind, as in a rollout, needs no attention.
+// A pod that starts beside a ready one of its kind, as in a rollout, needs no attention. A gateway
+// that is the first to require keys does, because the others stay open until it is ready.
 void find_routine_starts(const Pods& pods, WallTime now, std::set<NameInNamespace>& found) {
-  const auto group_of = [](const kube::ObjectMeta& pod) {
-    return std::array<std::string_view, 4>{pod.ns, pod.label(kinds::kBaseModelHashLabel),
-                                           pod.label(kinds::kGraphDeploymentLabel),
-                                           pod.label(kinds::kComponentTypeLabel)};
+  const auto group_of = [](const kube::Pod& pod) {
+    const kube::ObjectMeta& meta = pod.metadata;
+    return std::array<std::string_view, 5>{
+        meta.ns, meta.label(kinds::kBaseModelHashLabel), meta.label(kinds::kGraphDeploymentLabel),
+        meta.label(kinds::kComponentTypeLabel), has_api_keys(pod) ? "keys" : ""};
   };
-  std::set<std::array<std::string_view, 4>> served;
+  std::set<std::array<std::string_view, 5>> served;
   for (const auto& pod : pods) {
-    if (kube::is_ready(*pod) && !kube::terminating(*pod)) served.insert(group_of(pod->metadata));
+    if (kube::is_ready(*pod) && !kube::terminating(*pod)) served.insert(group_of(*pod));
   }
   for (const auto& pod : pods) {
-    if (is_starting_normally(*pod, now) && served.contains(group_of(pod->metadata)))
+    if (is_starting_normally(*pod, now) && served.contains(group_of(*pod)))
       found.emplace(pod->metadata.ns, pod->metadata.name);
   }
 }

@@ -5,6 +5,7 @@ import signal
 import subprocess
 
 import pytest
+import yaml
 
 from conftest import EXAMPLES, eventually
 from harness.metadata import NO_METADATA
@@ -98,6 +99,7 @@ def test_nothing_changes_while_several_targets_could_be_meant(user):
     assert "support" not in user.run(f"dynamod list {instance}")
     for command in (f"list {cluster}", "kubectl status", "ask support Hello"):
         assert "127.0.0.1:9" in user.run(f"dynamod {command}", status=1)
+    assert instance.strip() in user.run("dynamod ask support Hello", status=1)
     assert "Nothing needs attention" in user.run("dynamod status")
     assert "/one" in user.run("dynamod down")
 
@@ -118,6 +120,25 @@ def test_settings_without_an_effect_are_named(user):
     (user.home / "support.yaml").write_text(MANIFEST.format(uri=PIRATE + "-typo"))
     assert "nothing at the source" in user.run("dynamod delete support; dynamod apply -f support.yaml", status=1)
     assert "adapters/robbot does not exist" in user.run("dynamod set support adapters/robbot", status=2)
+
+
+def test_keys_for_the_demo_never_lapse_silently(user):
+    user.run("dynamod demo --engine mock --detach")
+    assert "2 of 2 workers ready" in user.run("dynamod why Qwen/Qwen3-0.6B")
+    [original] = user.home.rglob("manifests/my-deployment.yaml")
+    graph = yaml.safe_load(original.read_text())
+    graph["metadata"]["annotations"]["dynamod.dev/gateway-api-keys-secret"] = "keys"
+    (user.home / "graph.yaml").write_text(yaml.safe_dump(graph))
+    user.run("dynamod apply -f graph.yaml")
+    eventually(lambda: "The pod is not ready" in user.run("dynamod status"), "a warning of the missing Secret")
+
+    user.run("dynamod key create acme --secret keys --model '*'; dynamod down")
+    assert "requires an API key" in user.run("dynamod demo --engine mock --detach")
+    eventually(lambda: "not required" not in user.run("dynamod status"), "only gateways with keys")
+    assert "DYNAMOD_API_KEY" in user.run("dynamod ask my-custom-lora Hello", status=1)
+
+    user.run(f"dynamod apply -f '{original}'")
+    eventually(lambda: "not required" in user.run("dynamod status"), "an open gateway")
 
 
 def test_a_hangup_stops_the_pods(machine):

@@ -235,7 +235,7 @@ def test_the_demo_loads_one_of_a_thousand_adapters_and_finds_it(machine):
     assert notes == ["(miss", "(hit", "(miss"]
 
     steps = [shlex.split(step, comments=True) for step in printed.partition("another terminal:\n")[2].splitlines()]
-    [ask] = [step[1:] for step in steps if step[:2] == ["dynamod", "ask"]]
+    [ask] = [step[1:] for step in steps if step[1:2] == ["ask"]]
     first = machine.dynamod(*ask)
     assert "mock answer from adapter customer-0001" in first.stdout
     assert first.stderr.startswith("(miss: ")

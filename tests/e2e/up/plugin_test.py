@@ -163,7 +163,8 @@ def test_a_dry_run_needs_no_cluster_and_creates_nothing(plugin):
     assert spec["source"] == {"uri": "s3://bucket/dry", "secretRef": {"name": "key"}}
     assert json.loads(plugin.dynamo(*words, "--dry-run=server", "-o=json").stdout)["metadata"]["uid"]
     assert plugin.kubectl("get", "dm", "dry", "--ignore-not-found") == ""
-    assert "spec.source.uri" in plugin.dynamo("add", "dry", "bucket/dry", status=2).stderr
+    assert "bucket/dry does not exist" in plugin.dynamo("add", "dry", "bucket/dry", status=2).stderr
+    assert "spec.source.uri" in plugin.dynamo("add", "dry", "ftp://bucket/dry", status=2).stderr
 
 
 @pytest.mark.usefixtures("greeter")
@@ -171,7 +172,7 @@ def test_status_shows_workers_slots_and_models(plugin):
     plugin.dynamo("ask", "Acme/Greeter", "hello")
     text = plugin.dynamo("status", "-o", "wide").stdout
     assert re.search(rf"^{BASE} +2/2 +\d+/\d+ +\d+/64$", text, re.M)
-    row = rf"^acme-greeter +{BASE} +Ready +All +2 +- +\w+ ago +Acme/Greeter +sha256:"
+    row = rf"^Acme/Greeter +{BASE} +Ready +All +2 +- +\w+ ago +acme-greeter +sha256:"
     assert re.search(row, text, re.M)
     document = json.loads(plugin.dynamo("-A", "status", "-o", "json").stdout)
     workers = [worker for worker in document["workers"] if worker["namespace"] == NAMESPACE]
@@ -242,7 +243,7 @@ def test_without_a_kubeconfig_it_uses_the_running_dynamod(plugin, tmp_path):
     nothing = {"KUBECONFIG": "", "KUBERNETES_SERVICE_HOST": "", "HOME": str(tmp_path)}
     done = plugin.shell("dynamod kubectl status", XDG_STATE_HOME=str(tmp_path), **nothing)
     assert BASE in done.stdout
-    assert f"{tmp_path}/dynamod/kubeconfig" in done.stderr
+    assert f"{plugin.data}/kubeconfig" in done.stderr
     failed = plugin.shell("dynamod kubectl status", XDG_STATE_HOME=str(tmp_path / "none"), **nothing)
     assert (failed.returncode, "there is no kubeconfig" in failed.stderr) == (1, True)
 

@@ -128,7 +128,7 @@ def test_good_adapters_serve_beside_a_bad_one_without_user_namespaces(served, mo
     assert {"--max-lora-rank=32", "$(HOME)"} <= set((engines[0] / "cmdline").read_text().split("\0"))
     [curl] = [line for line in served.printed().splitlines() if line.startswith("  curl ")]
     assert small in subprocess.check_output(curl, shell=True, text=True)
-    assert "team-large" in served.dynamod("kubectl", "status").stdout
+    assert "Team/Large" in served.dynamod("kubectl", "status").stdout
     assert served.stop() == 0
     served.assert_no_pod_runs()
 
@@ -258,7 +258,8 @@ def test_a_refused_checkpoint_is_reported_until_a_good_one_comes(served):
         shutil.copytree(served.folder / "spare", served.folder / "out" / name, dirs_exist_ok=True)
         eventually(lambda name=name: "was cut" in served.dynamod("kubectl", "why", name).stdout, "the refusal")
     assert served.dynamod("kubectl", "status").stdout.count("checkpoint was refused") == 2
-    assert served.dynamod("status", "--data-dir", served.data).stdout.count("checkpoint was refused") == 2
+    unready, attention = served.dynamod("status", "--data-dir", served.data).stdout.split("Needs attention")
+    assert unready.count("checkpoint was refused") == attention.count("checkpoint was refused") == 2
     assert (served.ask("old"), served.ask("new"), served.health()) == (old, "502", 200)
 
     answers = served.save("out/old"), served.save("out/new", seed=2)  # the first has the weights that serve

@@ -169,9 +169,9 @@ Finding not_deployed(const Scene& scene, const std::vector<std::string>& served)
   if (const kube::Condition* ready = scene.condition(kinds::kReadyCondition);
       ready != nullptr && (scene.facts.workers.error || scene.facts.workloads.error))
     message = ready->message;
-  Remedy remedy{.advice =
-                    "Deploy a graph whose workers have this name as their modelRef.name. The "
-                    "adapter is loaded when they are ready."};
+  const std::string remove = scene.commands.plugin({"delete", scene.model.metadata.name});
+  Remedy remedy{.advice = "Deploy a graph whose workers have this name as their modelRef.name. "};
+  remedy.advice += "If baseModelName is wrong, run `" + remove + "`, and apply it corrected.";
   remedy.fix = {scene.commands.kubectl({"apply"}) + " -f " + remedy.need("GRAPH_FILE")};
   return base_broken("BaseModelNotDeployed", std::move(message), std::move(remedy));
 }

@@ -456,8 +456,23 @@ void follow_chain(const Scene& scene, Report& report) {
   report.findings.push_back(std::move(finding));
 }
 
+// Clients can call a base model that has workers, although no DynamoModel declares it.
+Finding base_without_object(const ModelFacts& facts) {
+  const auto workers = workers_of(facts.name, facts.workers.items);
+  const auto ready = std::ranges::count_if(workers, kube::containers_ready);
+  Step finding = passed("base model", fmt::format("{} of {} workers ready", ready, workers.size()));
+  const auto worst = std::ranges::find_if(facts.attention, [](const view::Attention& item) {
+    return item.subject != view::Attention::Subject::kModel;
+  });
+  if (worst != facts.attention.end())
+    finding = from_attention("base model", {*worst}, worst->reason);
+  if (ready == 0) finding->verdict = Verdict::kBroken;
+  return *std::move(finding);
+}
+
 Finding missing_model(const ModelFacts& facts, const ui::ShellCommands& commands) {
   if (Step named = missing_weights(facts, commands)) return *std::move(named);
+  if (!workers_of(facts.name, facts.workers.items).empty()) return base_without_object(facts);
   Finding finding{"model", Verdict::kBroken, "ModelNotFound", facts.model.error().message};
   if (facts.namesakes.empty()) return finding;
   finding.reason = "WrongNamespace";

@@ -233,7 +233,7 @@ TEST(Why, ExplainsPodsThatAreNotReady) {
       {"hung", [](World& w) {
          w.starting_for(1min);
          w.facts.events.items = {yaml("{involvedObject: {name: w-0}, reason: Unhealthy, message: Liveness probe failed}")};
-       }, kWaiting, "pods", "PodNotReady", {"fails its liveness probe"}},
+       }, kBroken, "pods", "PodNotReady", {"fails its liveness probe"}},
       {"starting for too long", [](World& w) {
          w.starting_for(6min);
          w.facts.events.items = {yaml("{involvedObject: {name: w-0}, reason: FailedMount, message: no claim}")};

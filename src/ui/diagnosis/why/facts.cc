@@ -1,4 +1,3 @@
-// Reads the namespace's workers and workloads, and the rest only if something is wrong.
 #include "ui/diagnosis/why/facts.h"
 
 #include <algorithm>
@@ -130,11 +129,13 @@ Async<ModelFacts> gather_model_facts(ClusterReader& reader, std::string ns, std:
   if (!facts.model && facts.model.error().kind != Error::Kind::kNotFound)
     co_return std::unexpected(facts.model.error());
   // Pods may also name a model that does not exist, or that is no base model.
-  const client::ListQuery query{.ns = ns, .label_selector = std::string(weights::kPodLabel)};
+  client::ListQuery query{.ns = ns, .label_selector = std::string(weights::kPodLabel)};
   facts.weights_pods = co_await reader.list(kube::Pod::kType, query);
   if (!facts.model) {
     facts.name = ui::without_model_resource(name);
     facts.namesakes = co_await find_namesakes(reader, facts.name);
+    query.label_selector = kinds::kBaseModelHashLabel;
+    facts.workers = co_await reader.list(kube::Pod::kType, query);
     co_return facts;
   }
   facts.installation = co_await find_installation(reader, ns);

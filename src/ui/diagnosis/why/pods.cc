@@ -1,7 +1,5 @@
-// Reads the scheduler's condition, the containers' states and the pod's events.
 #include "ui/diagnosis/why/pods.h"
 
-#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
@@ -148,8 +146,8 @@ Finding starting(const Scene& scene, const kube::Pod& pod) {
            scene.commands.kubectl({"logs", pod.metadata.name, "--all-containers", "--tail=50"}),
            describe_command(scene, pod)}});
   if (age >= kPatience) return finding;
-  finding.verdict = Verdict::kWaiting;
   const bool is_hung = last_warning(scene, pod).contains("Liveness probe failed");
+  if (!is_hung) finding.verdict = Verdict::kWaiting;
   finding.remedy = {
       .advice = is_hung ? "The pod fails its liveness probe, and is restarted if that goes on."
                         : "The pod is starting. Wait for it.",

@@ -122,7 +122,17 @@ EXCUSES = [
         "The store, the workers, the operator or the API server have failed",
         lambda it: it.has(Rule.PUBLISHING, (503, End.ANSWERED)) and it.is_during(*API_OUTAGES, after=MARGIN),
     ),
+    Excuse(
+        "requests.md",
+        "Each gateway counts its own, so the counts begin again when it is replaced.",
+        lambda it: it.has(Rule.UNNAMED, Event.RESTART_GATEWAY) and it.meets_deletion,
+    ),
     # These apply in front of Dynamo.
+    Excuse(
+        "reference/failures.md",
+        "Dynamo's frontend answers 500 in that moment, which the gateway passes on until it sees that the pods are gone.",
+        lambda it: it.has(Rule.REQUEST, DYNAMO, 500) and it.is_during(Event.SCALE_TO_ZERO) and it.meets_deletion,
+    ),
     Excuse(
         "reference/dynamo-gateway.md",
         "It finds a worker that fails or hangs in about 13 s. Within another 12 s, the pod is unready",

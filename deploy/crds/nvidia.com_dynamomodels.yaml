@@ -92,14 +92,14 @@ spec:
                   message: is immutable and cannot be changed after creation
               modelName:
                 type: string
-                description: The name clients use, loaded on the workers as it is; for example my-org/my-adapter.
+                description: The name that clients ask for, such as my-org/my-adapter.
               modelType:
                 type: string
                 enum:
                 - base
                 - lora
                 - adapter
-                description: What this model is. lora is loaded on the workers of the base model. base gives its weights to workloads that name it, and is otherwise only tracked, as adapter is.
+                description: The type of the model. A lora is loaded on the workers of its base model. A base model provides weights to the workloads that name it, and is otherwise only tracked. The type adapter is only tracked.
                 default: base
                 x-kubernetes-validations:
                 - rule: self == oldSelf
@@ -114,7 +114,7 @@ spec:
                     type: array
                     items:
                       type: string
-                    description: 'Of a base model: patterns of further files, such as "*.md" or "1_Pooling/*".'
+                    description: For a base model, patterns of additional files to download, such as "*.md" or "1_Pooling/*".
                   interval:
                     type: string
                     description: How often a moving source is resolved again, such as 10m; at least 5s. New content is rolled out. Needs the agent.
@@ -185,7 +185,7 @@ spec:
                   message: maxReplicas needs policy OnDemand
                 - rule: '!has(self.maxReplicas) || !has(self.replicas) || self.replicas <= self.maxReplicas'
                   message: replicas must not exceed maxReplicas
-                description: 'On which workers a lora is loaded. Without it: on every worker.'
+                description: The workers on which a lora is loaded. By default it is loaded on every worker.
               canary:
                 type: object
                 properties:
@@ -199,7 +199,7 @@ spec:
                         type: array
                         items:
                           type: string
-                        description: 'Of a base model: patterns of further files, such as "*.md" or "1_Pooling/*".'
+                        description: For a base model, patterns of additional files to download, such as "*.md" or "1_Pooling/*".
                       interval:
                         type: string
                         description: How often a moving source is resolved again, such as 10m; at least 5s. New content is rolled out. Needs the agent.
@@ -262,7 +262,7 @@ spec:
               message: placement is allowed only when modelType is lora
             - rule: '!has(self.canary) || (has(self.modelType) && self.modelType == ''lora'')'
               message: canary is allowed only when modelType is lora
-            description: What is wanted.
+            description: The desired state.
           status:
             type: object
             properties:
@@ -313,7 +313,7 @@ spec:
                     type: array
                     items:
                       type: string
-                    description: The source's own prefixes.
+                    description: The prefixes of spec.source.within that apply to this version.
                 required:
                 - modelName
                 - sourceHash
@@ -368,7 +368,7 @@ spec:
                         type: array
                         items:
                           type: string
-                        description: The source's own prefixes.
+                        description: The prefixes of spec.source.within that apply to this version.
                     required:
                     - modelName
                     - sourceHash
@@ -404,7 +404,7 @@ spec:
                       description: When the status last changed.
                     message:
                       type: string
-                      description: What is so, for people.
+                      description: A human-readable explanation of the condition.
                       maxLength: 32768
                     observedGeneration:
                       type: integer
@@ -413,7 +413,7 @@ spec:
                       minimum: 0
                     reason:
                       type: string
-                      description: Why, in one word for programs.
+                      description: A CamelCase identifier of the condition's cause.
                       pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       minLength: 1
                       maxLength: 1024
@@ -426,7 +426,7 @@ spec:
                       description: True, False or Unknown.
                     type:
                       type: string
-                      description: The aspect of the object that this is about.
+                      description: The name of the condition.
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                       maxLength: 316
                   required:
@@ -477,7 +477,7 @@ spec:
                     since:
                       type: string
                       format: date-time
-                      description: Since when ready and reason are as they are.
+                      description: The time at which ready or reason last changed.
                     loraFallbackCovered:
                       type: boolean
                       description: True for a prefill worker that cannot load adapters and whose sibling serves this one.
@@ -517,7 +517,7 @@ spec:
               totalEndpoints:
                 type: integer
                 format: int32
-                description: How many endpoints there are.
+                description: The total number of endpoints.
               weights:
                 type: object
                 properties:
@@ -611,11 +611,11 @@ spec:
                       - podName
                       - reason
                     description: Up to 32 of the pods that lack files, those with a failure first.
-                description: 'Of a base model that a workload names in dynamod.dev/weights: its pin, and the progress of starting workers.'
+                description: The pin of a base model that a workload names in dynamod.dev/weights, and the download progress of its workers.
             required:
             - readyEndpoints
             - totalEndpoints
-            description: What was observed last.
+            description: The most recently observed state.
             default:
               observedGeneration: -1
               readyEndpoints: 0

@@ -134,6 +134,6 @@ def test_wrong_usage_needs_no_change(plugin):
     plugin.dynamo("canary", "set", "steady", status=2)
     plugin.dynamo("canary", "set", "steady", "--weight", "101", status=2)
     assert "spec.canary.source.uri" in plugin.dynamo("canary", "set", "steady", "ftp://loras/v2", status=1).stderr
-    assert "invalid" in plugin.dynamo("canary", "set", "steady", "loras/v2", "--dry-run", status=1).stderr
+    assert "invalid" in plugin.dynamo("canary", "set", "steady", "ftp://loras/v2", "--dry-run", status=1).stderr
     assert "has no canary" in plugin.dynamo("canary", "abort", "steady").stdout
     assert json.loads(plugin.kubectl("get", "dynamomodel", "steady", "-o", "json"))["metadata"]["generation"] == 1

@@ -61,7 +61,7 @@ struct CanaryScene : Scene {
         fmt::format("{} {}% {}/{}", canary_condition(*decided.world, decided.canary).reason,
                     status.weight, status.ready_endpoints, status.total_endpoints);
     if (status.accepted) text += " @" + status.accepted->revision;
-    if (std::ranges::count(decided.resolves, Track::kCanary, &ResolveCall::track) > 0)
+    if (std::ranges::count(decided.agenda.resolves, Track::kCanary, &ResolveCall::track) > 0)
       text += " resolve";
     for (const std::string& pod : calls(Track::kCanary)) text += " " + pod;
     return text;

@@ -74,7 +74,7 @@ TEST(PlanReleases, UnloadsOnlyWhatOtherCopiesReplace) {
 }
 
 TEST(PlanReleases, ComesBackWhenTheNewCopyIsEstablished) {
-  EXPECT_EQ(decide(placed_world(1, "Jn"), kPlanTime).recheck_at, kNow + kHandoverDelay);
+  EXPECT_EQ(decide(placed_world(1, "Jn"), kPlanTime).agenda.recheck_at, kNow + kHandoverDelay);
 }
 
 TEST(PlanReleases, LetsAnAgentStopIfNoReplacementIsComing) {
@@ -244,15 +244,15 @@ TEST(PlanResolution, LoadsNothingBeforeTheRevisionIsKnown) {
     m.status.accepted.reset();
   });
   const Decided first = decide(world, kPlanTime);
-  EXPECT_EQ(first.resolves.size(), 1U);
+  EXPECT_EQ(first.agenda.resolves.size(), 1U);
   EXPECT_THAT(first.actions, ::testing::IsEmpty());
   EXPECT_EQ(first.accepted, std::nullopt);
 
   world.source.resolution.revision = "r1";
   const Decided second = decide(world, kPlanTime);
-  EXPECT_TRUE(second.resolves.empty());
+  EXPECT_TRUE(second.agenda.resolves.empty());
   EXPECT_EQ(planned_steps(world), "L");
-  EXPECT_EQ(copy_terms(world, second.versions.wanted, *world.endpoints[0].worker),
+  EXPECT_EQ(copy_terms(world, second.goal.versions.wanted, *world.endpoints[0].worker),
             (CopyTerms{"model-uid", "r1", true}));
   EXPECT_EQ(second.accepted->revision, "r1");
 }

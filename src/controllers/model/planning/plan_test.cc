@@ -168,7 +168,7 @@ TEST(PlanModel, RetriesAFailedLoadWhenItsTimeHasCome) {
                                                     EndpointReason::kLoadFailed, 20s)});
   auto plan = decide(world, kPlanTime);
   EXPECT_THAT(plan.actions, IsEmpty());
-  EXPECT_EQ(plan.recheck_at, kNow + 20s);
+  EXPECT_EQ(plan.agenda.recheck_at, kNow + 20s);
   EXPECT_EQ(plan.shown[0].message, "it said no");
 
   plan = decide(world, {kNow + 20s, kWall + 20s});
@@ -357,7 +357,7 @@ TEST(PlanModel, ARollWaitsFiveMinutesForALoad) {
       world_of(model, applied_for(model, kOld), {loading, worker("w-1").lists("x", kOld)});
   auto plan = decide(world, {kNow + 1min, kWall + 1min});
   EXPECT_THAT(plan.actions, IsEmpty());
-  EXPECT_EQ(plan.recheck_at, kNow + 5min);
+  EXPECT_EQ(plan.agenda.recheck_at, kNow + 5min);
   plan = decide(world, {kNow + 5min, kWall + 5min});
   EXPECT_THAT(plan.actions, ElementsAre(reload("w-1", "x", kNew)));
 }
@@ -404,7 +404,7 @@ TEST(PlanModel, AnUnansweredUnloadHoldsItsShareOfARollWithoutPausingIt) {
   const auto plan = decide(rolling_world(workers), kPlanTime);
   EXPECT_THAT(plan.actions, ElementsAre(reload("w-1", "x", kNew)));
   EXPECT_THAT(plan.ready_message, HasSubstr("0 of 8 updated; "));
-  EXPECT_EQ(plan.recheck_at, kNow + 20s);
+  EXPECT_EQ(plan.agenda.recheck_at, kNow + 20s);
 
   const PlanTime later{kNow + 20s, kWall + 20s};
   EXPECT_THAT(decide(rolling_world(workers), later).actions,
@@ -416,7 +416,7 @@ TEST(PlanModel, AReloadThatDidNotReachTheWorkerWaitsForItsRetry) {
                                                              EndpointReason::kUnreachable, 1s);
   const auto plan = decide(rolling_world({refused}), kPlanTime);
   EXPECT_THAT(plan.actions, IsEmpty());
-  EXPECT_EQ(plan.recheck_at, kNow + 1s);
+  EXPECT_EQ(plan.agenda.recheck_at, kNow + 1s);
 }
 
 // It may go at any moment: renamed away and back while the worker did not answer the unload.
@@ -627,7 +627,7 @@ TEST(PlanModel, GivesUpAfterFiveMinutesAndLeavesADebt) {
       [](auto& w) { w.contact = Failure{EndpointReason::kTimeout, "t"}; });
   auto plan = decide(deleted_world({hung}), kPlanTime);
   EXPECT_EQ(plan.finalizer, FinalizerChange::kKeep);
-  EXPECT_EQ(plan.recheck_at, kNow + 5min);
+  EXPECT_EQ(plan.agenda.recheck_at, kNow + 5min);
 
   plan = decide(deleted_world({hung}), {kNow + 5min, kWall + 5min});
   EXPECT_EQ(plan.finalizer, FinalizerChange::kRemove);
@@ -658,7 +658,7 @@ TEST(PlanModel, ADeletionIsGivenUpOnStaleDataToo) {
     world.discovery_failure = DiscoveryFailure{"cannot watch pods"};
     auto plan = decide(world, kPlanTime);
     EXPECT_EQ(plan.finalizer, FinalizerChange::kKeep) << "what is absent may have come since";
-    EXPECT_EQ(plan.recheck_at, kNow + 5min);
+    EXPECT_EQ(plan.agenda.recheck_at, kNow + 5min);
 
     plan = decide(world, {kNow + 5min, kWall + 5min});
     EXPECT_THAT(plan.actions, IsEmpty());

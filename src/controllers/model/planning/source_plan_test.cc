@@ -95,7 +95,7 @@ TEST(JudgeTerms, AnAgentThatConfirmsALoadWithoutItsTermsIsNotAskedAgainAtOnce) {
   const Decided plan = decide(world, kPlanTime);
   EXPECT_EQ(plan.shown[0].reason, lora::EndpointReason::kLoadFailed);
   EXPECT_THAT(plan.actions, ::testing::IsEmpty());
-  EXPECT_EQ(plan.recheck_at, kNow + std::chrono::seconds(30));
+  EXPECT_EQ(plan.agenda.recheck_at, kNow + std::chrono::seconds(30));
   EXPECT_EQ(plan.accepted, std::nullopt);
 }
 
@@ -112,7 +112,7 @@ TEST(Target, AnEditedAnnotationCannotStandInForASignature) {
   world = described_world(model, {}, "unsigned");
   world.placement = PlacementView{.groups = {0}, .routing = Routing::kPresent};
   const Decided plan = decide(world, kPlanTime);
-  EXPECT_EQ(plan.resolves.size(), 1U);
+  EXPECT_EQ(plan.agenda.resolves.size(), 1U);
   EXPECT_EQ(plan.accepted, model.status.accepted);
 }
 

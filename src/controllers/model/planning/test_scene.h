@@ -68,7 +68,7 @@ struct Scene {
   [[nodiscard]] std::vector<std::string> calls(Track track) const {
     std::vector<std::string> pods;
     const Decided decided = plan();
-    for (const TrialPlan& trial : decided.trials) {
+    for (const TrialPlan& trial : decided.agenda.trials) {
       if (trial.track != track) continue;
       for (const TrialCall& call : trial.calls) pods.push_back(call.worker->pod_name.str());
     }
@@ -77,7 +77,7 @@ struct Scene {
 
   // The worker answers a call of the trial that is planned on this track.
   void answer(Track track, const std::string& pod, const worker::EnsureOutcome& outcome) {
-    const std::vector<TrialPlan> planned = plan().trials;
+    const std::vector<TrialPlan> planned = plan().agenda.trials;
     const TrialPlan& trial = planned.at(static_cast<std::size_t>(
         std::ranges::find(planned, track, &TrialPlan::track) - planned.begin()));
     TrialProgress& progress = trials[track];

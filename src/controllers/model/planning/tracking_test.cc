@@ -131,7 +131,7 @@ TEST(PlanHistory, AModelOfAnOlderOperatorWaitsForItsTurn) {
   world.history.adopt_at = kNow + std::chrono::seconds(1);
   const Decided early = decide(world, kPlanTime);
   EXPECT_FALSE(early.write_history);
-  EXPECT_EQ(early.recheck_at, world.history.adopt_at);
+  EXPECT_EQ(early.agenda.recheck_at, world.history.adopt_at);
   world.history.adopt_at = kNow;
   EXPECT_EQ(decide(world, kPlanTime).write_history, record_at("x"));
 }

@@ -85,16 +85,16 @@ TEST(UpdateTrial, AFailureIsRetriedWithANewResolve) {
   Scene scene = updated_on_demand();
   answer_in_turn(scene, Track::kWanted, "FFF");
   EXPECT_THAT(scene.calls(Track::kWanted), IsEmpty());
-  EXPECT_TRUE(scene.plan().resolves.empty());
+  EXPECT_TRUE(scene.plan().agenda.resolves.empty());
   scene.wait(std::chrono::seconds(30));
   EXPECT_EQ(scene.calls(Track::kWanted).size(), 3U);
-  EXPECT_EQ(scene.plan().resolves.size(), 1U);
+  EXPECT_EQ(scene.plan().agenda.resolves.size(), 1U);
 }
 
 TEST(UpdateTrial, EndsAtMostTwoEnginesForEachEdit) {
   Scene scene = updated_on_demand();
   answer_in_turn(scene, Track::kWanted, "BB");
-  scene.trials[Track::kWanted].attempt = scene.plan().trials.at(0).attempt;
+  scene.trials[Track::kWanted].attempt = scene.plan().agenda.trials.at(0).attempt;
   scene.trials[Track::kWanted].deaths = 2;
   EXPECT_THAT(scene.calls(Track::kWanted), IsEmpty());
   EXPECT_EQ(scene.plan().update.state, UpdateTrial::State::kFailed);
@@ -188,7 +188,7 @@ TEST(Check, AFailureIsWrittenOnceOutlastsARestartAndEndsWithALoad) {
   answer_in_turn(scene, Track::kAccepted, "L");
   scene.store();
   EXPECT_EQ(state_of(scene), "OnDemand serves");
-  EXPECT_TRUE(scene.plan().trials.empty());
+  EXPECT_TRUE(scene.plan().agenda.trials.empty());
 }
 
 TEST(Check, ACopyAvoidsAnEngineThatFailsItsRequests) {
@@ -211,7 +211,7 @@ TEST(NewSecret, IsUsedOnlyAfterItHasReadTheSourceAndSwapsNoWeights) {
   Scene scene;
   scene.make_on_demand();
   scene.model.spec.source->secret_ref = kinds::SourceSecretRef{"next"};
-  EXPECT_EQ(scene.plan().resolves.at(0).version.secret(), "next");
+  EXPECT_EQ(scene.plan().agenda.resolves.at(0).version.secret(), "next");
 
   scene.resolution = {.failure = Failure{EndpointReason::kSourceDenied, "no"}, .since = kNow};
   scene.store();
@@ -248,14 +248,14 @@ TEST(NewPlacement, KeepsTheRevisionThatServesAndWaitsForACopy) {
   to_demand.applied = applied_for(ModelBuilder(to_demand.model));
   to_demand.model.spec.placement = kinds::Placement{.policy = kinds::PlacementPolicy::kOnDemand};
   ++to_demand.model.metadata.generation;
-  EXPECT_TRUE(to_demand.plan().resolves.empty());
+  EXPECT_TRUE(to_demand.plan().agenda.resolves.empty());
   EXPECT_EQ(to_demand.plan().accepted->revision, "held");
   EXPECT_EQ(to_demand.plan().accepted->policy, kinds::PlacementPolicy::kOnDemand);
 
   Scene to_all;
   to_all.make_on_demand();
   to_all.model.spec.placement.reset();
-  EXPECT_EQ(to_all.plan().versions.wanted.revision, "r0");
+  EXPECT_EQ(to_all.plan().goal.versions.wanted.revision, "r0");
   EXPECT_EQ(to_all.plan().accepted->policy, kinds::PlacementPolicy::kOnDemand);
   to_all.holders = {"w-0"};
   EXPECT_EQ(to_all.plan().accepted->policy, kinds::PlacementPolicy::kAll);

@@ -2,7 +2,7 @@
 #include "kinds/model/reasons.h"
 
 #include <algorithm>
-#include <array>
+#include <vector>
 
 #include "protocol/lora/load_failure.h"
 
@@ -10,11 +10,12 @@ namespace dynamod::kinds {
 
 namespace {
 
-auto reason_table() {
+// A struct keeps the enumerators out of the other files of a unity build.
+struct ReasonTable {
   using enum Link;
   using enum Outlook;
 
-  return std::to_array<ReasonTraits>({
+  std::vector<ReasonTraits> rows = {
       {to_string(Reason::kReady), kGood, kNone, "it is ready"},
       {to_string(Reason::kEndpointsDiscovered), kGood, kNone, "its workers are ready"},
       {to_string(Reason::kOnDemand), kGood, kNone, "it is loaded when a request needs it"},
@@ -118,14 +119,14 @@ auto reason_table() {
       {to_string(Reason::kUpdateFailed), kNeedsChange, kAdapter, "its last update has failed"},
       {to_string(Reason::kCheckpointRefused), kNeedsChange, kSource,
        "its latest checkpoint was refused"},
-  });
-}
+  };
+};
 
 }  // namespace
 
 std::span<const ReasonTraits> all_reasons() {
-  static const auto kReasons = reason_table();
-  return kReasons;
+  static const ReasonTable kTable;
+  return kTable.rows;
 }
 
 const ReasonTraits& find_reason(std::string_view word) {

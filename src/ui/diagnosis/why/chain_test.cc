@@ -289,7 +289,7 @@ TEST(Why, ExplainsLoadFailures) {
       {"network, stock", [](World& w) { w.endpoint("SourceUnavailable", "error sending request"); },
        kBroken, "source", "SourceUnavailable", {"DNS", "get networkpolicies"}},
       {"not found", [](World& w) { w.endpoint("SourceNotFound"); },
-       kBroken, "source", "SourceNotFound", {R"(dynamo set my-lora "${URI:?}")"}},
+       kBroken, "source", "SourceNotFound", {R"(dynamo set my-lora -n team --context 'my cluster' "${URI:?}")"}},
       {"format", [](World& w) { w.endpoint("InvalidAdapter"); },
        kBroken, "adapter", "InvalidAdapter", {"adapter_config.json", R"(dynamod check "$(kubectl get)"}},
       {"failed update", [](World& w) { w.endpoint("InvalidAdapter"); w.model().status.outdated_endpoints = 1; },

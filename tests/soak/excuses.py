@@ -7,7 +7,7 @@ The faults of this version go into known_faults.py.
 from collections.abc import Callable
 from typing import NamedTuple
 
-from judge import LATE_SECONDS, Finding, Rule
+from judge import LATE_SECONDS, NO_FILES_OF_CUT_LOADS, Finding, Rule
 from record import End
 from table import DYNAMO, PLAIN, Asked, Clients, Engine, Entry, Event, Roles, Router, SoakEvent
 from weights import BASE, MIXED_WEIGHTS
@@ -126,6 +126,11 @@ EXCUSES = [
         "requests.md",
         "Each gateway counts its own, so the counts begin again when it is replaced.",
         lambda it: it.has(Rule.UNNAMED, Event.RESTART_GATEWAY) and it.meets_deletion,
+    ),
+    Excuse(
+        "reference/agent-slots.md",
+        "The files of a load that the engine never answered also stay for an hour",
+        lambda it: it.has(Rule.UNMET, NO_FILES_OF_CUT_LOADS),
     ),
     # These apply in front of Dynamo.
     Excuse(

@@ -18,6 +18,7 @@ FLOOD_ANSWERS_MIN = 0.1
 # `status` reports the requests of the last 35 s, and a gateway forgets a worker's failure after 2 minutes.
 REQUEST_MEMORY_SECONDS = 40
 FAULT_MEMORY_SECONDS = 130
+NO_FILES_OF_CUT_LOADS = "no cache holds the files of a load that was cut off"
 
 
 class Rule(StrEnum):

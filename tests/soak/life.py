@@ -3,6 +3,7 @@
 import json
 import os
 import random
+import re
 import time
 from contextlib import contextmanager, suppress
 from pathlib import Path
@@ -11,7 +12,7 @@ from clients import Users
 from events import Events
 from fleet import Fleet
 from harness.base_models import ModelSource
-from judge import FLOOD_ONSET_SECONDS, is_calm_awaited
+from judge import FLOOD_ONSET_SECONDS, NO_FILES_OF_CUT_LOADS, is_calm_awaited
 from models import Models
 from pods import processes
 from record import Period
@@ -92,7 +93,10 @@ def _remove_models(fleet, models):
     fleet.wait("no worker holds an adapter", slots_are_free, 90)
     # Other agents may hold the files for an hour, because vLLM can read them again after an unload.
     if fleet.shape.engine == Engine.SGLANG or (fleet.shape.engine == Engine.VLLM and fleet.shape.has_gateway):
-        fleet.wait("no cache holds a file", lambda: not any(fleet.data.glob(_HOLDS)), 90)
+        log = fleet.dynamod("logs", f"--data-dir={fleet.data}").stdout
+        cut_loads = len(re.findall(r" agent \|.*Failed to add LoRA.*the connection broke", log))
+        if fleet.wait("no cache holds a file", lambda: len(list(fleet.data.glob(_HOLDS))) <= cut_loads, 90):
+            fleet.record.expect(not any(fleet.data.glob(_HOLDS)), NO_FILES_OF_CUT_LOADS)
     files = [path for path in _open_files() if "adapter_" in path]
     fleet.record.expect(not files, f"no adapter's file is open: {files}")
 

@@ -516,7 +516,7 @@ void redact_messages(const ModelFacts& facts, Report& report) {
   }
   for (Finding& finding : report.findings) {
     finding.message = redactor.text(finding.message);
-    if (finding.check == "frontend" || finding.check == "graph")
+    if (finding.check == "frontend" || finding.check == "graph" || !facts.model)
       finding.remedy.advice = redactor.text(finding.remedy.advice);
   }
 }

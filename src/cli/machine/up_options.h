@@ -1,5 +1,5 @@
-// Flags of `dynamod up`, and their twins in the environment: --data-dir is
-// DYNAMOD_DATA_DIR, and so on.
+// Declares the flags of `dynamod up` and their environment variables, such as DYNAMOD_DATA_DIR for
+// --data-dir.
 #pragma once
 
 #include <cstdint>

@@ -13,6 +13,9 @@ using enum BatchVerdict;
 
 class EnginePaceTest : public ::testing::Test {
  protected:
+  // The engine has counters, so a silence is not presumed to be a pause.
+  EnginePaceTest() { pace_.note_progress(true, SteadyTime()); }
+
   placement::Run run(Duration time, std::size_t batch) {
     now_ += 10ms;
     return {now_ - time, now_, batch, batch};

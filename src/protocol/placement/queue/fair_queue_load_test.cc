@@ -124,5 +124,26 @@ TEST(FairQueueLoad, APauseCostsNoMoreAnswersThanInTheOrderOfArrival) {
   }
 }
 
+TEST(FairQueueLoad, APauseOfAnIdleEngineWithoutCountersCostsNoAnswer) {
+  for (const double begins : {0.0, 1.0, 3.0}) {
+    for (const double lasts : {4.0, 10.0, 25.0}) {
+      const Load load{.clients = {{.rate = 45, .timeout = 5}},
+                      .sequences = 128,
+                      .pause = {begins, begins + lasts},
+                      .counted = {0, 40},
+                      .has_counters = false};
+      EXPECT_GE(LoadModel(load, kShedding, kLoadSeed).seen(0).answered,
+                LoadModel(load, kInOrder, kLoadSeed).seen(0).answered)
+          << begins << " " << lasts;
+    }
+  }
+}
+
+TEST(FairQueueLoad, AFloodThatLooksLikeSuchAPauseIsStillHandled) {
+  Load load = on_gpu({{.rate = 120, .timeout = 6, .tokens = 150}});
+  load.has_counters = false;
+  EXPECT_GE(LoadModel(load, kShedding, kLoadSeed).goodput(), 0.66);
+}
+
 }  // namespace
 }  // namespace dynamod::placement

@@ -47,7 +47,8 @@ void FairQueue::learn(const Entry& entry, Ending ending, SteadyTime now) {
   Tenant& tenant = entry.tenant->second;
   forget_old_departures(tenant, now);
   if (ending.kind == Ending::Kind::kOther) return;
-  const Run run = run_of(entry, now);
+  Run run = run_of(entry, now);
+  run.has_output = ending.output_tokens > 0;
   const Tokens tokens{entry.tokens, static_cast<double>(ending.output_tokens)};
   learn_own_stops(entry, ending, now);
   const bool has_read_enough = entry.is_stream && tokens.output > 0 && tenant.closes_streams();

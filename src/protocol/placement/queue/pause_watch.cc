@@ -28,17 +28,20 @@ bool is_usual_load(std::size_t requests, Duration time, const PauseWatch::Answer
 }  // namespace
 
 void PauseWatch::note_answer(const Run& run, const Answers& before) {
-  begin_if_shown_by(run, before);
+  begin_if_shown_by(run, before, State::kWorking);
   end(run.ended_at);
+  if (run.began_at > before.latest_at) busy_since_ = run.ended_at;
   slow_answer_ = std::max(run.time(), slow_answer_ * 15 / 16);
 }
 
 void PauseWatch::note_departure(const Run& run, const Answers& before) {
-  begin_if_shown_by(run, before);
+  begin_if_shown_by(run, before, has_no_evidence(run, before) ? State::kPresumed : State::kWorking);
   if (state_ == State::kWorking) return;
   const Duration length = run.ended_at - began_at_;
-  const bool is_credible =
-      state_ == State::kStopped || is_usual_load(++departures_ / kSdkAttempts, length, before);
+  bool is_credible = true;
+  if (state_ == State::kPresumed) is_credible = !run.has_output || run.began_at < began_at_;
+  if (state_ == State::kSilent)
+    is_credible = is_usual_load(++departures_ / kSdkAttempts, length, before);
   if (length <= kPauseMax && is_credible) return;
   // It explains nothing, and the rules for overload get time to work.
   end(began_at_);
@@ -48,7 +51,8 @@ void PauseWatch::note_departure(const Run& run, const Answers& before) {
 void PauseWatch::note_progress(bool has_moved, SteadyTime now) {
   if (has_moved) {
     worked_at_ = now;
-    end(now);
+    const bool was_mistaken = state_ == State::kPresumed && gap_ended_at_ < began_at_;
+    end(was_mistaken ? began_at_ : now);
   }
   if (has_moved || !moved_at_) moved_at_ = now;
   if (now - *moved_at_ < kPauseMin) return;
@@ -68,7 +72,7 @@ bool PauseWatch::explains(SteadyTime since, SteadyTime now) const {
 
 // The evidence is an overdue request. Either it started about when the usual answers stopped,
 // or the counters have stood still for most of its stay.
-void PauseWatch::begin_if_shown_by(const Run& run, const Answers& before) {
+void PauseWatch::begin_if_shown_by(const Run& run, const Answers& before, State otherwise) {
   const SteadyTime since = std::max({before.latest_at, worked_at_, run.began_at});
   const Duration silence = run.ended_at - since;
   if (state_ != State::kWorking || silence < kPauseMin) return;
@@ -78,10 +82,18 @@ void PauseWatch::begin_if_shown_by(const Run& run, const Answers& before) {
   const bool is_silent = run.began_at - run.time() <= before.latest_at &&
                          before.per_second * to_seconds(silence) >= kChanceRequests &&
                          is_usual_load(run.batch, run.time(), before);
-  if (!is_stopped && !is_silent) return;
-  state_ = is_stopped ? State::kStopped : State::kSilent;
+  state_ = is_stopped ? State::kStopped : otherwise;
+  if (state_ == State::kWorking && is_silent) state_ = State::kSilent;
+  if (state_ == State::kWorking) return;
   began_at_ = since;
   departures_ = 0;
+}
+
+// The usual load is known only if the engine has been answering for a while, up to this run.
+bool PauseWatch::has_no_evidence(const Run& run, const Answers& before) const {
+  if (moved_at_ || run.has_output) return false;
+  return before.latest_at < run.began_at - run.time() ||
+         to_seconds(before.latest_at - busy_since_) < 2 * before.mean_seconds;
 }
 
 void PauseWatch::end(SteadyTime now) {

@@ -1,6 +1,7 @@
 // Recognises an engine's pause from its counters, or from its traffic where none can be read.
 // In a pause, answers stop at once although the load is one that the engine has just carried. In an
-// overload, they get slower first, or more requests arrive. Pure.
+// overload, they get slower first, or more requests arrive. If the engine has no counters and was
+// idle before, both look alike, and a pause is presumed. It does no I/O and reads no clock.
 #pragma once
 
 #include <cstddef>
@@ -18,6 +19,7 @@ struct Run {
   std::size_t batch = 0;  // the engine's requests at its start, or at its end if those are more
   std::size_t batch_at_start = 0;
   Duration queued = {};  // before its start
+  bool has_output = false;
 
   [[nodiscard]] Duration time() const { return ended_at - began_at; }
 
@@ -52,16 +54,20 @@ class PauseWatch {
  private:
   enum class State : std::uint8_t {
     kWorking,
-    kSilent,   // The traffic shows a pause.
-    kStopped,  // The counters show one.
+    kPresumed,  // Nothing shows whether the engine is paused or flooded.
+    kSilent,    // The traffic shows a pause.
+    kStopped,   // The counters show one.
   };
 
-  void begin_if_shown_by(const Run& run, const Answers& before);
+  // An overdue run that shows no pause leads to the state `otherwise`.
+  void begin_if_shown_by(const Run& run, const Answers& before, State otherwise);
+  [[nodiscard]] bool has_no_evidence(const Run& run, const Answers& before) const;
   void end(SteadyTime now);
 
   State state_ = State::kWorking;
   Duration slow_answer_ = {};                 // about the longest run of the last few answers
   SteadyTime worked_at_ = SteadyTime::min();  // No pause begins before this.
+  SteadyTime busy_since_ = {};  // Since then, each answer has begun before the last one ended.
   std::optional<SteadyTime> moved_at_;
   SteadyTime gap_ended_at_ =
       SteadyTime::min();  // of the latest gap in the counters, as far as known

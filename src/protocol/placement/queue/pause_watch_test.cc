@@ -62,10 +62,19 @@ TEST_F(PauseWatchTest, APauseExplainsNothingAfterAMinute) {
   EXPECT_FALSE(leave(61s));
 }
 
-TEST_F(PauseWatchTest, OnlyCountersShowThePauseOfAnEngineThatHasNotAnsweredYet) {
+TEST_F(PauseWatchTest, AStreamWithOutputEndsThePresumedPauseOfAnIdleEngine) {
   before_ = {};
-  EXPECT_FALSE(leave(5s));
+  EXPECT_TRUE(leave(5s));
+  watch_.note_departure(
+      {.began_at = kLastAnswer + 1s, .ended_at = kLastAnswer + 6s, .has_output = true}, before_);
+  EXPECT_FALSE(leave(6s));
+}
+
+TEST_F(PauseWatchTest, CountersDecideWhetherAnIdleEngineIsPaused) {
+  before_ = {};
+  EXPECT_TRUE(leave(1s));
   watch_.note_progress(true, kLastAnswer + 1s);
+  EXPECT_FALSE(leave(4s));
   watch_.note_progress(false, kLastAnswer + 5s);
   EXPECT_FALSE(leave(5s, 100, 3s)) << "a queue has left it too little time";
   EXPECT_TRUE(leave(5s));

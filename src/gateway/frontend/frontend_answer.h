@@ -1,5 +1,6 @@
-// What an answer of Dynamo's frontend means for its request. The frontend learns of loads, unloads
-// and dead workers late, and its errors name no worker. Pure.
+// Decides whether an answer of Dynamo's frontend is final, or why another attempt may succeed. This
+// takes guessing: the frontend learns of loads, unloads and dead workers late, and its errors name
+// no worker. Pure.
 #pragma once
 
 #include <chrono>
@@ -14,13 +15,14 @@ namespace dynamod::gateway {
 inline constexpr Duration kFrontendLagLimit = std::chrono::seconds(2);
 inline constexpr Duration kVersionedLagLimit = std::chrono::seconds(15);
 
-// Which workers a request names to the frontend.
+// A pin is a header that tells the frontend which worker to use. This says which roles are pinned.
 enum class Pins : std::uint8_t {
   kNone,
   kPrefill,  // Without this pin, the frontend may prefill on a worker that lacks the adapter.
   kAll,      // These avoid a worker that is in doubt, and the request can do without them.
 };
 
+// Describes an answer, and what the gateway knows about the attempt that got it.
 struct FrontendAnswer {
   int status = 200;  // or that of a stream's first event
   bool is_for_adapter = false;
@@ -28,7 +30,7 @@ struct FrontendAnswer {
   bool has_prefill = false;  // the request needs a holder of each role
   bool has_changed = false;  // a copy was loaded or unloaded a moment ago
   Pins pins = Pins::kNone;
-  bool was_doubtful = false;    // an earlier answer, since the last load
+  bool was_doubtful = false;    // An answer since the last load was already kDoubtful.
   bool says_not_ready = false;  // See worker::says_not_ready().
   bool lacks_workers = false;   // The gateway knows no decode worker either.
   bool may_refuse_pin = false;  // The frontend would refuse an unknown pin in the same way.

@@ -1,4 +1,5 @@
-// What the workers of one base model mean, together, for a request to Dynamo's frontend.
+// Summarizes the workers of one base model for requests that go through Dynamo's frontend. Such
+// requests bypass the agents' queues, so the gateway needs the capacity of the whole fleet.
 #pragma once
 
 #include <cstddef>
@@ -18,12 +19,14 @@ struct FrontendFleet {
   // SIZE_MAX unless every worker's batch size is known.
   std::size_t window = SIZE_MAX;
   std::size_t model_window = SIZE_MAX;
-  std::uint32_t batch_slots = 0;      // of all decode workers; 0 unless every one has a known limit
-  std::size_t holders = 0;            // the decode workers that have loaded the model
-  WorkerPtr board = nullptr;          // whose agent the gateways post their demands to; may be null
-  std::size_t generations = 0;        // It counts those that have a decode worker.
+  std::uint32_t batch_slots = 0;  // of all decode workers; 0 unless every one has a known limit
+  std::size_t holders = 0;        // the decode workers that have loaded the model
+  // Gateways post their request counts to this worker's agent, to divide the window among
+  // themselves. It may be null.
+  WorkerPtr board = nullptr;
+  std::size_t generations = 0;        // The number of generations that have a decode worker.
   bool has_agentless_worker = false;  // The gateway cannot know what such a worker holds.
-  bool overrides_kv = false;          // A prefill worker does; see WorkerPod.
+  bool overrides_kv = false;          // A prefill worker sets a router mode other than `kv`.
 };
 
 // `model` is null for the base model.

@@ -1,4 +1,5 @@
-// The periodic work of a gateway in front of Dynamo.
+// The two background loops of a gateway in front of Dynamo's frontend. Both run until they are
+// cancelled.
 #pragma once
 
 #include <string>
@@ -11,13 +12,15 @@ namespace dynamod::gateway {
 
 class FrontendUpkeep {
  public:
-  // All outlive it.
+  // The arguments must outlive the object.
   FrontendUpkeep(const Context& context, SharedState& shared, http::Transport& agents);
 
-  // Both run until they are cancelled. For this one, see protocol/placement/window_shares.h.
+  // Exchanges request counts with the other gateways through one agent, so that each takes only its
+  // share of a base model's window. See protocol/placement/window_shares.h.
   [[nodiscard]] Async<> share_windows();
-  // An agent unloads a replaced copy when it is idle. During an update that one role has not
-  // completed, the other may have no other copy of the accepted version, so its use is reported.
+  // Tells agents that replaced copies of the accepted version are still in use, because they would
+  // unload them as idle. If one role finishes an update before the other, these may be its only
+  // copies of the version that is being served.
   [[nodiscard]] Async<> keep_accepted_copies();
 
  private:

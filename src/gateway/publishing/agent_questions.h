@@ -1,4 +1,4 @@
-// What a trainer's call asks of agents: the digest of its files, and the engine's settings. A
+// Asks agents for what a trainer's call needs: the digest of its files, or the engine's settings. A
 // gateway never reads a source itself.
 #pragma once
 
@@ -15,19 +15,20 @@ namespace dynamod::gateway {
 
 class AgentQuestions {
  public:
-  // All outlive it. stop() it before it is destroyed.
+  // `shared` and `agents` must outlive the object. Call stop() before destroying it.
   AgentQuestions(const Context& context, SharedState& shared, http::Transport& agents)
       : context_(context),
         shared_(shared),
         upstream_(context.clock, agents, shared),
         tasks_(context.executor) {}
 
-  // The workers that will probably keep the version read and check its files side by side, and
-  // must agree. One that fails where another succeeds is at fault itself. `call` outlives the task.
+  // Returns the digest of the files at the call's URI. The workers that will probably keep the
+  // version read and check the files in parallel, and their digests must agree. If one fails where
+  // another succeeds, that worker is blamed and not the files. `call` must outlive the task.
   [[nodiscard]] Task<std::expected<std::string, ApiError>> digest(const TrainerCall* call,
                                                                   BasePtr base, SteadyTime end);
 
-  // The answer of placement::kEngineSettingsPath, from any worker.
+  // Returns any worker's answer to placement::kEngineSettingsPath. It retries until the hold limit.
   [[nodiscard]] Task<CallResult> settings(BasePtr base);
 
   Task<> stop() { return tasks_.stop(); }
@@ -36,7 +37,8 @@ class AgentQuestions {
   struct Reading;
   struct Round;
 
-  // Returns the digest on which the workers agree, if any, and the failure that says the most.
+  // Returns the digest on which the workers agree, if any, and one of their failures. A failure
+  // that blames the caller is preferred. Different digests are the failure SourceChanged.
   [[nodiscard]] static Reading combine(const std::vector<Reading>& readings);
   // Pauses a call. Without a usable worker it counts as demand, so that an autoscaler starts one.
   Task<> await_worker(BasePtr base, bool is_first);

@@ -103,7 +103,7 @@ std::expected<void, ApiError> check_caller(const Tenant* tenant, Port port,
         "This key may not publish. Ask the operator for a tenant with a `publish` entry in the "
         "keys file.");
   }
-  // A proxy on this machine speaks for others.
+  // A proxy on this machine connects from loopback, but its clients may be anywhere.
   const bool is_local = is_loopback_peer(request.peer) &&
                         !has_any_header(request.headers, {"forwarded", "x-forwarded-for",
                                                           "x-forwarded-proto", "x-real-ip"});

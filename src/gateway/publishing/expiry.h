@@ -1,4 +1,5 @@
-// Deletes published models that nobody uses any more, such as those of a trainer that has crashed.
+// Deletes published models that are no longer used, such as those of a trainer that has crashed.
+// Gateways share the time of a model's last use through an annotation on its DynamoModel.
 #pragma once
 
 #include <map>
@@ -12,7 +13,7 @@ namespace dynamod::gateway {
 
 class Expiry {
  public:
-  // All outlive it.
+  // The arguments must outlive the object.
   Expiry(const Context& context, SharedState& shared, client::KubeClient& client)
       : context_(context), shared_(shared), client_(client) {}
 
@@ -24,6 +25,8 @@ class Expiry {
  private:
   // Reviews the models whose last use is later than the stored one by more than `lead`.
   Async<> review(Duration lead);
+  // Stores the model's last use if this gateway knows a later one. Otherwise it deletes the model
+  // if that has expired.
   Async<> review_use(ModelPtr known);
 
   const Context& context_;

@@ -1,4 +1,5 @@
-// A table by reason. A reason that is not in it is the fleet's fault, and ends a call at once.
+// A table maps reasons to HTTP statuses. A reason that is not in it is the fleet's fault, and gets
+// 503.
 #include "gateway/publishing/failures.h"
 
 #include <algorithm>

@@ -1,4 +1,5 @@
-// Which workers read and keep a published version. Pure.
+// Predicts which workers will keep a published version, and decides whether enough of them do. A
+// Keeper describes a worker that could keep it. Prefill and decode workers count separately. Pure.
 #pragma once
 
 #include <cstddef>
@@ -17,8 +18,8 @@ using Keeper = BaseWorkers::Keeper;
 // A trainer deletes its files, so a version must outlive the loss of one worker.
 inline constexpr std::int32_t kPublishedCopies = 2;
 
-// Whether, in each role, `copies` available workers keep the version, or all of them and at least
-// one.
+// Returns whether `copies` available workers of each role keep the version. In a role with fewer
+// available workers, all of them must keep it, and there must be at least one.
 [[nodiscard]] bool is_kept(std::span<const Keeper> keepers, std::int32_t copies);
 
 // Returns whether a role has workers that have failed to load the version, and no other available
@@ -30,7 +31,8 @@ inline constexpr std::int32_t kPublishedCopies = 2;
 [[nodiscard]] std::vector<Keeper> without_failed(std::vector<Keeper> keepers,
                                                  std::span<const kinds::ModelEndpoint> endpoints);
 
-// The available workers that the operator is likeliest to choose for a model of this name.
+// Returns up to kPublishedCopies available workers of each role: those that the operator is most
+// likely to choose for a model of this name.
 [[nodiscard]] std::vector<WorkerPtr> likely_keepers(std::span<const Keeper> keepers,
                                                     std::string_view name);
 

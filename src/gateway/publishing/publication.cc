@@ -30,10 +30,10 @@ constexpr Duration kStatusPeriod = std::chrono::milliseconds(500);
 constexpr Duration kCatalogueLimit = std::chrono::seconds(5);
 // Once one worker keeps the version, a second that hangs may delay the call by this much.
 constexpr Duration kSecondCopyLimit = std::chrono::seconds(6);
-// Enough for another operator to take over the lease.
+// This is long enough for another operator to take over the lease.
 constexpr Duration kOperatorLimit = std::chrono::seconds(30);
 
-// The rest belongs to the object's other authors, who may change the placement, for example.
+// Replaces only the fields that a call owns. Users may have edited others, such as the placement.
 kinds::DynamoModelSpec with_content(kinds::DynamoModelSpec spec, const kinds::ModelSource& from) {
   if (!spec.source) spec.source.emplace();
   spec.source->uri = from.uri;
@@ -285,7 +285,7 @@ Task<Publication::Step> Publication::check_progress(const BaseWorkers* base, boo
     endpoints_.assign(model.status.endpoints.begin(), model.status.endpoints.end());
   const std::optional<LoadFailure> failure = failure_of(model);
   if (!failure || has_copy) co_return Step();
-  // The operator takes other workers for those that are lost or fail.
+  // The operator replaces workers that are lost or fail, so one worker's failure is not final.
   const bool is_of_workers =
       !failure->pod.empty() ||
       (failure->reason == kinds::Reason::kUpdateFailed && !endpoints_.empty());
@@ -294,7 +294,8 @@ Task<Publication::Step> Publication::check_progress(const BaseWorkers* base, boo
     if (undo_ != Undo::kNothing) undo_ = Undo::kAlways;
     co_return std::unexpected(not_published(call_, *failure));
   }
-  // The operator would wait for longer than a mount does. But a load may have ended an engine.
+  // Late files usually appear before the operator's next retry, so ask it to retry now. Other
+  // failures are not retried early, because the load may have crashed an engine.
   if (kinds::find_reason(failure->reason).link != kinds::Link::kSource) co_return Step();
   const json::object request{
       {kinds::kReconcileAnnotation, format_milli_time(context_.clock.wall())}};
@@ -330,7 +331,8 @@ Task<bool> Publication::await_catalogue(std::int64_t generation) {
   }
 }
 
-// The times of two gateways are compared only for calls that overlap.
+// Calls are ordered by their start times. Gateways' clocks may differ, so the times are compared
+// only if the other call wrote while this one was running.
 bool Publication::is_overtaken(const std::optional<DynamoModel>& model) const {
   if (!model || model->metadata.deleting()) return at_begin_.has_value();
   const std::string_view last = model->metadata.annotation(kinds::kLastCallAnnotation);

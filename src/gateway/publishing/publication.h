@@ -1,5 +1,7 @@
-// One call's change to its DynamoModel. A load writes the pinned source, waits until workers keep
-// it, and otherwise puts back what was there. It touches only an object of the call's publisher.
+// Applies one trainer's load or unload to its DynamoModel. A load writes the source with its
+// digest, and waits until workers keep that version. If it fails, it restores the previous source,
+// or deletes the object if no version was ever accepted. Another publisher's object is never
+// changed.
 #pragma once
 
 #include <expected>
@@ -17,14 +19,18 @@ namespace dynamod::gateway {
 
 class Publication {
  public:
-  // All outlive it.
+  // The references must outlive the object. A load stops waiting for workers at `end`.
   Publication(const Context& context, SharedState& shared, client::KubeClient& client,
               const TrainerCall& call, SteadyTime end);
 
-  // Before the files are read, so that load() can tell whether a later call has overtaken it.
+  // Remembers the object's current state. Call it before the files are read, so that load() can
+  // tell whether a later call has overtaken this one.
   Task<> begin();
-  // `digest` is that of the files at the call's URI.
+  // Succeeds once this gateway serves the version and each role has a worker that keeps it. It
+  // waits a few seconds for a second copy. `digest` is that of the files at the call's URI.
   [[nodiscard]] Task<CallResult> load(BasePtr base, std::string digest);
+  // Deletes the object, and waits until this gateway no longer serves it. Fails with 404 if the
+  // publisher has no such model.
   [[nodiscard]] Task<CallResult> unload();
 
  private:
@@ -39,39 +45,44 @@ class Publication {
     bool needs_undo = false;  // The call must take it back if it fails.
   };
 
-  // A call that has repeated this one may have succeeded, unless the version cannot be loaded.
+  // Says whether a failed call reverts its write. With kUnlessRepeated, the write stays if another
+  // call has since published the same source, because that call may have succeeded. kAlways is for
+  // a version that cannot be loaded.
   enum class Undo : std::uint8_t { kNothing, kUnlessRepeated, kAlways };
 
   using Found = std::optional<kinds::DynamoModel>;
   using Decision = std::expected<Change, ApiError>;
 
-  // Reads, decides and writes, until no other write has come between. Returns what it has stored.
+  // Reads the object and applies the change that `edit` returns. After a conflict or a transient
+  // error it starts over, for a limited time. Returns the object if it has stored one.
   Task<std::expected<Found, ApiError>> update_object(std::function<Decision(const Found&)> edit);
   Async<Found> apply(Found found, Change change);
   [[nodiscard]] Decision plan_write(const Found& found, const kinds::DynamoModelSpec& wanted);
-  // Nothing if there is no such object.
+  // Returns nothing if the object does not exist.
   Async<std::optional<kinds::DynamoModel>> read();
   Task<Step> write(kinds::DynamoModelSpec wanted);
   Async<kinds::DynamoModel> create(kinds::DynamoModelSpec spec);
   Async<kinds::DynamoModel> patch(kinds::DynamoModel model, kinds::DynamoModelSpec spec);
   [[nodiscard]] kube::Labels call_annotations() const;
   Task<Step> await_copies(BasePtr base);
+  // Reads the model's status, and fails if further waiting for copies is pointless.
   Task<Step> check_progress(const BaseWorkers* base, bool has_copy);
-  // Returns false if the failed version may still be served.
+  // Reverts this call's write. Returns false if the failed version may still be served.
   Task<bool> restore();
-  // Waits until this gateway has the status of that generation, or no such model. Returns whether
-  // it has.
+  // Waits until this gateway's catalogue has the status of that generation, or no longer has the
+  // model. Returns false after a timeout.
   Task<bool> await_catalogue(std::int64_t generation);
 
+  // Returns whether, since begin(), the object was deleted or a later call wrote other content.
   [[nodiscard]] bool is_overtaken(const std::optional<kinds::DynamoModel>& model) const;
-  // The source that serves, or nothing if none was ever accepted.
+  // Returns the source that is being served, or nothing if the model has no accepted version.
   [[nodiscard]] std::optional<kinds::ModelSource> serving_source(
       const kinds::DynamoModel& model) const;
 
   [[nodiscard]] bool is_own(const kinds::DynamoModel& model) const;
-  // Whether it still is what write() has stored.
+  // Returns whether the object still has the source that write() stored.
   [[nodiscard]] bool is_written(const std::optional<kinds::DynamoModel>& model) const;
-  // Null unless the name stands for this call's object.
+  // Returns the catalogue's model of the call's name, or null unless it is this call's object.
   [[nodiscard]] ModelPtr served() const;
   [[nodiscard]] ApiError failed(const Error& error) const;
 
@@ -81,11 +92,12 @@ class Publication {
   const TrainerCall& call_;
   const kube::ObjectKey key_;
   const SteadyTime end_;
-  const std::string id_;  // for kinds::kLastCallAnnotation
+  const std::string id_;  // The call's start time, for kinds::kLastCallAnnotation.
   std::optional<kinds::DynamoModel> at_begin_;
   kinds::DynamoModel written_;
   Undo undo_ = Undo::kNothing;
-  std::optional<kinds::ModelSource> previous_;  // nothing if a failure deletes the object
+  // The source that restore() writes back. Without one, it deletes the object.
+  std::optional<kinds::ModelSource> previous_;
   SteadyTime written_at_ = {};
   std::vector<kinds::ModelEndpoint> endpoints_;  // The status had these for the written version.
   kinds::ModelWait wait_;

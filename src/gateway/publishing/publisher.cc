@@ -24,7 +24,7 @@ struct Publisher::Submitted {
 
   const Executor caller;
   const TrainerCall call;
-  // Only for the caller's thread.
+  // Only the caller's thread may use these two members.
   std::optional<CallResult> result;
   Broadcast ended;
 };
@@ -130,7 +130,8 @@ Task<CallResult> Publisher::describe(const TrainerCall* call) {
       ApiError{501, "unknown_version", "The engine does not state its version."});
 }
 
-// A tenant that may publish may do so on a gateway's only base model, even if it may not ask that.
+// If the gateway has only one base model, a tenant may publish on it even without permission to
+// send requests to that base model.
 std::expected<BasePtr, ApiError> Publisher::choose_base(const TrainerCall& call) const {
   std::vector<BasePtr> bases;
   for (const std::string& name : shared_.router.base_names()) {

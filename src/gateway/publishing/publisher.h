@@ -1,5 +1,7 @@
-// Carries out the calls of trainers, on the thread that has the client of Kubernetes. It keeps only
-// what is in progress: all that lasts is in the DynamoModels.
+// Carries out trainers' calls, on the thread that owns the Kubernetes client. For a load, it checks
+// the name and the publisher's limits, gets the files' digest from agents (agent_questions.h), and
+// then writes a DynamoModel (publication.h). All lasting state is in the DynamoModels, so any
+// gateway replica can take the next call.
 #pragma once
 
 #include <chrono>
@@ -16,7 +18,8 @@
 
 namespace dynamod::gateway {
 
-// For each publisher. Calls above the rate wait, because trainers do not repeat a refused one.
+// Both limits apply to each publisher. Calls above the rate wait, because trainers do not repeat a
+// refused one. Calls beyond kOpenCallsMax get 429.
 inline constexpr int kCallsPerSecondMax = 20;
 inline constexpr std::size_t kOpenCallsMax = 32;
 // Leaves time for an answer within the 10 minutes that clients commonly wait.
@@ -24,23 +27,26 @@ inline constexpr Duration kCallLimit = std::chrono::minutes(5);
 
 class Publisher {
  public:
-  // All outlive it. stop() it after the last call, and before it is destroyed.
+  // `shared`, `client` and `agents` must outlive the object. Call stop() after the last call,
+  // before destroying it.
   Publisher(const Context& context, SharedState& shared, client::KubeClient& client,
             http::Transport& agents);
 
   void start();
   Task<> stop();
 
-  // From any thread; `caller` is its executor. If the wait is cancelled, the call goes on.
+  // Runs the call and returns its result. Any thread may call it, with its own executor as
+  // `caller`. If the wait is cancelled, the call continues, so it is not left half done.
   [[nodiscard]] Task<CallResult> submit(Executor caller, TrainerCall call);
 
  private:
   struct Submitted;
 
-  // Of one publisher.
+  // Tracks what one publisher has used of its limits.
   struct Usage {
     std::size_t calls = 0;
-    SteadyTime paid_at = SteadyTime::min();  // when the calls so far fit the rate
+    SteadyTime paid_at = SteadyTime::min();  // The next call gets its turn after this time.
+    // The names that are being loaded. They already count towards the limit on models.
     std::multiset<std::string> loading = {};
   };
 

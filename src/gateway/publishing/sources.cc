@@ -13,7 +13,8 @@ namespace {
 
 constexpr std::string_view kFileUri = "file://";
 
-// Without a slash at its end, so the root is "". Returns nothing if `text` is no path.
+// Returns the path without a trailing slash, so the root is "", or nothing if `text` is not an
+// absolute path.
 std::optional<std::string> normal_path(std::string_view text) {
   if (text.starts_with("file:///")) text.remove_prefix(kFileUri.size());
   if (!text.starts_with('/')) return std::nullopt;

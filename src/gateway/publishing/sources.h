@@ -1,4 +1,5 @@
-// From where trainers may publish, and what a trainer's path is called on the workers. Pure.
+// Decides from where trainers may publish, and translates a trainer's path into the URI under which
+// workers read the same files. Pure.
 #pragma once
 
 #include <chrono>
@@ -19,7 +20,7 @@ struct PublishSource {
   std::string path = {};    // a trainer's directory; "" if trainers name URIs
   std::string prefix = {};  // the URI of that directory
 
-  // As parse_publish_source() reads it.
+  // Returns the form that parse_publish_source() accepts.
   [[nodiscard]] std::string text() const;
 
   friend bool operator==(const PublishSource&, const PublishSource&) = default;
@@ -31,18 +32,19 @@ inline constexpr Duration kPublishExpiryMin = std::chrono::seconds(10);
 struct PublishOptions {
   std::vector<PublishSource> sources = {};        // without any, the trainers' routes are closed
   std::uint32_t models_max = kUsualPublishLimit;  // for each publisher
-  Duration expiry = {};                           // zero: never
-  std::uint16_t trainer_port = 0;                 // 0: none
-  std::string trainer_tenant = {};                // for whom that port stands, if there are keys
+  Duration expiry = {};             // Zero means that unused models are never deleted.
+  std::uint16_t trainer_port = 0;   // 0 means that there is no such port.
+  std::string trainer_tenant = {};  // With API keys, that port acts as this tenant.
 };
 
-// "/PATH", "URI" or "/PATH=URI". Error kInvalid.
+// Parses "/PATH", "URI" or "/PATH=URI". Fails with kInvalid.
 [[nodiscard]] Result<PublishSource> parse_publish_source(std::string_view text);
 
-// The URI for an absolute path, once "." and ".." are resolved. Any other text stays as it is.
+// Translates an absolute path or a file:// URI by the deepest source that contains it, after
+// resolving "." and "..". Outside all sources it becomes a file:// URI. Other text is unchanged.
 [[nodiscard]] std::string source_uri(std::span<const PublishSource> sources, std::string_view text);
 
-// The prefixes that both the gateway and `rights`, which may be null, allow.
+// Returns the URI prefixes that both `sources` and `rights` allow. Null `rights` restrict nothing.
 [[nodiscard]] std::vector<std::string> allowed_prefixes(std::span<const PublishSource> sources,
                                                         const PublishRights* rights);
 

@@ -1,5 +1,6 @@
-// Collects what protocol/telemetry/activity.h reports. Safe to use from any thread. It is only in
-// memory, with an entry for each model that has had a request.
+// Counts the recent and open requests of each model, for the report that
+// protocol/telemetry/activity.h defines. It is kept only in memory, with an entry for each model
+// that has had a request. Any thread may use it.
 #pragma once
 
 #include <atomic>
@@ -21,12 +22,13 @@
 namespace dynamod::gateway {
 
 class ActivityLog {
-  // Of a sixth of the window.
+  // Holds the counts for one sixth of telemetry::kRecentWindow. The window slides by whole periods.
   struct Period {
     std::int64_t number = 0;
     telemetry::RecentRequests requests = {};
-    std::uint64_t delayed = 0;  // they have waited too long if the queue stands
-    // From the first arrival to the last end of the requests without success.
+    // These requests count as having waited long only if the base model has a standing queue.
+    std::uint64_t delayed = 0;
+    // These span the unsuccessful requests, from the first arrival to the last end.
     SteadyTime first_trouble = SteadyTime::max();
     SteadyTime last_trouble = SteadyTime::min();
   };
@@ -60,9 +62,9 @@ class ActivityLog {
     kHeld,
     kLoading,
     kQueued,
-    kAwaitingTokens,  // a stream: for its first, or for its next
-    kGenerating,      // an answer that is not streamed
-    kUnread,          // by its client
+    kAwaitingTokens,  // A stream waits for its first or next token.
+    kGenerating,      // The engine works on an answer that is not streamed.
+    kUnread,          // The answer waits for the client to read it.
   };
 
   // The record of an open request. Its thread changes the state without a lock.
@@ -82,43 +84,48 @@ class ActivityLog {
     std::shared_ptr<Versions> versions_;
     SteadyTime arrived_ = {};
     std::atomic<State> state_ = State::kHeld;
-    std::atomic<SteadyTime> output_at_;  // or its arrival
+    std::atomic<SteadyTime> output_at_;  // Before any output, it is the arrival time.
   };
 
-  // Of a request whose wait is over, or whose client has left.
+  // Describes how long a request waited until its answer began or its client left.
   struct Waited {
     Duration before_engine = {};
-    Duration until_first_token = {};  // the same, unless it is a stream
-    Duration without_download = {};   // of before_engine; a download is no sign of a queue
+    Duration until_first_token = {};  // It equals before_engine, except for streams.
+    // This is before_engine minus the download, which is no sign of a queue.
+    Duration without_download = {};
     bool has_answer = false;
     bool needed_load = false;
   };
 
   explicit ActivityLog(WallTime start) : start_(start) {}
 
-  // `target` is the stable version. `request` stays where it is until end().
+  // Counts an open request. `target` is the stable version. The log links to `request`, which must
+  // not move or be destroyed before end().
   void begin(Request& request, const Target& target, SteadyTime now, WallTime wall);
   void end_wait(const Request& request, const Waited& waited, SteadyTime now);
-  // For the version that has answered, and also for a canary that the request has given up on.
+  // Adds to the comparison of a canary with its stable version. Call it for the version that has
+  // answered, and also for a canary that the request has given up on.
   void count_version(const Request& request, bool is_canary, const telemetry::VersionTotals& totals,
                      telemetry::Outcome outcome, SteadyTime now);
 
-  // As far as they are known; otherwise "".
+  // A name is empty if the request ended before it was known.
   struct Names {
     const std::string& model;
     const std::string& tenant;
   };
 
-  // Also without begin().
+  // Counts the request's outcome. It may be called without begin(), if no model was found.
   void end(Request& request, Names names, telemetry::Outcome outcome, SteadyTime now,
            WallTime wall);
 
-  // Call every second. It looks for standing queues.
+  // Notes which base models have delayed requests. Call it every second. A queue is standing if
+  // such seconds add up to telemetry::kStandingTime within the window.
   void review(SteadyTime now);
-  // Call now and then. It forgets deleted models.
+  // Drops expired counts and the entries of deleted models. Call it periodically.
   void prune(const Router& router, SteadyTime now);
 
-  // `wall` while the model has a request. The epoch if it has had none.
+  // Returns when the model was last used: `wall` while it has an open request, and the epoch if it
+  // has had none.
   [[nodiscard]] WallTime last_use(const std::string& model, WallTime wall) const;
 
   // With kRecent, the report has only the models that have recent requests.
@@ -133,7 +140,8 @@ class ActivityLog {
   static Period& current(Periods& periods, SteadyTime now);
   static void count_end(Periods& periods, telemetry::Outcome outcome, SteadyTime arrived,
                         SteadyTime now);
-  // `answered_at` is the arrival of the newest request that has succeeded.
+  // Adds up the periods in the window. Brief trouble is left out if a later request has succeeded.
+  // `answered_at` is the arrival of the newest successful request.
   [[nodiscard]] static Period sum(const Periods& periods, SteadyTime answered_at, SteadyTime now);
   static void count_open(const Request& request, SteadyTime now, Period& counts);
   void count_for_tenant(Names names, telemetry::Outcome outcome, SteadyTime arrived,
@@ -151,7 +159,8 @@ class ActivityLog {
   std::map<std::string, Delays> delays_;  // by base model
 };
 
-// The series of the 100 models with the most troubled requests, and then the busiest, for alerts.
+// Returns Prometheus series for alerts, for at most 100 models. Those with the most troubled
+// requests are chosen first, and then the busiest.
 [[nodiscard]] std::string trouble_metrics_text(const telemetry::Activity& activity);
 
 }  // namespace dynamod::gateway

@@ -1,4 +1,4 @@
-// New fields go to the end of the line, for those who cut it by position.
+// Add new fields at the end of the log line, because users' scripts may read it by position.
 #include "gateway/records/request_summary.h"
 
 #include <utility>
@@ -21,7 +21,7 @@ std::string result_word(const RequestSummary& summary) {
   return std::string(telemetry::kOutcomeNames.at(std::to_underlying(summary.outcome)));
 }
 
-// The names of OpenTelemetry's conventions; "" where they have none.
+// Returns the operation's name in OpenTelemetry's conventions, or "" if they have none.
 std::string_view operation_name(const inference::Route* route) {
   using enum inference::Operation;
   if (route == nullptr) return "";
@@ -72,7 +72,7 @@ void log_request(const Log& log, std::string_view message, const RequestSummary&
 
 void describe_span(telemetry::OpenSpan& span, const RequestSummary& summary) {
   namespace attribute = telemetry::attribute;
-  // A name is from a small set, so it has nothing that a client has chosen.
+  // Span names must come from a small set, so they contain nothing that a client has chosen.
   const inference::Route* route = summary.route;
   if (route != nullptr) span.rename(fmt::format("{} {}", route->method, route->path));
   for (const auto& [key, text] :

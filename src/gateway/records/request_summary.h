@@ -1,5 +1,5 @@
-// A finished request, as its line in the log and its span show it. Neither has the query, headers
-// or body, which may hold keys and prompts.
+// Writes a finished request to the log and to its trace span. Neither gets the query, headers or
+// body, which may hold keys and prompts.
 #pragma once
 
 #include <string>
@@ -30,7 +30,7 @@ struct RequestSummary {
   inference::Usage usage;
 };
 
-// `span` may be null.
+// Logs one line, which has the trace ID unless `span` is null.
 void log_request(const Log& log, std::string_view message, const RequestSummary& summary,
                  const telemetry::OpenSpan* span);
 void describe_span(telemetry::OpenSpan& span, const RequestSummary& summary);

@@ -1,4 +1,5 @@
-// A request's ID, its span, and a span for each attempt.
+// Gives each request an ID. A sampled request also gets a trace span, with a child for each
+// attempt.
 #pragma once
 
 #include <memory>
@@ -13,27 +14,29 @@ namespace dynamod::gateway {
 
 inline constexpr std::string_view kRequestIdHeader = "x-request-id";
 
-// 1 to 128 printable ASCII characters, without spaces.
+// Returns whether `text` has 1 to 128 printable ASCII characters, without spaces.
 [[nodiscard]] bool is_request_id(std::string_view text);
 
 class RequestTrace {
  public:
   RequestTrace(telemetry::OpenSpan::Services services, const http::Headers& from_client);
 
-  // The client's, if it is valid. Otherwise a new one, which is also that of a new trace.
+  // Returns the client's x-request-id if it is valid, and otherwise a generated ID. If the request
+  // starts a trace, a generated ID is also the trace's ID.
   [[nodiscard]] const std::string& id() const { return id_; }
 
-  // Null unless the request is sampled.
+  // Returns null unless the request is sampled.
   [[nodiscard]] telemetry::OpenSpan* span() const { return span_.get(); }
 
-  // Ends the previous attempt's span, and tells the peer its parent. `worker` is "" for a frontend.
+  // Ends the previous attempt's span, starts a new one, and sets `traceparent` in `to_peer`.
+  // `worker` is "" for Dynamo's frontend.
   void begin_attempt(std::string_view worker, http::Headers& to_peer);
-  // A good attempt's span lasts as long as the request's.
+  // Ends the attempt's span as failed. A successful attempt's span ends with the request's.
   void fail_attempt(std::string_view result);
 
  private:
   std::string id_;
-  bool begins_trace_ = false;  // then a client's `tracestate` is not of this trace
+  bool begins_trace_ = false;  // If so, the client's `tracestate` is not forwarded.
   // Set if the request is not sampled and its own header does not say so. The agent and the engine
   // would otherwise begin traces of their own.
   std::optional<telemetry::TraceContext> unsampled_;

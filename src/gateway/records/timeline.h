@@ -1,5 +1,5 @@
-// Where the time of one request went. The access log, the Server-Timing header and the trace all
-// show this record. Pure.
+// Divides the duration of one request into phases. The access log, the Server-Timing header and the
+// trace all show this record. Pure.
 #pragma once
 
 #include <array>
@@ -26,7 +26,7 @@ enum class RequestPhase : std::uint8_t {
 inline constexpr auto kPhaseNames = std::to_array<std::string_view>(
     {"upload", "worker", "attempts", "download", "load", "queue", "first_token", "generation"});
 
-// They add up to the request's duration.
+// Holds the time spent in each phase. The times add up to the request's duration.
 struct PhaseTimes {
   std::array<Duration, kPhaseNames.size()> times = {};
 
@@ -39,13 +39,14 @@ struct PhaseTimes {
   }
 
   [[nodiscard]] Duration total() const;
-  // From the end of the upload until the last attempt reached its engine.
+  // Returns the time from the end of the upload until the last attempt reached its engine.
   [[nodiscard]] Duration waited() const;
-  // "queue;dur=812.4, first_token;dur=95.0, total;dur=907.5", without the phases that round to 0.
+  // Returns a header value such as "queue;dur=812.4, first_token;dur=95.0, total;dur=907.5". Phases
+  // that round to 0 are left out.
   [[nodiscard]] std::string server_timing() const;
 };
 
-// With one decimal.
+// Formats a duration as milliseconds with one decimal, such as "12.5".
 [[nodiscard]] std::string milliseconds_text(Duration time);
 
 class Timeline {
@@ -53,10 +54,10 @@ class Timeline {
   explicit Timeline(SteadyTime start) : since_(start) {}
 
   void enter(RequestPhase phase, SteadyTime now);
-  // All of the previous attempt now counts as kAttempts.
+  // Starts an attempt. The whole time of the previous one now counts as kAttempts.
   void begin_attempt(SteadyTime now);
-  // An agent reports a wait late and without its cause, and measures it exactly for its answer. The
-  // rest of the attempt is `at_engine`.
+  // Replaces the current attempt's waits with the exact ones from the agent's answer, because its
+  // interim reports come late and name no cause. The remaining time counts as `at_engine`.
   void correct_attempt(const telemetry::WaitMicroseconds& waits, RequestPhase at_engine,
                        SteadyTime now);
   void end_attempt(SteadyTime now);
@@ -65,7 +66,7 @@ class Timeline {
 
  private:
   PhaseTimes settled_;
-  PhaseTimes attempt_;  // the last one
+  PhaseTimes attempt_;  // The latest attempt, which settled_ does not include.
   bool is_attempting_ = false;
   RequestPhase phase_ = RequestPhase::kUpload;
   SteadyTime since_;

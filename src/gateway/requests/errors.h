@@ -16,7 +16,7 @@ using inference::ApiError;
 // both are counted alike.
 [[nodiscard]] http::Response respond(inference::Api api, const ApiError& error);
 
-// A client's text for a message, cut to a length that is fit for one.
+// Puts a client's text in backticks for a message, and cuts it after 256 bytes.
 [[nodiscard]] std::string in_quotes(std::string_view text);
 
 [[nodiscard]] ApiError unauthorized();
@@ -39,7 +39,8 @@ using inference::ApiError;
 // `name` is "" if the request names no model.
 [[nodiscard]] ApiError unknown_model(std::string_view name,
                                      const std::optional<std::string>& suggestion);
-// For a model that is not accepted, or has a failure.
+// Returns a 502 with the model's failure or, if it has none, a 404 that says it is not accepted
+// yet.
 [[nodiscard]] ApiError unusable_model(const Model& model);
 [[nodiscard]] ApiError scaled_to_zero(const Model& model);
 // In front of Dynamo, for an adapter whose name also leads to `other_base`, which is "" if the
@@ -47,17 +48,18 @@ using inference::ApiError;
 [[nodiscard]] ApiError ambiguous_model(const Model& model, std::string_view other_base);
 
 [[nodiscard]] ApiError invalid_version(std::string_view value);
-// For a request that asks for a canary.
+// These return a 404 for a request whose version header demands a canary that cannot serve it.
 [[nodiscard]] ApiError no_canary(const Model& model);
 [[nodiscard]] ApiError canary_impossible(std::string_view name, std::string_view cause);
 
-// `cause` is that of the last attempt, or "".
+// Returns a 503 for a request that no worker could serve within `limit`. `cause` is that of the
+// last attempt, or "".
 [[nodiscard]] ApiError hold_ended(std::string_view name, Duration limit, std::string_view cause);
 [[nodiscard]] ApiError unknown_to_frontend(std::string_view name);
 [[nodiscard]] ApiError too_many_held();
-// For a request whose body was dropped.
+// Returns a 503 for a request that cannot be retried, because its body was freed to save memory.
 [[nodiscard]] ApiError cannot_resend(std::string_view cause);
-// For a stream whose head has named another version.
+// Returns a 503 for a stream whose early head named another version than the one that answered.
 [[nodiscard]] ApiError version_replaced(std::string_view name);
 [[nodiscard]] ApiError upstream_failed(std::string_view cause);
 [[nodiscard]] ApiError gateway_denied(std::string_view cause);

@@ -20,14 +20,14 @@ namespace dynamod::gateway {
 
 using telemetry::Outcome;
 
-// `refusal` is the value of placement::kRefusalHeader, or "".
+// Classifies a response. `refusal` is the value of placement::kRefusalHeader, or "".
 [[nodiscard]] Outcome outcome_of(int status, std::string_view refusal);
 
 // The handles are looked up once, not for each request.
 struct RequestMetrics {
   explicit RequestMetrics(Metrics& metrics);
 
-  // `result` is not final.
+  // Counts an attempt that failed or was refused. `result` must not be a final one.
   void count_failed_attempt(AttemptResult result);
   // Without the access log, a thread logs up to ten slow requests a second.
   [[nodiscard]] bool may_log_slow_request(SteadyTime now);
@@ -48,10 +48,12 @@ struct RequestMetrics {
   SteadyTime slow_lines_paid_at = SteadyTime::min();
 };
 
-// Reports the request when it is destroyed: as cancelled, unless it was ended.
+// The phases of a request tell this record what happens. Its destructor reports the request, so
+// each is counted exactly once. Without end_answer() or break_answer() it counts as cancelled, or
+// as interrupted if the gateway's shutdown has cut it off.
 class RequestRecord {
  public:
-  // All outlive it. `route` is null unless the path is an engine's.
+  // The arguments must outlive the record. `route` is null unless the path is an engine's.
   RequestRecord(const Context& context, SharedState& shared, RequestMetrics& metrics,
                 const http::Request& request, const inference::Route* route);
   RequestRecord(const RequestRecord&) = delete;
@@ -65,10 +67,11 @@ class RequestRecord {
   void name_model(std::string_view name, const Target* target);
   // The body has been read and checked.
   void end_upload(bool is_stream);
-  // For a request that runs the model. Returns an error if its tenant has no tokens left.
+  // Reserves the prompt's estimated tokens, or returns an error if the tenant has none left. Call
+  // it only for a request that runs the model.
   [[nodiscard]] std::optional<inference::ApiError> reserve_tokens(std::uint64_t prompt_bytes);
 
-  // Of its tenant, in flight when it arrived.
+  // Returns how many requests its tenant had in flight when this one arrived.
   [[nodiscard]] std::uint64_t earlier_requests() const {
     return charge_ ? charge_->earlier_requests() : 0;
   }
@@ -76,7 +79,7 @@ class RequestRecord {
   // A request that is abandoned at kAtEngine is taken to have cost its prompt.
   void set_stage(placement::Stage stage);
 
-  // kHeld, while a worker gets the adapter.
+  // Works like set_stage(kHeld), but counts the time as the adapter's load.
   void wait_for_load();
 
   [[nodiscard]] placement::Stage stage() const { return stage_; }
@@ -85,26 +88,29 @@ class RequestRecord {
   void begin_attempt(std::string_view worker, http::Headers& to_peer);
   // Takes the agent's measurements out of its answer.
   void read_waits(http::Headers& from_agent);
-  // Also without begin_attempt(). `failure` is "" if no further attempt is needed.
+  // Ends an attempt, even one that never reached begin_attempt(). `failure` is "" if no further
+  // attempt is needed.
   void end_attempt(std::string_view failure);
 
-  // The version that the request is for from now on. Ignored for a base model.
+  // Records whether the stable version or the canary serves the request. Ignored for a base model.
   void set_version(const Target& target);
   // Counts a failed request of the canary. The stable version takes over.
   void fail_canary();
-  // The value of placement::kVersionHeader, or "" if no version was chosen.
+  // Returns the value for placement::kVersionHeader, or "" if no version was chosen.
   [[nodiscard]] std::string_view version() const;
-  // A head with status 200 goes out before the answer. Adds the ID and the tenant's limits.
+  // Notes that a head with status 200 goes out before the answer, and adds the request ID and the
+  // rate-limit headers to it. It sends nothing itself.
   void send_early_head(http::Headers& headers);
-  // The response is about to be sent. Adds those too, and the times so far.
+  // Call just before the response is sent. Adds the request ID, the rate-limit headers and
+  // Server-Timing.
   void begin_answer(http::Response& response);
 
-  // For a successful answer of the model. Each of its pieces then goes through read_usage(), which
-  // may remove an event.
+  // Starts counting the tokens of a successful answer. Each of its pieces must then go through
+  // read_usage(), which may remove an event.
   void count_usage(inference::UsageReader reader, const http::Headers& headers);
   void read_usage(std::string& piece);
 
-  // What a fair queue should learn if the request ends now.
+  // Returns what a fair queue should learn if the request ends now.
   [[nodiscard]] placement::Ending ending() const;
 
   // The client reads no further for now.
@@ -136,7 +142,7 @@ class RequestRecord {
   [[nodiscard]] inference::Usage take_usage();
   void enter(placement::Stage stage, RequestPhase phase);
   [[nodiscard]] RequestPhase engine_phase() const;
-  // Returns whether it has been long enough for a line in the log.
+  // Reports the wait to the activity log. Returns whether the request should be logged as slow.
   [[nodiscard]] bool end_wait(const PhaseTimes& phases, bool needed_load, SteadyTime now);
   void count_version(Outcome outcome, const inference::Usage& usage, SteadyTime now);
   void describe(const inference::Usage& usage, SteadyTime now);
@@ -150,7 +156,7 @@ class RequestRecord {
   Timeline timeline_;
   RequestTrace trace_;
   ActivityLog::Request activity_;
-  int status_ = 0;  // that the client has got
+  int status_ = 0;  // The status sent to the client, or 0 before any.
   bool is_stream_ = false;
   bool has_begun_ = false;
   bool is_slow_ = false;

@@ -1,5 +1,5 @@
-// The file of --api-keys-file, in either of its forms: one key on each line, or YAML with named
-// tenants. docs/reference/tenants.md describes them. Pure.
+// Parses the file of --api-keys-file, which has either one key on each line, or YAML with named
+// tenants. docs/reference/tenants.md describes both forms. Pure.
 #pragma once
 
 #include <cstddef>
@@ -22,7 +22,7 @@ inline constexpr std::uint64_t kTenantWeightMax = 1000;
 inline constexpr std::uint64_t kTenantLimitMax = 1'000'000'000'000;
 inline constexpr std::size_t kPublishPrefixesMax = 16;  // of a tenant, and of a gateway
 inline constexpr std::uint32_t kPublishedModelsMax = 10'000;
-// In place of a key, it precedes the key's SHA-256 in hexadecimal.
+// Instead of a key, the file may have this prefix followed by the key's SHA-256 in hexadecimal.
 inline constexpr std::string_view kKeyDigestPrefix = "sha256:";
 
 struct KeyEntry {
@@ -59,10 +59,12 @@ struct KeysFile {
 // never quotes a value. Only the YAML form refuses a repeated key.
 [[nodiscard]] Result<KeysFile> parse_keys_file(std::string_view bytes);
 
-// 1 to 63 letters, digits and ".-_@", of which the first is a letter or a digit.
+// Returns whether `text` has 1 to 63 letters, digits and ".-_@", and starts with a letter or a
+// digit.
 [[nodiscard]] bool is_tenant_name(std::string_view text);
 
-// The first 12 hexadecimal digits of a KeyEntry's digest. People and metrics name a key by them.
+// Returns the first 12 hexadecimal digits of a KeyEntry's digest. They identify a key to people and
+// in metrics without revealing it.
 [[nodiscard]] std::string key_id(std::string_view digest);
 
 }  // namespace dynamod::gateway

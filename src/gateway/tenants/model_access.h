@@ -1,4 +1,4 @@
-// Which models a tenant may use. Pure.
+// Decides which models a tenant may use, by their names and labels. Pure.
 #pragma once
 
 #include <cstdint>
@@ -15,17 +15,18 @@ namespace dynamod::gateway {
 // A model is allowed if any of the three matches it.
 struct ModelAccess {
   std::set<std::string, std::less<>> names = {};
-  std::vector<std::string> patterns = {};                      // `*` stands for any text
-  std::optional<kube::LabelSelector> selector = std::nullopt;  // of DynamoModels
+  std::vector<std::string> patterns = {};  // `*` stands for any text
+  // It matches the labels of DynamoModels, so it never allows a base model.
+  std::optional<kube::LabelSelector> selector = std::nullopt;
 
   [[nodiscard]] static ModelAccess everything() { return {.patterns = {"*"}}; }
 
-  // A name, or a pattern if it has a star.
+  // Adds `text` as a pattern if it contains `*`, and otherwise as a name.
   void add(std::string_view text);
 
-  // `name` is the base model's own, not an alias.
+  // Checks only the names and patterns. Pass a base model's own name, not an alias.
   [[nodiscard]] bool allows_base(std::string_view name) const;
-  // `labels` is from labels_text().
+  // Also checks the selector. `labels` must come from labels_text().
   [[nodiscard]] bool allows_adapter(std::string_view name, std::string_view labels) const;
 
   friend bool operator==(const ModelAccess&, const ModelAccess&) = default;
@@ -35,12 +36,12 @@ struct ModelAccess {
 struct PublishRights {
   ModelAccess models = {};
   std::vector<std::string> from = {};  // absolute paths and URI prefixes
-  std::uint32_t models_max = 0;        // 0: the gateway's limit
+  std::uint32_t models_max = 0;        // 0 means that the gateway's limit applies.
 
   friend bool operator==(const PublishRights&, const PublishRights&) = default;
 };
 
-// A compact form of valid labels, which models that are labelled alike can share.
+// Encodes valid labels as "a=1,b=2,", so that models with the same labels can share one string.
 [[nodiscard]] std::string labels_text(const kube::Labels& labels);
 
 }  // namespace dynamod::gateway

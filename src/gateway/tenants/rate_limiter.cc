@@ -1,4 +1,4 @@
-// Two leaky buckets and a count.
+// Each rate is a leaky bucket, which use fills and time drains.
 #include "gateway/tenants/rate_limiter.h"
 
 #include <algorithm>

@@ -1,4 +1,5 @@
-// A tenant's limits, and what it has used of them in one gateway. Pure.
+// Enforces one tenant's limits on requests and tokens. Each gateway replica counts separately. The
+// limiter reads no clock and takes no lock.
 #pragma once
 
 #include <cstdint>
@@ -28,27 +29,29 @@ class RateLimiter {
  public:
   struct Reserved {
     std::uint64_t tokens = 0;
-    double recovered_at = 0;  // the tokens that will have recovered in all when these have
+    // These tokens have fully recovered when recovered_tokens_ reaches this value.
+    double recovered_at = 0;
   };
 
   // Unless it returns an error, the request counts, and finish() must follow.
   [[nodiscard]] std::optional<inference::ApiError> admit(const TenantLimits& limits,
                                                          SteadyTime now);
-  // Takes the estimate of a request's tokens, if any are left. It may take more than are left, so
-  // that no request is too large to ever pass.
+  // Charges a request's estimated tokens, or fails if the tenant has none left. It may take more
+  // than are left, so that no request is too large to ever pass.
   [[nodiscard]] std::optional<inference::ApiError> reserve(const TenantLimits& limits,
                                                            std::uint64_t tokens, SteadyTime now);
 
-  // Directly after reserve().
+  // Returns the reservation to pass to finish(). Call it directly after a successful reserve().
   [[nodiscard]] Reserved last_reserved(std::uint64_t tokens) const {
     return {tokens, recovered_tokens_ + tokens_};
   }
 
-  // Replaces the reserved tokens with the used ones. What has recovered already is not refunded.
+  // Ends an admitted request, and replaces its reserved tokens with the used ones. Tokens that have
+  // already recovered are not refunded, because the tenant would get them twice.
   void finish(const TenantLimits& limits, const Reserved& reserved, std::uint64_t used,
               SteadyTime now);
 
-  // OpenAI's x-ratelimit-* headers, for the rates that are limited.
+  // Sets OpenAI's x-ratelimit-* headers for the rates that are limited.
   void add_headers(const TenantLimits& limits, SteadyTime now, http::Headers& headers);
 
  private:

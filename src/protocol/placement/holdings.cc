@@ -1,4 +1,4 @@
-// Updates as JSON. Members that are false, 0 or empty are left out.
+// To keep updates small, members that are false, 0 or empty are left out.
 #include "protocol/placement/holdings.h"
 
 #include <algorithm>
@@ -177,7 +177,7 @@ std::string encode_update(const HoldingsUpdate& update) {
   put_unless_default(object, "baseModel", update.base_model);
   put_unless_default(object, "engine", update.engine);
   put_unless_default(object, "engineVersion", update.engine_version);
-  // As text, because not every reader of JSON keeps 64 bits.
+  // The ID is sent as text, because not every JSON parser keeps 64 bits.
   if (update.instance.id != 0) object["instance"] = std::to_string(update.instance.id);
   put_unless_default(object, "sequences", update.instance.sequences);
   if (update.progress != EngineProgress::kNormal) object["progress"] = to_string(update.progress);

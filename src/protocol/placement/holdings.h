@@ -28,22 +28,25 @@ inline constexpr std::size_t kUpdateSizeMax = std::size_t{8} << 20;
 
 enum class CopyState : std::uint8_t { kLoading, kLoaded, kGone };
 
-// One version of an adapter on the worker. Its version is the key.
+// Describes one version of an adapter on the worker. It replaces any earlier entry with the same
+// `version`, and the state kGone removes that entry.
 struct Copy {
   Version version = {};
-  std::string name = {};  // the clients' name
+  std::string name = {};  // The model name that clients use.
   CopyState state = CopyState::kLoaded;
-  bool is_kept = false;        // by the operator; it is not evicted
-  std::uint32_t requests = 0;  // in flight, or waiting for the load
-  bool is_canary = false;      // or overwritten at its source; see accepts_canary_copy()
-  std::string content = {};    // "sha256:<hex>" of a loaded copy's files, pinned or not
+  bool is_kept = false;        // The operator keeps it here, so it is not evicted.
+  std::uint32_t requests = 0;  // They are in flight, or wait for the load.
+  // It was loaded as a canary, or its source has been overwritten; see accepts_canary_copy().
+  bool is_canary = false;
+  std::string content = {};  // "sha256:<hex>" of a loaded copy's files, pinned or not
 
   friend bool operator==(const Copy&, const Copy&) = default;
 };
 
-// Whether a request for `wanted` may use a copy that was loaded as a canary. A URI alone does not
-// identify content, and a canary may have the stable version's URI. An agent reports a copy in
-// the same way once it has loaded newer files of that URI, which older gateways understand too.
+// Returns whether a request for `wanted` may use a copy that has Copy::is_canary. The request must
+// name a revision or a digest, because such a copy may have the stable version's URI but other
+// files. Agents also set the flag once they have loaded newer files from a copy's URI, so that
+// older gateways avoid that copy too.
 [[nodiscard]] inline bool accepts_canary_copy(const Version& wanted) {
   return !wanted.revision.empty() || !wanted.digest.empty();
 }
@@ -56,12 +59,12 @@ enum class EngineProgress : std::uint8_t {
   kPaused,   // it is asleep or paused on purpose
 };
 
-// "normal", "suspect", "stalled" or "paused".
+// Returns "normal", "suspect", "stalled" or "paused".
 [[nodiscard]] std::string_view to_string(EngineProgress progress);
-// kNormal for an unknown word.
+// Returns kNormal for an unknown word.
 [[nodiscard]] EngineProgress parse_progress(std::string_view word);
 
-// Further names in a list of EngineModels are ignored.
+// parse_update() keeps at most this many names of each list in EngineModels.
 inline constexpr std::size_t kEngineNamesMax = 64;
 
 // What the engine's own GET /v1/models lists, apart from the agent's adapters.
@@ -73,35 +76,39 @@ struct EngineModels {
   friend bool operator==(const EngineModels&, const EngineModels&) = default;
 };
 
-// A worker as Dynamo's frontend knows it. 0 is unknown.
+// Describes a worker as Dynamo's frontend knows it. A field is 0 if it is unknown.
 struct DynamoInstance {
   std::uint64_t id = 0;
-  std::uint32_t sequences = 0;  // that its engine runs at a time
+  std::uint32_t sequences = 0;  // How many requests its engine runs at a time.
 
   friend bool operator==(const DynamoInstance&, const DynamoInstance&) = default;
 };
 
+// One line of the stream. A change applies only on top of the line before it, so a reader that
+// finds another epoch or a gap in the sequence needs a new snapshot.
 struct HoldingsUpdate {
   std::string epoch = {};      // differs for each start of the agent
   std::uint64_t sequence = 0;  // increases by one with each line of a stream
   bool is_snapshot = false;    // `copies` is complete, and replaces what the reader knows
 
-  // Every update has these in full.
+  // Every update has the current values of the next five fields.
   bool is_ready = false;     // the engine answers
   bool is_draining = false;  // the pod is terminating: it serves, and loads nothing new
   Slots slots = {};
   std::uint32_t requests = 0;       // including those for the base model
   std::uint32_t kept_adapters = 0;  // including those without a UID, which `copies` leaves out
 
-  std::vector<std::string> capabilities = {};  // in a snapshot; see capabilities.h
+  std::vector<std::string> capabilities = {};  // Only a snapshot has these; see capabilities.h.
+  // A snapshot has all copies, and any other update only those that have changed.
   std::vector<Copy> copies = {};
   std::string base_model = {};  // in a snapshot: the agent's --base-model, if it has one
 
   EngineProgress progress = EngineProgress::kNormal;  // in every update
-  // Once known: in a snapshot, and in the first update after a change.
+  // Once the agent knows these, it sends them in each snapshot and after each change.
   std::optional<EngineModels> models = std::nullopt;
   std::optional<WorkReport> work = std::nullopt;  // in every update, except from older agents
-  // Likewise: the value of --engine, and "0.36" or "" if the version is unknown.
+  // Every update has the value of --engine and the engine's version, such as "0.36". The version is
+  // "" if it is unknown, and older agents send neither.
   std::string engine = {};
   std::string engine_version = {};
   DynamoInstance instance = {};  // in every update
@@ -109,7 +116,7 @@ struct HoldingsUpdate {
   friend bool operator==(const HoldingsUpdate&, const HoldingsUpdate&) = default;
 };
 
-// Ends with a newline.
+// Returns one line of JSON, including its newline.
 [[nodiscard]] std::string encode_update(const HoldingsUpdate& update);
 // Errors: kBadRequest and kTooLarge. Unknown members are ignored, and a copy in an unknown state
 // reads as kGone, so that a newer agent works with an older gateway.

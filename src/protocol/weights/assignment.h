@@ -17,8 +17,9 @@
 
 namespace dynamod::weights {
 
-// A worker is assigned at most this much at a time, so that workers that start later share the
-// reading. Both last longer than the time between two orders.
+// These limit a worker's claims, so that workers that start later share the reading. A claim is a
+// file that the worker is to read from the source. Reading either amount takes longer than the time
+// between two orders.
 inline constexpr std::uint64_t kClaimedBytesMax = std::uint64_t{4} << 30;
 inline constexpr std::size_t kClaimedFilesMin = 6;
 
@@ -41,8 +42,9 @@ class ReaderPace {
   bool has_failed_ = false;
 };
 
-// Knows who has and who reads each file, among workers that can exchange the same files. A call
-// takes a step for each file, however many workers there are. Only a holder's loss takes more.
+// Tracks who has and who reads each file, among workers that can exchange the same files. A call
+// takes time linear in the number of files, however many workers there are. Only the loss of a
+// holder costs more.
 class FileBoard {
  public:
   explicit FileBoard(std::size_t files) : supplies_(files) {}
@@ -53,7 +55,8 @@ class FileBoard {
 
   [[nodiscard]] bool empty() const { return workers_.empty(); }
 
-  // `report` is that of the worker at `address`, and `seed` spreads workers over the holders.
+  // Returns where the worker at `address` should get each file. `report` is its latest, and `seed`
+  // spreads workers over the holders. It records nothing: follow it with note_claims() and set().
   [[nodiscard]] Origins assign(const std::string& address, const Report& report,
                                std::uint64_t seed) const;
   // Returns the addresses of a few other workers that have every file.

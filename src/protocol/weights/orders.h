@@ -59,7 +59,8 @@ struct Pin {
   friend bool operator==(const Pin&, const Pin&) = default;
 };
 
-// The origin of a file is one of these, or an index into Origins::peers.
+// An entry of Origins::files is one of these, or an index into Origins::peers. kNoOrigin means that
+// the worker should not start on the file now.
 inline constexpr int kNoOrigin = -1;
 inline constexpr int kFromSource = -2;
 
@@ -67,7 +68,7 @@ inline constexpr int kFromSource = -2;
 // this from the source, or one each: fewer files end earlier, and are copied while the next arrive.
 inline constexpr std::size_t kReadsAtOnce = 4;
 
-// Files are numbered in the order of their names.
+// Tells a worker where to get each file. Files are numbered in the order of their names.
 struct Origins {
   std::vector<std::string> peers = {};       // "http://10.0.1.5:9090"
   std::vector<int> files = {};               // empty until the worker has reported its files
@@ -76,6 +77,7 @@ struct Origins {
   friend bool operator==(const Origins&, const Origins&) = default;
 };
 
+// States everything that the operator wants of one agent for one base model.
 struct Order {
   std::string name = {};  // of the DynamoModel
   // Why the worker gets no weights. If it is set, no other member but the name is.
@@ -105,7 +107,7 @@ struct Order {
   friend bool operator==(const Order&, const Order&) = default;
 };
 
-// A letter of Report::files.
+// Report::files has one of these letters for each file.
 inline constexpr char kFileMissing = '.';
 inline constexpr char kFileClaimed = 'r';  // it is to be read from the source, or from the volume
 inline constexpr char kFileCopying = 'c';
@@ -121,6 +123,7 @@ struct BadPeer {
   friend bool operator==(const BadPeer&, const BadPeer&) = default;
 };
 
+// States an agent's progress with one base model. The agent answers without waiting for the work.
 struct Report {
   Reason reason = Reason::kResolving;
   std::string message = {};

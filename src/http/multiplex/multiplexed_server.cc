@@ -1,4 +1,4 @@
-// One task for each stream.
+// Each stream has its own task, so a reset cancels only that stream's handler.
 #include "http/multiplex/multiplexed_server.h"
 
 #include <utility>

@@ -12,11 +12,12 @@ namespace dynamod::http {
 
 class MultiplexedServer {
  public:
-  // The references outlive it.
+  // The references must outlive the server.
   MultiplexedServer(const Executor& executor, Clock& clock, Handler& handler,
                     const ServerOptions& options, Stream& connection);
 
-  // As in Http2Session.
+  // Serves requests until the connection ends, and then stops their handlers. These three methods
+  // have the contracts of their namesakes in Http2Session.
   Task<> run(std::string received);
 
   void drain() { session_->drain(); }

@@ -19,10 +19,11 @@ namespace dynamod::http {
 
 namespace {
 
-// More than an engine runs and its agent queues. Further requests use HTTP/1.1.
+// This is more than an engine runs and its agent queues. Further requests use HTTP/1.1.
 constexpr std::uint32_t kStreamsMax = 8192;
 constexpr std::int32_t kConnectionWindowBytes = 1 << 30;
-// Of one stream, before its source is paused; and of the connection, before framing pauses.
+// A body is paused when its stream has buffered more than the first limit. Framing is paused when
+// the connection's unwritten bytes reach the second.
 constexpr std::size_t kUnframedBytesMax = std::size_t{16} << 10;
 constexpr std::size_t kUnwrittenFrameBytesMax = std::size_t{128} << 10;
 
@@ -32,12 +33,14 @@ constexpr Duration kTickInterval = std::chrono::seconds(2);
 constexpr unsigned kClientSilentTicksMax = 5;
 constexpr unsigned kServerSilentTicksMax = 30;
 constexpr unsigned kIdleTicksMax = 30;
-// Longer than a gateway waits for its own reader.
+// A server resets a stream whose output has not moved for this many ticks. That is longer than a
+// gateway waits for its own client to read.
 constexpr unsigned kStalledTicksMax = 45;
-// For a client to confirm that it sends no more requests. It is far above a round trip.
+// A draining server waits this long for the client to confirm that it sends no more requests. It is
+// far above a round trip.
 constexpr Duration kShutdownNoticeLimit = std::chrono::seconds(2);
 
-// The pairs point into their arguments, which nghttp2 copies.
+// Builds a header list for nghttp2. The added strings must stay valid until it is submitted.
 class Fields {
  public:
   void add(std::string_view name, std::string_view value) {
@@ -45,7 +48,8 @@ class Fields {
     pairs_.push_back({bytes_of(name), bytes_of(value), name.size(), value.size(), 0});
   }
 
-  // HTTP/2 forbids those that concern the connection.
+  // Leaves out the connection-specific headers, which HTTP/2 forbids, and those that the session
+  // sets itself.
   void add_all(const Headers& headers) {
     constexpr auto kLeftOut = std::to_array<std::string_view>(
         {"connection", "content-length", "expect", "host", "keep-alive", "proxy-connection", "te",
@@ -135,7 +139,7 @@ struct Http2Session::Callbacks {
     return 0;
   }
 
-  // Without this callback, one such header would fail its request.
+  // Ignores an invalid header. Without this callback, nghttp2 would fail the whole request.
   static int on_invalid_header(nghttp2_session* /*session*/, const nghttp2_frame* /*frame*/,
                                const std::uint8_t* /*name*/, std::size_t /*name_size*/,
                                const std::uint8_t* /*value*/, std::size_t /*value_size*/,
@@ -145,6 +149,8 @@ struct Http2Session::Callbacks {
 
   static int on_data(nghttp2_session* session, std::uint8_t /*flags*/, std::int32_t id,
                      const std::uint8_t* bytes, std::size_t size, void* user) {
+    // The connection's window reopens at once, so that an unread stream cannot block the others.
+    // The stream's own window reopens only in drop_input().
     nghttp2_session_consume_connection(session, size);
     const Http2StreamPtr stream = find(user, id);
     if (!stream) return 0;
@@ -184,7 +190,7 @@ struct Http2Session::Callbacks {
     return 0;
   }
 
-  // Otherwise the client would wait for a head that was too long to send.
+  // Resets the stream, or the client would keep waiting for a head that was too long to send.
   static int on_frame_not_sent(nghttp2_session* session, const nghttp2_frame* frame, int /*error*/,
                                void* user) {
     if (frame->hd.type == NGHTTP2_HEADERS && !self(user).is_client() &&
@@ -283,7 +289,8 @@ Task<> Http2Session::run(std::string received) {
   co_await writes_.stop();
 }
 
-// RFC 9113, section 6.8. A client answers the ping after its last request.
+// Follows RFC 9113, section 6.8: a first GOAWAY is only a notice, and a ping follows it. The client
+// answers the ping after its last request, so the final GOAWAY then refuses none.
 void Http2Session::drain() {
   if (is_closed_ || shutdown_ != Shutdown::kNone) return;
   shutdown_ = Shutdown::kAnnounced;

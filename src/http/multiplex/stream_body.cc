@@ -7,7 +7,7 @@
 
 namespace dynamod::http {
 
-// One call of pour(), however it ends.
+// Holds the state of one call of pour(). Its destructor removes the callback, also on cancellation.
 class StreamBody::Pouring {
  public:
   Pouring(StreamBody& body, Taker take) : body_(body), take_(std::move(take)) {

@@ -1,4 +1,5 @@
-// What arrives on one HTTP/2 stream, as a Body. The peer sends one window ahead of its reader.
+// Presents the input of one HTTP/2 stream as a Body. The peer can be at most one flow-control
+// window ahead of the reader, which bounds the memory.
 #pragma once
 
 #include <cstdint>
@@ -19,7 +20,8 @@ class StreamBody final : public PouringBody {
     std::uint64_t bytes_max = UINT64_MAX;
   };
 
-  // What happens to the rest if the body is destroyed before its end.
+  // Says what happens if the body is destroyed before its end. kCancelled resets the stream.
+  // kDiscarded drops further input but leaves the stream open, so a server can still answer.
   enum class Rest : std::uint8_t { kCancelled, kDiscarded };
 
   StreamBody(std::shared_ptr<Http2Session> session, Http2StreamPtr stream, Limits limits,

@@ -1,4 +1,4 @@
-// The condition CanaryReady.
+// Turns the planner's CanaryResult into the reason and message of the condition CanaryReady.
 #include <fmt/format.h>
 
 #include "controllers/model/status/status_parts.h"

@@ -1,5 +1,6 @@
-// The condition Degraded. A message starts with the worker's reason and ends with the cure. It
-// stays for as long as that reason does, because the workers' own words differ between attempts.
+// Derives the condition Degraded. A message starts with the worker's reason and ends with the
+// remedy. The stored message is kept while that reason stays the same, because workers word each
+// attempt's error differently, and each change would cost a write.
 #include <algorithm>
 #include <optional>
 #include <set>
@@ -67,7 +68,8 @@ std::optional<Obstacle> check_finding(const ModelWorld& world, const CheckResult
   return std::nullopt;
 }
 
-// One sick worker among several is reported on its pod, and not here.
+// Reports a model whose holders are all stalled or paused. One sick worker among several is
+// reported on its pod instead.
 std::optional<Obstacle> sick_holders(const ModelWorld& world, const ModelPlan& plan) {
   if (kinds::is_served_on_demand(world.model->spec, plan.accepted)) return std::nullopt;
   const WorkerView* sick = nullptr;
@@ -132,9 +134,10 @@ std::optional<Obstacle> failed_update(const ModelWorld& world, const ModelPlan& 
   return holds ? stored : std::nullopt;
 }
 
-// A gateway sends no request to a copy of another version than the accepted one. It keeps a copy of
-// that version in use after an update has replaced it, which the agent then lists as a spare one.
-// That list has no sources, but a spare copy that gets no requests is soon unloaded.
+// Returns whether the worker may be able to answer for the accepted version. A gateway uses only
+// copies of that version, including one that an update has replaced, which the agent lists as a
+// spare. Spares are listed without their source. They count anyway, because one that gets no
+// requests is soon unloaded.
 bool may_answer(const ModelWorld& world, const EndpointPlan& one,
                 const kinds::AcceptedVersion& accepted) {
   const AdapterView& adapter = one.view.adapter(accepted.model_name);
@@ -149,7 +152,7 @@ bool may_answer(const ModelWorld& world, const EndpointPlan& one,
          });
 }
 
-// A model that has served has lost its last usable copy, and workers cannot load another.
+// Reports a model that once served, but has lost its last usable copy and cannot load another.
 std::optional<Obstacle> lost_copies(const ModelWorld& world, const ModelPlan& plan,
                                     const kinds::DynamoModelStatus& status) {
   const auto& record = world.history.record;
@@ -171,8 +174,8 @@ std::optional<Obstacle> lost_copies(const ModelWorld& world, const ModelPlan& pl
   return explain(to_string(kinds::Reason::kLoadsFailing), *failure, cure_for(failure->reason));
 }
 
-// A request needs the same version on both roles. After the source was overwritten, every copy can
-// be loaded although there is no such version.
+// Reports that prefill and decode workers have no digest in common, which a request needs. After a
+// source was overwritten, that can happen although every worker has loaded a copy.
 std::optional<Obstacle> unpaired_roles(const ModelWorld& world, const ModelPlan& plan) {
   const auto worker_of = [](const EndpointPlan& one) { return &one.worker; };
   if (kinds::is_served_on_demand(world.model->spec, plan.accepted) ||

@@ -1,4 +1,4 @@
-// The reason and the message of each endpoint, from the state and the blocker in its plan.
+// Derives each endpoint's reason and message from the state and the blocker in its plan.
 #include <algorithm>
 #include <utility>
 
@@ -23,7 +23,7 @@ constexpr const char* kLoadingText = "the worker is loading the adapter";
 constexpr const char* kContradictionText =
     "the agent confirmed the load, but reports another revision or other checks";
 
-// "Loading 37 % 1.2 GB/s"
+// Returns a text such as "Loading 37 % 1.2 GB/s", or "" if the agent reports no progress.
 std::string progress_text(const worker::AdapterReport& told) {
   using worker::AdapterState;
   if (told.state == AdapterState::kFetching && told.bytes_total > 0) {
@@ -59,7 +59,8 @@ Explanation explain_operation(const CopyPlan& copy) {
   return text;
 }
 
-// The result of a probe, the worker's warning, and what the check of the files has noted.
+// Returns a loaded copy's message: its probe's result, the worker's warning, and notes on its
+// files.
 std::string served_text(const ModelWorld& world, const CopyPlan& copy,
                         const kinds::ModelEndpoint* seen) {
   const auto& told = copy.adapter.told;
@@ -174,12 +175,12 @@ Explanation explain_blocker(const ModelWorld& world, const EndpointPlan& one, Ex
   return text;
 }
 
-// `text` stands unless something is in the way.
+// Returns what keeps the unload from completing, or `text` if nothing does.
 Explanation explain_unload(const CopyPlan& copy, Explanation text) {
   const AdapterView& adapter = copy.adapter;
   if (copy.worker.contact) return *copy.worker.contact;
   if (adapter.failed && !adapter.failed->operation.loads()) return adapter.failed->failure;
-  // The reason tells the next process of the load.
+  // The reason Loading tells a restarted operator that a load may still be running.
   if (adapter.load.may_run() && (!adapter.load.deadline() || !adapter.listed))
     return {kLoading, "a load that was sent may still be running there"};
   return text;
@@ -224,8 +225,8 @@ Explanation explain(const ModelWorld& world, const ModelPlan& plan, const Endpoi
   return text;
 }
 
-// Of another source, the status keeps what it said of this container, unless that claims the wanted
-// one.
+// Returns the source to show for a copy. If it is neither the wanted nor the last good version, the
+// stored text for this container is kept, unless that would wrongly name the wanted source.
 Text source_text(const ModelWorld& world, const EndpointPlan& one, const Text& wanted,
                  const kinds::ModelEndpoint* seen) {
   if (one.loaded == Loaded::kWanted) return wanted;

@@ -1,4 +1,5 @@
-// The events of a model. Each state is announced once, and a wait only after it has lasted.
+// Decides which Kubernetes events a model gets. Each state is announced once, and a wait only after
+// it has lasted.
 #include <algorithm>
 #include <utility>
 
@@ -17,7 +18,7 @@ namespace {
 using kube::ConditionStatus;
 using enum lora::EndpointReason;
 
-// When an endpoint will have waited too long; `now` if one needs help already.
+// Returns when the first unready endpoint will have waited too long, or `now` if one has failed.
 WallTime first_warning(const std::vector<kinds::ModelEndpoint>& endpoints, WallTime now) {
   WallTime first = WallTime::max();
   for (const kinds::ModelEndpoint& endpoint : endpoints) {
@@ -31,7 +32,7 @@ WallTime first_warning(const std::vector<kinds::ModelEndpoint>& endpoints, WallT
   return first == WallTime::max() ? now : first;
 }
 
-// An older CRD keeps no reasons, and what lasts was mostly a failure.
+// An older CRD drops the reasons. An unready endpoint without one most likely has failed.
 bool shows_failed_load(const kinds::ModelEndpoint& endpoint) {
   if (endpoint.ready || endpoint.lora_fallback_covered) return false;
   const auto reason = lora::parse_endpoint_reason(endpoint.reason);
@@ -40,7 +41,7 @@ bool shows_failed_load(const kinds::ModelEndpoint& endpoint) {
   return !reason || (lora::is_load_failure(endpoint.reason) && !is_untried);
 }
 
-// Its key in Announced::problems; "" for a condition that has no Warning of its own.
+// Returns the condition's key in Announced::problems, or "" if it has no Warning of its own.
 std::string problem_of(const kube::Condition& condition) {
   const std::string& type = condition.type;
   if (type == kinds::kDegradedCondition) return condition.reason;
@@ -95,7 +96,7 @@ class Announcer {
     };
     for (const kube::Condition& one : report_.status.conditions) {
       const std::string problem = problem_of(one);
-      // A model whose endpoints are not ready has the events of that.
+      // Unready endpoints have their own warnings, so Degraded adds none then.
       const bool is_hidden =
           one.type == kinds::kDegradedCondition && ready_.status != ConditionStatus::kTrue;
       if (!problem.empty() && is_new(problem) && !is_hidden)
@@ -126,8 +127,8 @@ class Announcer {
           {false, "NewRevision", "Rolling out revision " + lora::worker_text(now)});
   }
 
-  // There are thousands of OnDemand models, so they have no event for becoming ready, nor for what
-  // concerns them all.
+  // There may be thousands of OnDemand models, so they get no event for becoming ready, nor for a
+  // problem that affects them all.
   void announce_readiness() {
     const bool on_demand = is_on_demand(*world_.model);
     if (on_demand && (world_.discovery_failure || world_.placement->groups.empty())) return;
@@ -189,7 +190,7 @@ class Announcer {
     report_.events.push_back({is_warning, reason, ready_.cause.message});
   }
 
-  // If the time has not come, the model is reconciled again then.
+  // Returns whether no time is left. Otherwise it schedules a reconcile for the end of the wait.
   bool has_passed(Duration left) {
     if (left > Duration::zero()) report_.recheck_at = now_.steady + left;
     return left <= Duration::zero();

@@ -36,7 +36,7 @@ CanaryHealth canary_health(const kinds::DynamoModel& model,
   return model.spec.suspend ? CanaryHealth::kNone : CanaryHealth::kNotReady;
 }
 
-// The table's own word, which outlives the status. "" for progress.
+// Returns a view of the reason that outlives the status, or "" if the reason only shows progress.
 std::string_view problem_word(std::string_view reason) {
   const kinds::ReasonTraits& known = kinds::find_reason(reason);
   return known.outlook == kinds::Outlook::kProgress ? "" : known.word;

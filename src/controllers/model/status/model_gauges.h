@@ -37,7 +37,8 @@ struct Health {
 [[nodiscard]] Health health_of(const kinds::DynamoModel& model,
                                const kinds::DynamoModelStatus& status);
 
-// For each namespace and state, so many failing models are named; the first by name.
+// dynamod_failing_model names at most this many models for each namespace and state. It takes the
+// first in alphabetical order.
 inline constexpr std::size_t kNamedModelsMax = 10;
 
 // A namespace gets the series of all states with its first model, so none is absent until its
@@ -47,7 +48,7 @@ class ModelGauges {
   // `metrics` outlives the gauges.
   explicit ModelGauges(Metrics& metrics) : metrics_(metrics) {}
 
-  // Without `health`, the model is gone.
+  // Counts the model under its new health. Pass nothing for a model that no longer exists.
   void set(const kube::ObjectKey& key, std::optional<Health> health);
   void clear();
 

@@ -50,7 +50,7 @@ kinds::DynamoModelStatus status_fields(const ModelWorld& world, const ModelPlan&
   const kinds::DynamoModel& model = *world.model;
   kinds::DynamoModelStatus status;
   if (world.discovery_failure) {
-    // What was seen last stays, and with it the generation that it is about.
+    // The workers cannot be observed, so the stored endpoints and their generation stay.
     status.endpoints = model.status.endpoints;
     status.outdated_endpoints = model.status.outdated_endpoints;
     status.observed_generation = model.status.observed_generation;
@@ -131,8 +131,9 @@ void put_conditions(const ModelWorld& world, const ModelPlan& plan, const Readin
   put(kReconcilingCondition, is_ready ? std::nullopt : canary);
 }
 
-// A condition changed in a way that people and tools wait for. The first ready endpoint is only
-// progress, and so is a canary's change without an event.
+// Returns whether a condition has changed in a way that people and tools wait for, which makes the
+// write urgent. The first ready endpoint is only progress. A canary's change is urgent if it has an
+// event, which announce() decides.
 bool has_turned(const kinds::DynamoModelStatus& before, const kinds::DynamoModelStatus& now) {
   const auto kind = [](std::string_view reason) {
     return reason == kinds::Reason::kNoReadyEndpoints ? to_string(kinds::Reason::kNotReady)
@@ -151,7 +152,7 @@ bool has_turned(const kinds::DynamoModelStatus& before, const kinds::DynamoModel
          std::ranges::any_of(before.conditions, differs_in(now));
 }
 
-// Until when the status waits for a resolve or a trial; empty if it does not wait.
+// Returns until when the status write waits for a resolve or a trial, or nothing if it need not.
 std::optional<SteadyTime> awaits_agent(const ModelWorld& world, const ModelPlan& plan,
                                        SteadyTime now) {
   const bool on_demand = is_on_demand(*world.model);
@@ -223,7 +224,8 @@ ModelReport report_model(const ModelWorld& world, const ModelPlan& plan, PlanTim
   if (!world.demand.empty() &&
       kube::is_condition_true(status.conditions, kinds::kContentDiffersCondition))
     wake_at(report.recheck_at, now.steady + kSpareCopyRecheck);
-  // Events have the whole message, and so has an invalid spec, whose problems the user must read.
+  // Messages are shortened last, so that events have the whole text. Those of an invalid spec are
+  // never shortened, because the user must read all its problems.
   const auto& rejection = world.canary.rejection;
   const bool is_valid =
       world.problems.empty() && !(rejection && rejection->reason == kinds::Reason::kInvalidSpec);

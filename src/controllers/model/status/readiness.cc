@@ -1,4 +1,5 @@
-// The reasons of the condition Ready, in the order in which a user has to deal with them.
+// Chooses the reason for EndpointsReady, which Ready usually repeats. Causes are checked in the
+// order in which a user has to deal with them.
 #include <algorithm>
 #include <map>
 #include <span>
@@ -19,13 +20,13 @@ using kube::ConditionStatus;
 
 constexpr std::size_t kPodsInMessage = 3;
 
-// The endpoints of a Replicas model report this themselves.
+// This applies only to OnDemand models. The endpoints of a Replicas model report it themselves.
 bool awaits_source(const ModelWorld& world, const ModelPlan& plan) {
   return is_on_demand(*world.model) &&
          (plan.goal.versions.is_unresolved() || plan.goal.versions.awaits_secret);
 }
 
-// Nobody waits for an update that an interval has found, and the accepted version serves meanwhile.
+// No user waits for an update that polling has found, and the accepted version serves meanwhile.
 bool is_unattended(const ModelWorld& world) {
   return !world.is_edited() && !has_unreported_request(*world.model) &&
          !world.model->spec.source->interval.empty() &&
@@ -104,7 +105,8 @@ Readiness placed_and_ready(const ModelWorld& world) {
   return {std::move(cause), Scope::kExpected, ConditionStatus::kTrue};
 }
 
-// Empty where the wording for All models fits: there is no worker, or a kept copy is not ready.
+// Returns the readiness of a Replicas or OnDemand model, or nothing where the wording for the
+// policy All fits: there is no worker, or a kept copy is not ready.
 std::optional<Readiness> of_placement(const ModelWorld& world, const ModelPlan& plan) {
   const PlacementView& view = *world.placement;
   if (view.unrevoked && plan.deletion.debts.empty()) {
@@ -136,7 +138,7 @@ std::optional<Readiness> of_placement(const ModelWorld& world, const ModelPlan& 
   return has_all_copies(world, plan) ? std::optional(placed_and_ready(world)) : std::nullopt;
 }
 
-// "1 of 3 updated, paused: ...; ", or "" outside a rollout.
+// Returns a message prefix such as "1 of 3 updated, paused: ...; ", or "" outside a rollout.
 std::string rollout_text(const ModelWorld& world, const ModelPlan& plan) {
   const std::optional<Applied>& applied = plan.write_applied ? plan.write_applied : world.applied;
   bool is_rolling = applied && !applied->from.value_or("").empty();
@@ -205,7 +207,7 @@ std::optional<Readiness> weights_readiness(const kinds::DynamoModelStatus& statu
   if (!status.weights || status.weights->reason.empty()) return std::nullopt;
   Readiness ready{{status.weights->reason, status.weights->message}};
   if (ready.cause.reason != to_string(weights::Reason::kVerified)) return ready;
-  // Workers without a modelRef are no endpoints.
+  // Workers without a modelRef do not count as endpoints.
   ready.status = ConditionStatus::kTrue;
   return status.total_endpoints == 0 ? std::optional(ready) : std::nullopt;
 }

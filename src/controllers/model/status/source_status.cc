@@ -1,4 +1,5 @@
-// FetchFailed and ContentDiffers. Neither changes Ready: the loaded copies go on serving.
+// Derives the conditions FetchFailed and ContentDiffers. Neither changes Ready, because the loaded
+// copies keep serving.
 #include <algorithm>
 #include <map>
 #include <span>
@@ -29,7 +30,7 @@ std::optional<Obstacle> fetch_failure(const ModelWorld& world, const ModelPlan& 
   if (!resolution.failure)
     return resolution.revision.empty() ? current_cause(world, kinds::kFetchFailedCondition)
                                        : std::nullopt;
-  // Ready or Degraded reports these.
+  // These failures are reported by Ready or Degraded instead.
   const Versions& versions = plan.goal.versions;
   if (versions.awaits_secret || (is_on_demand(model) && versions.is_unresolved()))
     return std::nullopt;
@@ -45,7 +46,7 @@ std::optional<Obstacle> content_difference(const ModelPlan& plan) {
   std::map<std::string_view, std::vector<std::string_view>> digests;  // the pods of each
   for (const EndpointPlan& one : plan.endpoints) {
     if (!one.view.is_endpoint || one.state == CopyState::kAgentRequired) continue;
-    if (one.remaining() == Loaded::kOther) return std::nullopt;  // a rollout
+    if (one.remaining() == Loaded::kOther) return std::nullopt;  // A rollout is in progress.
     const auto& told = one.adapter.told;
     // The agent's last list may be from before the load that has just ended.
     if (one.remaining() == Loaded::kWanted && told && !told->digest.empty() &&

@@ -1,4 +1,4 @@
-// One timer serves changes, counts and heartbeats: it is moved forward, never back.
+// One timer serves changes, counts and heartbeats. schedule() only ever makes it fire earlier.
 #include "agent/demand/holdings_feed.h"
 
 #include <utility>
@@ -112,7 +112,8 @@ void HoldingsFeed::publish() {
   if (timer_) clock_.cancel(*std::exchange(timer_, std::nullopt));
   published_at_ = clock_.now();
   std::erase_if(readers_, [](const std::weak_ptr<Reader>& entry) { return entry.expired(); });
-  // Also without readers, so that later changes apply to a snapshot.
+  // The changes are taken even without readers, so that none from before a snapshot is sent after
+  // it.
   placement::WorkReport work = adapters_.work().meter().take_report(published_at_);
   if (readers_.empty()) return copies_.set_listener(nullptr);
   ++sequence_;

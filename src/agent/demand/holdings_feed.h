@@ -1,4 +1,5 @@
-// The streams of GET /v1/holdings. Each update is encoded once, for all readers.
+// Serves GET /v1/holdings, the stream from which gateways learn what this worker holds and how busy
+// it is (protocol/placement/holdings.h). Each update is encoded once, for all readers.
 #pragma once
 
 #include <cstddef>
@@ -27,8 +28,8 @@ class HoldingsFeed {
 
   ~HoldingsFeed() { close(); }
 
-  // A stream that begins with a snapshot, and may outlive the feed. Null if there are too many
-  // readers, and after close().
+  // Returns a stream that begins with a snapshot, and may outlive the feed. Returns null if there
+  // are too many readers, and after close().
   [[nodiscard]] std::unique_ptr<http::Body> follow();
   // Ends all streams.
   void close();

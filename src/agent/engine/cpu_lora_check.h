@@ -16,7 +16,8 @@ class CpuLoraCheck {
   // Looks for GPU drivers in `files`. An engine that is not on loopback may have any hardware.
   CpuLoraCheck(const Files& files, const Url& engine);
 
-  // A sentence with the remedy, or "". `version` is vLLM's own text, or "" if it reports none.
+  // Returns a warning with the remedy, or "" if the engine does not seem affected. `version` is
+  // vLLM's own text, or "" if it reports none.
   [[nodiscard]] std::string warning(std::string_view version,
                                     const worker::EngineSignals& signals) const;
 

@@ -1,4 +1,5 @@
-// Tells gateways what trainers want to know of an engine: see placement::kEngineSettingsPath.
+// Serves placement::kEngineSettingsPath, which has the engine's version and a few of its settings.
+// Gateways use it to answer a trainer's /server_info and /version.
 #pragma once
 
 #include <cstdint>
@@ -11,15 +12,16 @@
 
 namespace dynamod::engine {
 
-// From the engine's command line, as far as the agent knows it. 0 is unknown.
+// Holds the settings that the agent knows from the engine's command line. 0 means unknown.
 struct StatedSettings {
   std::uint32_t rank_max = 0;
   std::uint32_t batch_slots = 0;
   std::uint32_t data_ranks = 0;
 };
 
-// The few members of vLLM's `vllm_config` that trainers read. `reported` is the engine's own, or
-// empty. The rest of it is left out, because it names paths and tokens.
+// Returns the few members of vLLM's `vllm_config` that trainers read. They come from `reported`,
+// the engine's own config, or else from `stated`. The rest is left out, because it names paths and
+// tokens.
 [[nodiscard]] json::object trainer_settings(const json::object& reported, StatedSettings stated);
 
 class EngineSettings final : public http::Handler {
@@ -33,7 +35,7 @@ class EngineSettings final : public http::Handler {
 
  private:
   Async<http::Response> describe();
-  // Empty if the engine lacks the route.
+  // Returns the engine's JSON answer, or an empty object if the engine lacks the route.
   Async<json::object> read(std::string target);
 
   EngineHttp engine_;

@@ -19,7 +19,8 @@ std::string bearer(const std::string& key) {
   return "Bearer " + key;
 }
 
-// Without duplicates. "" stands for a request without a key, and only if the route has none.
+// Returns the keys to try, in order and without duplicates. If the route has no key of its own, ""
+// stands for a request without one.
 std::vector<std::string> candidates(const std::string& accepted, const std::string& own,
                                     const std::string& other) {
   std::vector<std::string> keys;

@@ -54,7 +54,8 @@ Async<> PrefixCacheGuard::unload(std::string name) {
   co_await note_unload(name);
   const Result<> unloaded = co_await engine_->unload(name);
   ++changes_;
-  // A reset during the call has not removed what the adapter's last requests added.
+  // Record it again: the adapter's last requests may have refilled the cache after a reset that ran
+  // during the unload.
   if (unloaded) co_await note_unload(name);
   loaded_.erase(name);  // if it is still there, the next list says so
   co_return unloaded;
@@ -63,6 +64,7 @@ Async<> PrefixCacheGuard::unload(std::string name) {
 Async<std::vector<HeldAdapter>> PrefixCacheGuard::list() {
   const std::uint64_t changes_before = changes_;
   CO_TRY(std::vector<HeldAdapter> listed, co_await engine_->list());
+  // A list that overlapped a load or an unload may be stale, so the ledger ignores it.
   if (changes_ != changes_before) co_return listed;
   for (const HeldAdapter& adapter : listed) {
     if (!loaded_.contains(adapter.name)) note_load(adapter.name, adapter.folder);

@@ -22,8 +22,8 @@ class VersionFinder {
  public:
   using Listener = std::function<void(engines::EngineVersion)>;
 
-  // `transport` outlives the object. `kind` has a version route. `on_change` is called with the
-  // first version and each other one.
+  // `transport` must outlive the object, and `kind` must have a version route. `on_change` is
+  // called when the version is first known, and whenever it changes.
   VersionFinder(const Context& context, http::Transport& transport, Url engine,
                 engines::EngineKind kind, Listener on_change);
 
@@ -36,7 +36,7 @@ class VersionFinder {
 
   [[nodiscard]] std::optional<engines::EngineVersion> version() const { return version_; }
 
-  // As the engine last reported it, such as "0.31.0+cpu"; "" until then.
+  // Returns the version as the engine last reported it, such as "0.31.0+cpu", or "" before that.
   [[nodiscard]] const std::string& text() const { return text_; }
 
   Task<> stop() { return tasks_.stop(); }

@@ -18,15 +18,15 @@ namespace dynamod::engine {
 
 namespace {
 
-// 1.4 % and 0.5 % of the engine's time.
+// The agent's reads may take 1.4 % of the engine's time, and the scrapers' 0.5 %.
 constexpr Duration::rep kOwnParts = 70;
 constexpr Duration::rep kScraperParts = 200;
 constexpr Duration kReadLimit = std::chrono::seconds(30);
-// Then a route that did not work is tried again, in case a restart went unnoticed.
+// A route that did not work is tried again after this time, in case a restart went unnoticed.
 constexpr Duration kRouteRetryPause = std::chrono::minutes(5);
 constexpr std::size_t kFilterBytesMax = std::size_t{48} << 10;  // uvicorn takes 64 KiB for a head
 
-// "" if the engine cannot filter by these names.
+// Returns the request target that asks for only these series, or "" if the engine cannot do that.
 std::string filter_for(const engines::WatchRules& rules, const std::vector<std::string>& names) {
   if (rules.filtered_metrics_path.empty() || names.empty()) return "";
   const std::string target = fmt::format("{}?name%5B%5D={}", rules.filtered_metrics_path,

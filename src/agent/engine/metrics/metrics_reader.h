@@ -45,21 +45,22 @@ class MetricsReader {
   // not end within `limit`; then it continues.
   [[nodiscard]] Task<Reading> read(ReadPriority priority, Duration limit);
 
-  // The last reading of any caller, or null.
+  // Returns the last reading that any caller has caused, or null.
   [[nodiscard]] const Reading& latest() const { return latest_; }
 
-  // The same, if it is no older than `age`.
+  // Returns latest() if it is no older than `age`, and otherwise null.
   [[nodiscard]] Reading recent(Duration age) const;
 
-  // A reading with its page: a new one if the scrapers' part of the budget allows, else the last.
-  // Never null.
+  // Returns a reading with the page's text for a scraper. It is a new one if the scrapers' budget
+  // allows, and otherwise the last one. It is never null, but may hold an error.
   [[nodiscard]] Task<Reading> scrape();
 
   // Forgets what it has learned about the engine.
   void note_restart();
 
  private:
-  // A part of the budget, so that scrapers cannot starve the agent.
+  // The agent and the scrapers each have a lane with its own budget, so scrapers cannot starve the
+  // agent.
   struct Lane {
     ReadBudget budget;
     std::string filter = {};  // the target that asks for only what it needs; "" for none

@@ -21,7 +21,7 @@ class PageCopy {
 
   [[nodiscard]] bool has_long_history() const { return history_bytes_ > kHistoryBytesMax; }
 
-  // Error kTooLarge if the rest of the page is above kTextBytesMax.
+  // Returns the page. Fails with kTooLarge if it exceeds kTextBytesMax without the history.
   [[nodiscard]] Result<std::string> text() &&;
 
  private:
@@ -32,8 +32,8 @@ class PageCopy {
   std::size_t history_offset_ = 0;  // in text_
 };
 
-// The names of the samples that the metrics of `page` can have, by its TYPE lines, without the
-// history.
+// Returns the sample names that the TYPE lines of `page` imply, except that of the adapter history.
+// A filter with these names asks the engine for everything else.
 [[nodiscard]] std::vector<std::string> sample_names_in(std::string_view page);
 
 }  // namespace dynamod::engine

@@ -23,13 +23,14 @@ class ReadBudget {
   // What an unused budget saves up, so that the first reads of a burst follow each other quickly.
   static constexpr Duration kSavingsMax = std::chrono::milliseconds(200);
 
-  // Reads may take one part in `parts` of the time.
+  // Reads may take 1/`parts` of the engine's time.
   explicit ReadBudget(Duration::rep parts) : parts_(parts) {}
 
   [[nodiscard]] bool allows(ReadPriority priority, SteadyTime now) const;
-  // For a page that arrived in full.
+  // Charges a completed read. An isolated delay that the page's size does not explain is left out.
   void charge(Duration took, std::size_t size_bytes, SteadyTime now);
-  // For one that did not arrive in time, and that the engine may still be rendering.
+  // Charges a read that did not complete, as much as the one before it. The engine may still be
+  // rendering the page.
   void charge_timeout(SteadyTime now);
 
   void reset() { *this = ReadBudget(parts_); }

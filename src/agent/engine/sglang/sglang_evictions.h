@@ -17,13 +17,13 @@ namespace dynamod::engine {
 
 class SglangEvictions {
  public:
-  // The engine can load `adapter` again by itself.
+  // Records a successful load. From now on, the engine can reload `adapter` by itself.
   void loaded(const HeldAdapter& adapter);
   void unloading(const std::string& name);
   // Forgets everything.
   void restarted();
 
-  // Whether evictions can explain this list.
+  // Returns false if the list is shorter than evictions can explain, which indicates a restart.
   [[nodiscard]] bool explains(const std::vector<HeldAdapter>& listed) const {
     return listed.size() >= listed_min_;
   }
@@ -32,7 +32,7 @@ class SglangEvictions {
   // loaded or unloaded, and do not count.
   void observed(const std::vector<HeldAdapter>& listed, const std::set<std::string>& changing);
 
-  // The loaded adapters that are not in the list.
+  // Returns the loaded adapters that are not in the list.
   [[nodiscard]] std::vector<HeldAdapter> evicted(const std::vector<HeldAdapter>& listed) const;
 
   [[nodiscard]] const std::map<std::string, std::string>& directories() const { return loaded_; }

@@ -66,7 +66,7 @@ Result<> SglangLinks::remove_entry(const std::string& entry) {
   return left.empty() ? paths_.folders.remove(directory) : Result<>();
 }
 
-// It need not survive a crash of the machine, because the engine does not.
+// The record need not survive a crash of the machine, because the engine does not.
 Result<> SglangLinks::confirm(const HeldAdapter& adapter) {
   const json::object record{{"format", kConfirmationFormat},
                             {"name", adapter.name},

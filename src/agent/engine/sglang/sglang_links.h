@@ -1,5 +1,6 @@
-// The paths through which SGLang reads adapters. SGLang loads an unloaded adapter again, from the
-// same path, when a request names it; so each name has a link that exists only while it is loaded.
+// Manages the links through which SGLang reads adapters. SGLang loads an unloaded adapter again,
+// from the same path, when a request names it. To prevent that, each name gets a link that exists
+// only while it is loaded.
 #pragma once
 
 #include <set>
@@ -26,10 +27,12 @@ class SglangLinks {
     return directory.starts_with(paths_.adapters + "/");
   }
 
-  // The directory in the cache that `path` leads to; `path` itself if it is not one of the links.
+  // Returns the cache directory that `path` leads to, or `path` itself if it is not one of the
+  // links.
   [[nodiscard]] std::string resolve(const std::string& path) const;
 
-  // Returns the path for the engine. The adapter's directory must be in the cache.
+  // Creates the adapter's link, and returns its path for the engine. The adapter's directory must
+  // be in the cache.
   [[nodiscard]] Result<std::string> add(const HeldAdapter& adapter);
   // Records that the engine has accepted the link, for the agent's next run.
   [[nodiscard]] Result<> confirm(const HeldAdapter& adapter);

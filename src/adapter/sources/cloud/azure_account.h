@@ -1,4 +1,5 @@
-// The endpoint and the key or SAS of an Azure storage account, and Shared Key signatures. Pure.
+// Finds the endpoint and credentials of an Azure storage account, and signs requests with its
+// Shared Key. SAS stands for shared access signature. Pure.
 #pragma once
 
 #include <string>
@@ -15,9 +16,9 @@ struct AzureAccount {
   std::string origin = {};  // the variable that `key` or `sas` came from
 };
 
-// The account `name`, with the key, SAS and BlobEndpoint of `env` only if they are for that
-// account. Errors name variables but no values: kUnauthorized for settings, kBadRequest for the
-// name or an endpoint.
+// Returns the account `name`. The key, SAS and BlobEndpoint in `env` are used only if they are for
+// that account. Fails with kUnauthorized for bad settings, and with kBadRequest for a bad name or
+// endpoint. Errors name variables, but never their values.
 [[nodiscard]] Result<AzureAccount> find_azure_account(const Env& env, const std::string& name);
 
 // Adds x-ms-date and Authorization to the `headers` of a GET. `path` is the URL's whole path,

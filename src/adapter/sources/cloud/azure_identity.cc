@@ -122,7 +122,8 @@ Async<std::optional<AccessToken>> AzureIdentity::from_managed_identity(std::stri
     request.identity += " " + server_text(client);
   }
   request.web.url.target += "metadata/identity/oauth2/token?" + encode_query(query);
-  // Without its header the service refuses at once, whereas a token may take many seconds.
+  // The probe omits the Metadata header, so that the service refuses at once. That proves that it
+  // exists, whereas a token may take many seconds.
   const std::optional<TokenAnswer> probed = co_await direct_.probe(request.web);
   if (!probed) co_return std::nullopt;
   request.web.headers.set("Metadata", "true");

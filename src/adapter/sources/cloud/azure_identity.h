@@ -1,5 +1,6 @@
-// Microsoft Entra access tokens: by a client secret, Workload Identity or a managed identity, in
-// the order of the SDKs' DefaultAzureCredential.
+// Gets Microsoft Entra access tokens with a client secret, Workload Identity or a managed identity,
+// in the order of the SDKs' DefaultAzureCredential. With a model's Secret, only its client secret
+// is used, and never the pod's own identity.
 #pragma once
 
 #include <map>
@@ -21,8 +22,8 @@ class AzureIdentity {
   AzureIdentity(const AzureIdentity&) = delete;
   AzureIdentity& operator=(const AzureIdentity&) = delete;
 
-  // `scope` is a constant that ends with "/.default". Nothing if there are no credentials: requests
-  // are anonymous then. Caching and errors are those of TokenCache::get().
+  // Returns a token, or nothing if there are no credentials and requests are anonymous. `scope` is
+  // a constant that ends with "/.default". Caching and errors are those of TokenCache::get().
   [[nodiscard]] Async<std::optional<AccessToken>> token(const std::string& scope) {
     return cache_of(scope).get();
   }
@@ -30,7 +31,7 @@ class AzureIdentity {
   // Call it when a request was refused. See TokenCache::forget().
   bool forget(const std::string& scope) { return cache_of(scope).forget(); }
 
-  // Where credentials are looked for, for messages.
+  // Returns the places that are searched for credentials, as text for an error message.
   [[nodiscard]] std::string places() const;
 
  private:
@@ -46,7 +47,7 @@ class AzureIdentity {
   std::map<std::string, TokenCache> caches_;  // by scope
 };
 
-// A variable without the newline that often ends a Secret's value; "" if it is not set.
+// Returns a variable's trimmed value, or "" if it is not set. Secrets often end with a newline.
 [[nodiscard]] std::string azure_setting(const Env& env, const std::string& name);
 
 }  // namespace dynamod::adapter

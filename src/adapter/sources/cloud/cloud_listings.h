@@ -1,4 +1,5 @@
-// The object listings of Cloud Storage (JSON) and Blob Storage (XML). Pure. Errors are kInvalid.
+// Parses the object listings of Cloud Storage (JSON) and Blob Storage (XML). Pure. Errors are
+// kInvalid.
 #pragma once
 
 #include <string>
@@ -22,7 +23,7 @@ inline constexpr std::string_view kGcsObjectFields =
 [[nodiscard]] Result<ObjectPage> parse_azure_page(std::string_view text,
                                                   const std::string& container);
 
-// kNone if `base64` is not a digest of that kind.
+// Returns a digest of kind kNone if `base64` is not a valid digest of `kind`.
 [[nodiscard]] OfferedDigest decode_digest(OfferedDigest::Kind kind, std::string_view base64);
 
 }  // namespace dynamod::adapter

@@ -1,4 +1,5 @@
-// The authorized requests of gs:// and az://, and errors that name the identity that was refused.
+// The base class of the gs:// and az:// sources. It sends the requests that a derived class
+// authorizes, and turns a denial into an error that names the identity that was used.
 #pragma once
 
 #include <string>
@@ -13,7 +14,7 @@ class CloudSource : public ObjectStoreSource {
  protected:
   struct Query {
     std::string bucket;
-    std::string key;   // or prefix; for messages
+    std::string key;   // The object's key or the listed prefix, for messages.
     std::string path;  // below the endpoint, percent-encoded
     FormFields parameters = {};
     http::Headers headers = {};
@@ -26,7 +27,7 @@ class CloudSource : public ObjectStoreSource {
   };
 
   struct Refusal {
-    std::string explanation;  // the server's, after ": "; or ""
+    std::string explanation;  // ": " and the server's explanation, or "" if it gave none
     bool is_denial = false;   // other credentials may help, whatever the status is
   };
 
@@ -37,13 +38,14 @@ class CloudSource : public ObjectStoreSource {
   // Returns a success, or the 412 or 416 that check_range() explains. Follows no redirect. A
   // denied request is repeated once if a newer token can be had.
   Async<http::Response> get(Query query);
-  // The whole body of get().
+  // Works like get(), and returns the whole body.
   Async<std::string> get_text(Query query);
 
   // Adds the token, or says in `identity` that there is none in `places`.
   static void use_token(Authorized& request, const std::optional<AccessToken>& token,
                         const std::string& places);
 
+  // Builds the request for a query, with its URL and credentials.
   virtual Async<Authorized> authorize(Query query) = 0;
   // See TokenCache::forget().
   virtual void forget_token() = 0;

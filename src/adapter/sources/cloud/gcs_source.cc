@@ -14,7 +14,7 @@ namespace dynamod::adapter {
 namespace {
 
 constexpr const char* kGcsHost = "storage.googleapis.com";
-constexpr std::uint64_t kGzipSizeBytes = 4;  // the end of a member: its content's size
+constexpr std::uint64_t kGzipSizeBytes = 4;  // A gzip member ends with its content's size.
 
 std::string gcs_objects_path(const std::string& bucket) {
   return fmt::format("storage/v1/b/{}/o", percent_encode(bucket));
@@ -98,6 +98,8 @@ bool GcsSource::needs_details(const SourceFile& file) const {
   return is_stored_compressed(file) || file.offered.kind == OfferedDigest::Kind::kNone;
 }
 
+// A listing has only the stored size of a compressed object, so the size of its content is read
+// from the gzip trailer.
 Async<SourceFile> GcsSource::with_details(std::string bucket, SourceFile file) {
   if (!is_stored_compressed(file)) {
     CO_TRY(file, co_await describe_object(bucket, gcs_key(file)));

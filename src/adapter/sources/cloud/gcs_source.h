@@ -1,4 +1,5 @@
-// gs://bucket/path: Google Cloud Storage, through its JSON API.
+// Reads gs://bucket/path from Google Cloud Storage, through its JSON API. Each read names the
+// generation that was listed, so an overwritten object never yields mixed content.
 #pragma once
 
 #include "adapter/sources/cloud/cloud_source.h"
@@ -29,7 +30,7 @@ class GcsSource final : public CloudSource {
 
   [[nodiscard]] Refusal read_refusal(std::string_view body) const override;
 
-  // Bytes as they are stored: a range, or all of them.
+  // Reads a range or the whole object as it is stored, without decompressing it.
   Async<std::unique_ptr<http::Body>> read_stored(std::string bucket, SourceFile file,
                                                  std::optional<ByteRange> range);
 

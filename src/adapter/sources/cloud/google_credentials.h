@@ -1,4 +1,4 @@
-// Google's credential files, and the signed assertion of a service account key. Pure.
+// Parses Google's credential files, and signs assertions with a service account's key. Pure.
 #pragma once
 
 #include <optional>
@@ -45,10 +45,11 @@ struct GoogleCredentials {
   }
 };
 
-// Error kInvalid, which repeats no value of the text.
+// Fails with kInvalid. The message quotes no value from `text`, which holds secrets.
 [[nodiscard]] Result<GoogleCredentials> parse_google_credentials(std::string_view text);
 
-// A JWT that `token_url` exchanges for an access token. Error kInvalid if the key is not RSA.
+// Returns a JWT that `token_url` exchanges for an access token. Fails with kInvalid if the key is
+// not RSA.
 [[nodiscard]] Result<std::string> sign_google_assertion(const GoogleServiceAccount& account,
                                                         const Url& token_url, WallTime now);
 

@@ -16,7 +16,7 @@ namespace {
 // The address of metadata.google.internal. Elsewhere, resolving that name may take long.
 constexpr const char* kGoogleMetadataHost = "169.254.169.254";
 
-// "" if there is none.
+// Returns the path of the credentials file, or "" if there is none.
 std::string google_credentials_path(const Env& env, const Files& files) {
   std::string named = env.get("GOOGLE_APPLICATION_CREDENTIALS");
   if (!named.empty()) return named;

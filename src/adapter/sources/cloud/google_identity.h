@@ -1,4 +1,6 @@
-// Google access tokens, from the places of Application Default Credentials in their order.
+// Gets Google access tokens in the order of Application Default Credentials: from the file in
+// GOOGLE_APPLICATION_CREDENTIALS, gcloud's file, or the metadata server. With a model's Secret,
+// only that Secret is used, and never the pod's own identity.
 #pragma once
 
 #include <optional>
@@ -13,14 +15,14 @@ class GoogleIdentity {
  public:
   explicit GoogleIdentity(CloudServices services);
 
-  // For Cloud Storage and Artifact Registry. Nothing if there are no credentials: requests are
-  // anonymous then. Caching and errors are those of TokenCache::get().
+  // Returns a token for Cloud Storage and Artifact Registry, or nothing if there are no credentials
+  // and requests are anonymous. Caching and errors are those of TokenCache::get().
   [[nodiscard]] Async<std::optional<AccessToken>> token() { return cache_.get(); }
 
   // Call it when a request was refused. See TokenCache::forget().
   bool forget() { return cache_.forget(); }
 
-  // Where credentials are looked for, for messages.
+  // Returns the places that are searched for credentials, as text for an error message.
   [[nodiscard]] std::string places() const;
 
  private:

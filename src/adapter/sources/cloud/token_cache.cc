@@ -1,4 +1,4 @@
-// When a token is renewed, and who waits for it.
+// While one caller renews a token, the others use the old one if it is still valid.
 #include "adapter/sources/cloud/token_cache.h"
 
 #include <algorithm>
@@ -48,7 +48,7 @@ void TokenCache::store(Result<std::optional<AccessToken>> fetched, SteadyTime st
   if (is_token) expires_at_ = started + (*fetched)->lifetime;
   if (is_token || !has_valid_token()) last_ = std::move(fetched);
   if (!last_) {
-    // A missing token file is not a missing adapter, and so on.
+    // The original kind would mislead: kNotFound for a token file would read as a missing adapter.
     if (!is_worth_a_try(last_.error())) last_.error().kind = Error::Kind::kUnauthorized;
     renew_at_ = SteadyTime::min();
   } else if (*last_) {

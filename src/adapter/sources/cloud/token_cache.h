@@ -1,4 +1,4 @@
-// OAuth access tokens of Google and Azure, kept until shortly before they expire.
+// Caches one OAuth access token of Google or Azure, and renews it shortly before it expires.
 #pragma once
 
 #include <functional>

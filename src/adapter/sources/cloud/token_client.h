@@ -15,7 +15,8 @@
 
 namespace dynamod::adapter {
 
-// Cheap to copy. Everything that it refers to outlives its user.
+// Holds the dependencies of a cloud source. It is cheap to copy, and the references must outlive
+// all copies.
 struct CloudServices {
   Clock& clock;
   Credentials credentials;
@@ -45,7 +46,8 @@ class TokenClient {
 
   // Errors name the identity and the server, and have the kind of the response's status.
   [[nodiscard]] Async<AccessToken> fetch(TokenRequest request);
-  // Any response, or nothing if none comes in two seconds: there is no metadata service then.
+  // Checks whether a metadata service exists. Returns its response of any status, or nothing if the
+  // request fails or takes more than two seconds.
   [[nodiscard]] Task<std::optional<TokenAnswer>> probe(WebRequest request);
 
  private:
@@ -57,19 +59,19 @@ class TokenClient {
 
 [[nodiscard]] WebRequest form_request(Url url, const FormFields& fields);
 
-// An OAuth token response, or that of Google's generateAccessToken. No identity is set. Error
-// kInvalid, which does not repeat the text.
+// Parses an OAuth token response, or that of Google's generateAccessToken. The caller sets
+// `identity`. Fails with kInvalid, without quoting the text.
 [[nodiscard]] Result<AccessToken> parse_token_response(std::string_view text, WallTime now);
 
-// ": " and the explanation in a JSON error of OAuth or a Google API; "" for any other text.
+// Returns ": " and the explanation in a JSON error of OAuth or a Google API, or "" for other text.
 [[nodiscard]] std::string json_error_text(std::string_view text);
 
-// The URL in a setting, with `scheme` if it has none, and with a path that ends with "/". Error
-// kBadRequest, which names the setting but not its value.
+// Parses a setting's value as a URL, adding `scheme` and a final "/" if they are missing. Fails
+// with kBadRequest, which names the setting but not its value.
 [[nodiscard]] Result<Url> service_url(std::string_view setting, std::string_view value,
                                       std::string_view scheme);
 
-// The trimmed content of a file that holds a token.
+// Returns the file's content without surrounding white space.
 [[nodiscard]] Result<std::string> read_token_file(const Files& files, const std::string& path);
 
 }  // namespace dynamod::adapter

@@ -3,6 +3,8 @@ add_library(dynamod_common INTERFACE)
 target_include_directories(dynamod_common INTERFACE ${CMAKE_SOURCE_DIR}/src)
 target_link_libraries(dynamod_common INTERFACE Threads::Threads Boost::headers Boost::json fmt::fmt)
 target_compile_definitions(dynamod_common INTERFACE BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_SEPARATE_COMPILATION)
+# Asio's own cache gives a small coroutine the memory of a large one, and jemalloc's is as quick.
+target_compile_definitions(dynamod_common INTERFACE BOOST_ASIO_DISABLE_AWAITABLE_FRAME_RECYCLING)
 
 add_library(dynamod_pch pch.cc base/asio_impl.cc)
 target_link_libraries(dynamod_pch PUBLIC dynamod_common)

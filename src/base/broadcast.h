@@ -28,6 +28,8 @@ class Broadcast {
   // cancelled together, so that the one that is woken does not go and leave the others asleep.
   void notify_one();
 
+  [[nodiscard]] bool has_waiters() const { return !waiters_.empty(); }
+
   // Throws operation_aborted when the waiting coroutine is cancelled. The Broadcast outlives the
   // wait.
   Task<> wait();
@@ -40,12 +42,12 @@ class Broadcast {
   auto async_wait(Token token) {
     auto initiate = [this](auto handler) {
       auto slot = net::get_associated_cancellation_slot(handler);
-      const auto executor = net::get_associated_executor(handler);
-      const auto shared = std::make_shared<decltype(handler)>(std::move(handler));
       const std::uint64_t id = ++last_id_;
-      waiters_.emplace(id, [executor, shared](bool woken) {
+      waiters_.emplace(id, [waiter = std::move(handler)](bool woken) mutable {
         const auto code = woken ? boost::system::error_code() : net::error::operation_aborted;
-        net::post(executor, [shared, code] { std::invoke(std::move(*shared), code); });
+        const auto executor = net::get_associated_executor(waiter);
+        net::post(executor,
+                  [resume = std::move(waiter), code]() mutable { std::move(resume)(code); });
       });
       if (!slot.is_connected()) return;
       slot.assign([this, id](net::cancellation_type) {

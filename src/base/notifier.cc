@@ -1,20 +1,23 @@
-// One coroutine's wake-up call, on an Asio channel of capacity one.
 #include "base/notifier.h"
 
-#include <boost/asio/as_tuple.hpp>
-#include <boost/system/system_error.hpp>
+#include <utility>
+
+#include <boost/asio/post.hpp>
 
 namespace dynamod::base {
 
 void Notifier::notify() {
-  channel_.try_send(boost::system::error_code());
+  if (!waiter_.has_waiters()) is_pending_ = true;
+  waiter_.notify_one();
 }
 
-// The channel has a code of its own for cancellation; everywhere else it is operation_aborted.
+// A pending notification still yields, so that a loop which notifies itself starves no other work.
 Task<> Notifier::wait() {
-  const auto token = net::as_tuple(net::use_awaitable_t<Executor>());
-  const auto [error] = co_await channel_.async_receive(token);
-  if (error) throw boost::system::system_error(net::error::operation_aborted);
+  if (std::exchange(is_pending_, false)) {
+    co_await net::post(executor_, net::use_awaitable_t<Executor>());
+  } else {
+    co_await waiter_.wait();
+  }
 }
 
 }  // namespace dynamod::base

@@ -3,23 +3,24 @@
 // sleeps through a change.
 #pragma once
 
-#include <boost/asio/experimental/channel.hpp>
-
 #include "base/async.h"
+#include "base/broadcast.h"
 
 namespace dynamod::base {
 
 // One waiter at a time; notify() is cheap and may be called from any place on the core thread.
 class Notifier {
  public:
-  explicit Notifier(const Executor& executor) : channel_(executor, 1) {}
+  explicit Notifier(const Executor& executor) : executor_(executor) {}
 
   void notify();
   // Throws operation_aborted when the waiting coroutine is cancelled.
   Task<> wait();
 
  private:
-  net::experimental::channel<Executor, void(boost::system::error_code)> channel_;
+  Executor executor_;
+  Broadcast waiter_;
+  bool is_pending_ = false;
 };
 
 }  // namespace dynamod::base

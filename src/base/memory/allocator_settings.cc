@@ -7,6 +7,7 @@
 // - Huge pages would make a few bytes in use hold 2 MiB.
 //
 // There is no background thread, since only a process with one thread can enter a user namespace.
+#include <cstddef>
 #include <cstdlib>
 
 #include <malloc.h>
@@ -19,6 +20,8 @@ const char* malloc_conf = "oversize_threshold:1048576,dirty_decay_ms:1000,thp:ne
 // library, and crash when they give it to jemalloc's free().
 // NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name)
 void* aligned_alloc(std::size_t alignment, std::size_t size) noexcept {
-  return memalign(alignment, size);
+  // Asio allocates each handler here, and only malloc() has a fast path.
+  const bool is_natural = alignment <= alignof(std::max_align_t) && alignment <= size;
+  return is_natural ? malloc(size) : memalign(alignment, size);
 }
 }

@@ -75,13 +75,14 @@ class RealClock final : public Clock {
   }
 
   void fire_due() {
-    armed_for_.reset();
+    armed_for_ = SteadyTime::min();  // New timers are armed once, after the loop.
     const SteadyTime limit = now();
     while (!timers_.empty() && timers_.begin()->first.first <= limit) {
       const auto node = timers_.extract(timers_.begin());
       places_.erase(node.key().second);
       node.mapped()();
     }
+    armed_for_.reset();
     if (!timers_.empty()) arm();
   }
 

@@ -87,6 +87,7 @@ Async<> MultiplexedServer::answer(Http2StreamPtr stream) {
   }
   Result<Response> response = co_await handler_.handle(std::move(request));
   if (responder.has_begun()) {
+    if (response) response->headers = {};
     if (response && response->body)
       co_return co_await session_->send_body(stream, std::move(response->body));
     session_->cancel(*stream);
@@ -99,6 +100,7 @@ Async<> MultiplexedServer::answer(Http2StreamPtr stream) {
   if (framing.end == Framing::End::kHead || !response->body) length = 0;
   session_->send_response(*stream, *response, length);
   if (length == 0) co_return Result<>();
+  response->headers = {};  // This frame lasts as long as the stream does.
   co_return co_await session_->send_body(stream, std::move(response->body));
 }
 

@@ -22,6 +22,9 @@ namespace {
 // This is more than an engine runs and its agent queues. Further requests use HTTP/1.1.
 constexpr std::uint32_t kStreamsMax = 8192;
 constexpr std::int32_t kConnectionWindowBytes = 1 << 30;
+// Each adapter has its own request headers. With HTTP/2's 4 KiB, a few of them evict each other and
+// the token, and all are encoded again for each request.
+constexpr std::uint32_t kHeaderTableBytes = 32 << 10;
 // A body is paused when its stream has buffered more than the first limit. Framing is paused when
 // the connection's unwritten bytes reach the second.
 constexpr std::size_t kUnframedBytesMax = std::size_t{16} << 10;
@@ -245,6 +248,7 @@ struct Http2Session::Callbacks {
     nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_close);
     nghttp2_option_set_no_auto_window_update(options, 1);
     nghttp2_option_set_no_closed_streams(options, 1);
+    nghttp2_option_set_max_deflate_dynamic_table_size(options, kHeaderTableBytes);
     raise_flood_limits(options);
     nghttp2_session* session = nullptr;
     const auto make = owner.is_client() ? nghttp2_session_client_new2 : nghttp2_session_server_new2;
@@ -271,9 +275,11 @@ Http2Session::Http2Session(const Executor& executor, Clock& clock, Stream& conne
       writes_(executor),
       outbox_(clock, connection, writes_, kServerSilentTicksMax * kTickInterval,
               [this] { close(); }) {
-  const std::array<nghttp2_settings_entry, 2> settings{
-      {{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, kStreamsMax}, {NGHTTP2_SETTINGS_ENABLE_PUSH, 0}}};
-  nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, settings.data(), is_client() ? 2 : 1);
+  const std::array<nghttp2_settings_entry, 3> settings{
+      {{NGHTTP2_SETTINGS_HEADER_TABLE_SIZE, kHeaderTableBytes},
+       {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, kStreamsMax},
+       {NGHTTP2_SETTINGS_ENABLE_PUSH, 0}}};
+  nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, settings.data(), is_client() ? 3 : 2);
   nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, 0, kConnectionWindowBytes);
 }
 

@@ -7,7 +7,7 @@ namespace dynamod::http {
 
 namespace {
 
-constexpr std::size_t kRecycledBytesMax = 2048;
+constexpr std::size_t kRecycledBytesMax = 768;
 
 Async<bool> pour_pieces(Body* body, Taker take) {
   for (;;) {

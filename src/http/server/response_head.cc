@@ -32,9 +32,10 @@ bool is_ours(std::string_view name) {
 
 void append_clean(std::string& out, std::string_view text) {
   out += text;
-  std::replace_if(
-      out.end() - std::ssize(text), out.end(),
-      [](char c) { return c == '\r' || c == '\n' || c == '\0'; }, ' ');
+  // Every byte is stored, so that the compiler can use vector instructions.
+  const auto added = out.end() - std::ssize(text);
+  std::transform(added, out.end(), added,
+                 [](char c) { return c == '\r' || c == '\n' || c == '\0' ? ' ' : c; });
 }
 
 }  // namespace

@@ -177,6 +177,7 @@ void ServerConnection::parse() {
     return;
   }
   input_.erase(0, *used);
+  if (input_.empty()) input_.shrink_to_fit();
   if (!had_head && parser_->has_head()) {
     answering_ = true;
     read_watchdog_.pause();
@@ -361,6 +362,7 @@ Async<std::optional<std::string>> ServerConnection::next_body_piece() {
 
 Async<bool> ServerConnection::write_response(Response response, Framing framing) {
   std::string head = response_head(response, framing);
+  response.headers = {};  // This frame lasts as long as a stream does.
   if (framing.end == Framing::End::kHead || !response.body) {
     CO_CHECK(co_await write(std::move(head)));
     co_return framing.keeps_alive;

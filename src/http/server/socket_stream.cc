@@ -29,9 +29,6 @@ namespace {
 constexpr unsigned kWritesPerTurnMax = 16;
 constexpr std::size_t kDirectWriteBytesMax = std::size_t{32} << 10;
 
-// Asio needs memory for each read that waits. This holds a usual event or request.
-constexpr std::size_t kWaitingReadBytes = 2048;
-
 // co_await that gives its error instead of throwing it.
 auto into(boost::system::error_code& error) {
   return net::redirect_error(net::use_awaitable_t<Executor>(), error);
@@ -80,12 +77,16 @@ class TcpStream final : public Stream, private ReadGatherer::Socket {
   explicit TcpStream(TcpSocket socket) : socket_(std::move(socket)), peer_(peer_of(socket_)) {}
 
   Async<std::string> read() override {
-    boost::system::error_code error = read_error_;
-    std::size_t count = 0;
-    if (!error) count = co_await socket_.async_read_some(net::buffer(buffer_), into(error));
-    if (is_end(error)) co_return std::string();
-    if (error) co_return std::unexpected(broken(error));
-    co_return with_rest(count, [](std::string_view bytes) { return std::string(bytes); });
+    std::string bytes;
+    const auto keep = [&bytes](std::string_view received) { bytes = received; };
+    while (bytes.empty() && !read_error_) {
+      boost::system::error_code error;
+      co_await socket_.async_wait(TcpSocket::wait_read, into(error));
+      if (error) co_return std::unexpected(broken(error));
+      receive(socket_.native_handle(), keep);
+    }
+    if (read_error_ && !is_end(read_error_)) co_return std::unexpected(broken(read_error_));
+    co_return bytes;
   }
 
   // No coroutine resumes until the end.
@@ -143,11 +144,10 @@ class TcpStream final : public Stream, private ReadGatherer::Socket {
 
   void read_next() {
     if (read_error_) return finish(read_error_);
-    socket_.async_read_some(
-        net::buffer(buffer_), [this](boost::system::error_code error, std::size_t count) {
-          if (error || !with_rest(count, reading_->take)) return finish(error);
-          if (gatherer_ == nullptr || !gatherer_->note_read() || !leave_loop()) read_next();
-        });
+    socket_.async_wait(TcpSocket::wait_read, [this](boost::system::error_code error) {
+      if (error || !pass_on(socket_.native_handle())) return finish(error);
+      if (gatherer_ == nullptr || !gatherer_->note_read() || !leave_loop()) read_next();
+    });
   }
 
   void finish(boost::system::error_code error) {
@@ -181,34 +181,36 @@ class TcpStream final : public Stream, private ReadGatherer::Socket {
 
   void on_calm() override { resume_reads(); }
 
-  // The taker may close the stream. Asio reports the end of the connection.
+  // The taker may close the stream.
   void on_readable() override {
-    std::array<char, kStreamReadMax> bytes;
-    const ssize_t count = ::recv(gathered_, bytes.data(), bytes.size(), MSG_DONTWAIT);
-    if (count < 0 && errno != EAGAIN && errno != EINTR)
-      read_error_.assign(errno, boost::system::system_category());
-    if (count <= 0) return resume_reads();
     is_taking_ = true;
-    const bool wants_more = reading_->take({bytes.data(), static_cast<std::size_t>(count)});
+    const bool wants_more = pass_on(gathered_);
     is_taking_ = false;
-    if (wants_more && gathered_ >= 0) return;
+    if (wants_more && gathered_ >= 0 && !read_error_) return;
     (void)rejoin_loop();
     wants_more ? read_next() : finish({});
   }
 
-  // Calls `use` with the `count` bytes in buffer_. If they fill it, those behind them come too, by
-  // way of the stack, which all connections of a thread share.
+  // Gives the taker what has arrived. Returns false if it has had enough.
+  bool pass_on(int descriptor) {
+    bool wants_more = true;
+    receive(descriptor, [&](std::string_view bytes) { wants_more = reading_->take(bytes); });
+    return wants_more;
+  }
+
+  // Calls `use` with the bytes that have arrived, if any, or sets read_error_. They are on the
+  // stack, which all connections of a thread share. Inlining would move them into a coroutine's
+  // frame.
   template <class Use>
-  std::invoke_result_t<Use, std::string_view> with_rest(std::size_t count, const Use& use) {
-    if (count < buffer_.size()) return use(std::string_view(buffer_.data(), count));
-    std::array<char, kStreamReadMax> all;
-    std::ranges::copy(buffer_, all.begin());
-    const ssize_t more =
-        ::recv(socket_.native_handle(), all.data() + count, all.size() - count, MSG_DONTWAIT);
-    if (more > 0) count += static_cast<std::size_t>(more);
-    if (more < 0 && errno != EAGAIN && errno != EINTR)
+  [[gnu::noinline]] void receive(int descriptor, const Use& use) {
+    std::array<char, kStreamReadMax> bytes;
+    const ssize_t count = ::recv(descriptor, bytes.data(), bytes.size(), MSG_DONTWAIT);
+    if (count > 0) return use(std::string_view(bytes.data(), static_cast<std::size_t>(count)));
+    if (count == 0) {
+      read_error_ = net::error::eof;
+    } else if (errno != EAGAIN && errno != EINTR) {
       read_error_.assign(errno, boost::system::system_category());
-    return use(std::string_view(all.data(), count));
+    }
   }
 
   TcpSocket socket_;
@@ -220,7 +222,6 @@ class TcpStream final : public Stream, private ReadGatherer::Socket {
   net::ip::tcp protocol_ = net::ip::tcp::v4();
   bool is_taking_ = false;
   boost::system::error_code read_error_;  // the kernel reports it only once
-  std::array<char, kWaitingReadBytes> buffer_;
 };
 
 class TlsStream final : public Stream {

@@ -121,8 +121,7 @@ struct FrontendPlanner {
 
   // The content of an OnDemand version is pinned, and a worker need not have it yet.
   [[nodiscard]] Offers offers_of(Pool& pool) const {
-    std::vector<Candidate> candidates;
-    pool.fleet.candidates(wanted(), {.now = now}, candidates);
+    const auto candidates = pool.fleet.candidates(wanted(), {.now = now});
     Offers offers(candidates.size());
     for (WorkerId id = 0; id < offers.size(); ++id) {
       const Candidate& one = candidates[id];
@@ -295,7 +294,7 @@ std::vector<WorkerId> take_use_reports(const FleetView& fleet, HeldVersion& held
   if (now < held.next_use_report) return found;
   held.next_use_report = now + kUseReportInterval;
   for (const HeldCopy& copy : held.copies) {
-    if (copy.state == CopyState::kLoaded && !copy.is_kept && fleet.loads()[copy.worker].is_usable())
+    if (copy.state == CopyState::kLoaded && !copy.is_kept && fleet.load(copy.worker).is_usable())
       found.push_back(copy.worker);
   }
   return found;

@@ -53,12 +53,16 @@ void AffinityIndex::note_request(WorkerId id, const placement::Prompt& prompt,
   const placement::PromptScope scope(version);
   if (prompt.session != 0) sessions_.put(scope.key_of(prompt.session), id);
   Known& worker = known(id);
-  // In this order a prompt's end is forgotten before its start.
-  for (std::size_t count = std::min(prompt.blocks.size(), kUnreportedBlocksMax); count > 0;
-       --count) {
-    const std::uint64_t key = scope.key_of(prompt.blocks[count - 1]);
-    const std::uint64_t holders = reported_blocks_.mask(id / WorkerSets::kGroupSize, key);
-    if (((holders >> (id % WorkerSets::kGroupSize)) & 1U) != 0) break;
+  // An agent forgets a prompt's end before its start, so the reported blocks are the first ones.
+  const auto blocks =
+      std::span(prompt.blocks).first(std::min(prompt.blocks.size(), kUnreportedBlocksMax));
+  const auto unreported = std::ranges::partition_point(blocks, [&](std::uint64_t block) {
+    const auto holders = reported_blocks_.mask(id / WorkerSets::kGroupSize, scope.key_of(block));
+    return ((holders >> (id % WorkerSets::kGroupSize)) & 1U) != 0;
+  });
+  // In this order the gateway does the same.
+  for (auto block = blocks.end(); block != unreported;) {
+    const std::uint64_t key = scope.key_of(*--block);
     if (worker.sent.touch(key)) sent_blocks_.add(id, key);
     ++worker.sent_since_update;
   }

@@ -25,14 +25,14 @@ void shorten_queue(WorkerLoad& load, Duration::rep ahead, Duration::rep waiting,
 }  // namespace
 
 std::optional<WorkerRoute> Balancer::route(const Wanted& wanted, const Constraints& constraints) {
-  fleet_.candidates(wanted, constraints, candidates_);
+  candidates_ = fleet_.candidates(wanted, constraints);
   const Demand demand = demand_of(wanted, constraints.now);
   const std::optional<Choice> choice = choose(candidates_, demand, constraints.preferences);
   if (!choice) return std::nullopt;
   return open(*choice, wanted, demand);
 }
 
-// Repeats the choice as if the request had not been sent. The candidates are copies, so its own
+// Repeats the choice as if the request had not been sent. It copies the candidates, so that its own
 // worker's queue can be shortened to the requests that are ahead of it.
 Balancer::Relief Balancer::reconsider(WorkerRoute& route, const Wanted& wanted,
                                       Constraints constraints) {
@@ -43,8 +43,9 @@ Balancer::Relief Balancer::reconsider(WorkerRoute& route, const Wanted& wanted,
     return {};
   }
   constraints.preferences = {.worst = Standing::kGood, .caution = Caution::kAfterFailure};
-  fleet_.candidates(wanted, constraints, candidates_);
-  Candidate& own = candidates_[route.worker];
+  candidates_ = fleet_.candidates(wanted, constraints);
+  std::vector<Candidate> copies(candidates_.begin(), candidates_.end());
+  Candidate& own = copies[route.worker];
   if (!own.load.is_available() || !own.is_loaded() ||
       std::max(own.health.serving, own.health.loading) != Standing::kGood) {
     return {};
@@ -52,9 +53,9 @@ Balancer::Relief Balancer::reconsider(WorkerRoute& route, const Wanted& wanted,
   const Demand demand = demand_of(wanted, constraints.now);
   shorten_queue(own.load, ahead, std::ssize(tickets), demand.now);
   own.affinity.bonus += kMoveGainMin;
-  const std::optional<Choice> better = choose(candidates_, demand, constraints.preferences);
+  const std::optional<Choice> better = choose(copies, demand, constraints.preferences);
   if (!better) return {};
-  const Candidate& other = candidates_[better->worker];
+  const Candidate& other = copies[better->worker];
   if (better->adds_copy) {
     if (demand.now < other.load.copies_from) return {};
     return {.background_copy = better->worker};
@@ -65,7 +66,7 @@ Balancer::Relief Balancer::reconsider(WorkerRoute& route, const Wanted& wanted,
 }
 
 bool Balancer::is_stranded_on(WorkerId id, const Wanted& wanted, SteadyTime now) {
-  fleet_.candidates(wanted, {.now = now}, candidates_);
+  candidates_ = fleet_.candidates(wanted, {.now = now});
   const Demand demand = demand_of(wanted, now);
   const Candidate& own = candidates_[id];
   const bool may_load = own.load.can_load() && demand.copies_max > 0;

@@ -4,7 +4,7 @@
 
 #include <cstddef>
 #include <optional>
-#include <vector>
+#include <span>
 
 #include "gateway/routing/fleet_view.h"
 
@@ -45,7 +45,7 @@ class Balancer {
   [[nodiscard]] WorkerRoute open(const Choice& choice, const Wanted& wanted, const Demand& demand);
 
   FleetView& fleet_;
-  std::vector<Candidate> candidates_;  // each call overwrites it; a member only to keep its memory
+  std::span<const Candidate> candidates_;  // Each public call sets it first.
   WorkerId base_turn_ = 0;
 };
 

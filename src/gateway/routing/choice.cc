@@ -13,7 +13,7 @@ namespace {
 using Candidates = std::span<const Candidate>;
 
 // A request's work also delays the requests after it.
-constexpr double kWorkWeight = 4;
+constexpr int kWorkWeight = 4;
 constexpr double kSecondsPerRequest = 0.03;
 // Conversations stay where their prefixes are, so a worker that got many of them in a burst would
 // keep its excess. Each request beyond this multiple of the mean, plus one, costs that much more.
@@ -22,6 +22,7 @@ constexpr double kCrowdedMin = 6;  // fewer do not slow each other down
 constexpr double kSecondsPerExcessRequest = 0.1;
 constexpr double kSecondsPerLackingSlot = 1;
 constexpr double kSecondsPerScarceSlot = 4;
+constexpr double kSecondsPerTakenSlot = 0.03;
 // A load stalls its worker's requests. Without this, a saturated fleet would spend its time on
 // further copies.
 constexpr double kStallWeight = 0.5;
@@ -59,7 +60,8 @@ struct CopyCounts {
   std::uint32_t fewest_requests = UINT32_MAX;  // of a worker with a loaded copy
   std::uint32_t fewest_own = UINT32_MAX;       // of those, the ones for the copy
   double mean_requests = 0;
-  double batch_use = 0;  // of all batch slots
+  // This is 0 while half of the batch slots are free, and rises to 1 when none is.
+  double slot_scarcity = 0;
 };
 
 CopyCounts count_copies(Candidates workers, const Filter& filter) {
@@ -83,7 +85,8 @@ CopyCounts count_copies(Candidates workers, const Filter& filter) {
     copies.fewest_own = std::min(copies.fewest_own, worker.affinity.requests);
     copies.fewest_requests = std::min(copies.fewest_requests, worker.load.requests);
   }
-  if (slots > 0) copies.batch_use = static_cast<double>(active) / static_cast<double>(slots);
+  if (2 * active > slots)
+    copies.slot_scarcity = static_cast<double>((2 * active) - slots) / static_cast<double>(slots);
   if (available > 0)
     copies.mean_requests = static_cast<double>(requests) / static_cast<double>(available);
   return copies;
@@ -110,11 +113,44 @@ double further_copy_cost(const Candidate& worker) {
   return worker.is_full ? (2 * stall) + (kWorkWeight * load) : stall;
 }
 
-// An adapter that runs on two workers takes two batch slots. Once more than half of the fleet's are
-// in use, its requests therefore stay together.
-double batch_slot_cost(const Candidate& worker, const Demand& demand, const CopyCounts& copies) {
-  if (!demand.needs_batch_slot || worker.affinity.requests > 0) return 0;
-  return kSecondsPerScarceSlot * std::max((2 * copies.batch_use) - 1, 0.0);
+// An adapter that runs on two workers takes two batch slots. A slot's price is shared by the
+// requests in it, so while slots are scarce, an adapter's requests gather on one worker.
+double batch_slot_cost(const Candidate& worker, const CopyCounts& copies) {
+  const WorkerLoad& load = worker.load;
+  const std::uint32_t others = worker.affinity.requests;
+  const std::uint32_t taken = others > 0 ? 0 : std::min(load.active_adapters, load.slots.batch);
+  return copies.slot_scarcity *
+         ((kSecondsPerScarceSlot / (others + 1.0)) + (kSecondsPerTakenSlot * taken));
+}
+
+// Returns what the rest of the fleet adds to cost_of(). A worker with one hot adapter has many
+// requests and many free slots. So while slots are scarce, a request that needs one sees every
+// worker as if it had the mean number of requests.
+double fleet_cost(const Candidate& worker, const Demand& demand, const CopyCounts& copies) {
+  double cost = 0;
+  double requests = worker.load.requests;
+  if (demand.needs_batch_slot && copies.slot_scarcity > 0) {
+    const double share = worker.affinity.requests > 0 ? 0 : std::min(2 * copies.slot_scarcity, 1.0);
+    const double shift = share * (copies.mean_requests - requests);
+    requests += shift;
+    cost = batch_slot_cost(worker, copies) + (kSecondsPerRequest * shift);
+  }
+  const double crowded_above = std::max((kCrowdedFactor * copies.mean_requests) + 1, kCrowdedMin);
+  return cost + (kSecondsPerExcessRequest * std::max(requests - crowded_above, 0.0));
+}
+
+// This is cost_of(). It runs for every worker, so it has a single division.
+[[gnu::always_inline]] inline double own_cost(const Candidate& worker, const Demand& demand) {
+  const WorkerLoad& load = worker.load;
+  const Presence presence = worker.affinity.presence;
+  Duration time = -worker.affinity.bonus;
+  if (presence == Presence::kAbsent || presence == Presence::kDownloading)
+    time += load.speeds.download;
+  if (load.requests > 0) time += std::max(load.queue_end, demand.now) - demand.now;
+  time += kWorkWeight * work_of(worker, demand);
+  return (to_seconds(Duration(1)) * static_cast<double>(time.count())) +
+         (kSecondsPerRequest * load.requests) +
+         (kSecondsPerLackingSlot * lacking_slots(worker, demand));
 }
 
 bool may_take_request(Presence presence, const CopyCounts& copies) {
@@ -175,8 +211,8 @@ std::optional<Choice> cheapest_available(Candidates workers, const Demand& deman
       copies.loaded + copies.pending < copies_allowed(workers, filter, demand.copies_max);
   // The copies at most double at a time.
   const bool may_copy = may_add && copies.pending < copies.loaded;
-  const bool may_be_hot = may_copy && copies.fewest_requests >= kBusierBy;
-  const double crowded_above = std::max((kCrowdedFactor * copies.mean_requests) + 1, kCrowdedMin);
+  const bool may_be_hot =
+      may_copy && copies.fewest_requests >= kBusierBy && copies.slot_scarcity == 0;
   Least cheapest(workers, demand);
   Least cheapest_copy(workers, demand);
   Least idlest_copy(workers, demand);
@@ -187,9 +223,7 @@ std::optional<Choice> cheapest_available(Candidates workers, const Demand& deman
     if (!worker.is_holder() && !(may_add && filter.may_load(worker))) continue;
     const bool stalls = copies.loaded > 0 && !worker.is_holder();
     const double stall = stalls ? further_copy_cost(worker) : 0;
-    const double excess = std::max(load.requests - crowded_above, 0.0);
-    const double cost = cost_of(worker, demand) + stall + batch_slot_cost(worker, demand, copies) +
-                        (kSecondsPerExcessRequest * excess);
+    const double cost = own_cost(worker, demand) + stall + fleet_cost(worker, demand, copies);
     if (may_take_request(worker.affinity.presence, copies)) cheapest.offer(id, cost);
     if (!may_copy || worker.is_holder() || demand.now < load.copies_from) continue;
     cheapest_copy.offer(id, cost - amortized(worker, demand, stall, copies));
@@ -236,16 +270,7 @@ Duration work_of(const Candidate& worker, const Demand& demand) {
 }
 
 double cost_of(const Candidate& worker, const Demand& demand) {
-  const WorkerLoad& load = worker.load;
-  const Presence presence = worker.affinity.presence;
-  Duration wait = -worker.affinity.bonus;
-  if (presence == Presence::kAbsent || presence == Presence::kDownloading) {
-    wait += load.speeds.download;
-  }
-  if (load.requests > 0 && load.queue_end > demand.now) wait += load.queue_end - demand.now;
-  return to_seconds(wait) + (kWorkWeight * to_seconds(work_of(worker, demand))) +
-         (kSecondsPerRequest * load.requests) +
-         (kSecondsPerLackingSlot * lacking_slots(worker, demand));
+  return own_cost(worker, demand);
 }
 
 std::optional<Choice> choose(Candidates workers, const Demand& demand,

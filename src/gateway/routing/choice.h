@@ -36,7 +36,7 @@ struct Choice {
 
 // Returns the cost of sending the request to this worker, in seconds:
 //   download, unless on its disk + queued work + 4 x work_of()
-//     + 0.03 x requests in flight + batch slots lacking - bonus
+//     + 0.03 x requests in flight + 1 for each batch slot that it lacks - Affinity::bonus
 [[nodiscard]] double cost_of(const Candidate& worker, const Demand& demand);
 
 // Returns the cheapest available worker that holds the version or may load it, except that:
@@ -45,8 +45,9 @@ struct Choice {
 //     if none is loading it. So a burst causes one download.
 //   - A further copy also costs half of its load for each request that it would stall. On a full
 //     worker it also costs the load that brings the evicted adapter back.
-//   - Taking a batch slot costs nothing while half of the fleet's are free, and up to 4 beyond
-//     that.
+//   - A batch slot costs nothing while half of the fleet's are free, and up to 4 s beyond that,
+//   which
+//     its requests share. A worker's free slots then count for more than its number of requests.
 //   - Each request beyond 6, and beyond 1.1 x the mean + 1, adds 0.1 to its worker's cost.
 //   - If a worker without the files would have been cheaper, or all holders are much busier than
 //     another worker, that one gets a background copy. For this, the requests on a hot adapter's

@@ -116,6 +116,27 @@ TEST(ChooseWorker, AnAdaptersRequestsStayTogetherWhileBatchSlotsAreScarce) {
   EXPECT_EQ(choose(fleet, kKeptOnly), use(0));
 }
 
+TEST(ChooseWorker, WhileBatchSlotsAreScarceFreeSlotsCountForMoreThanRequests) {
+  Fleet fleet = idle_fleet(2);
+  for (Candidate& worker : fleet) worker.load.slots.batch = 8;
+  set_load(fleet[0].load, {7, 7});
+  set_load(fleet[1].load, {20, 5});
+  EXPECT_EQ(choose(fleet, kOnDemand), add(1));
+  set_load(fleet[1].load, {20, 1});
+  EXPECT_EQ(choose(fleet, kOnDemand), add(0));
+}
+
+TEST(ChooseWorker, AnAdapterInTwoScarceSlotsLeavesOneUnlessItCrowdsTheOtherWorker) {
+  Fleet fleet = idle_fleet(2);
+  set_load(fleet[0].load, {2, 2});
+  set_load(fleet[1].load, {6, 2});
+  fleet[0].affinity = {kLoaded, 1};
+  fleet[1].affinity = {kLoaded, 5};
+  EXPECT_EQ(choose(fleet, kKeptOnly), use(1));
+  fleet[1].load.requests = 60;
+  EXPECT_EQ(choose(fleet, kKeptOnly), use(0));
+}
+
 TEST(ChooseWorker, FollowsItsRules) {
   struct Case {
     const char* rule;

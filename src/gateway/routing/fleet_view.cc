@@ -48,8 +48,8 @@ void FleetView::change_copy(WorkerId id, HeldVersion& held, Change change) {
   const bool was_active = is_active();
   change(*copy);
   if (copy->state == CopyState::kGone) *copy = {.worker = id, .own = copy->own};
-  if (is_running() && !was_running) ++loads_[id].active_adapters;
-  if (!is_running() && was_running) --loads_[id].active_adapters;
+  if (is_running() && !was_running) ++candidates_[id].load.active_adapters;
+  if (!is_running() && was_running) --candidates_[id].load.active_adapters;
   if (is_active() && !was_active) worker.active.insert(&held);
   if (!is_active() && was_active) worker.active.erase(&held);
   if (copy->state != CopyState::kGone || copy->own > 0) return;
@@ -65,14 +65,15 @@ WorkerId FleetView::add_worker(std::string_view pod_uid) {
   const auto id = static_cast<WorkerId>(free - workers_.begin());
   // A pod leaves the fleet while its agent restarts, and the epoch shows that when it returns.
   const auto key = placement::rendezvous_key(pod_uid);
+  const auto has_key = [key](const Candidate& one) { return one.load.key == key; };
   const auto former =
-      static_cast<WorkerId>(std::ranges::find(loads_, key, &WorkerLoad::key) - loads_.begin());
+      static_cast<WorkerId>(std::ranges::find_if(candidates_, has_key) - candidates_.begin());
   const std::string epoch = former < workers_.size() ? workers_[former].epoch : "";
   workers_.resize(std::max(workers_.size(), id + 1));
-  loads_.resize(workers_.size());
+  candidates_.resize(workers_.size());
   workers_[id] = {};
   workers_[id].epoch = epoch;
-  loads_[id] = {.key = key, .availability = Availability::kDisconnected};
+  candidates_[id].load = {.key = key, .availability = Availability::kDisconnected};
   estimates_.reset(id);
   return id;
 }
@@ -109,7 +110,8 @@ Result<> FleetView::apply(WorkerId id, const placement::HoldingsUpdate& update, 
     worker.is_capable = has_element(update.capabilities, capability_);
     worker.enforces = placement::enforcement_of(update.capabilities);
     worker.offers_files = has_element(update.capabilities, placement::kCanUsePeers);
-    loads_[id].takes_loads = has_element(update.capabilities, placement::kCanLoadOnDemand);
+    candidates_[id].load.takes_loads =
+        has_element(update.capabilities, placement::kCanLoadOnDemand);
   } else if (worker.phase != Phase::kConnected || update.epoch != worker.epoch ||
              update.sequence != worker.sequence + 1) {
     disconnect(id);
@@ -132,9 +134,9 @@ Result<> FleetView::apply(WorkerId id, const placement::HoldingsUpdate& update, 
   worker.is_draining = update.is_draining;
   worker.progress = update.progress;
   health_.set_suspect(id, update.progress == EngineProgress::kSuspect, now);
-  loads_[id].requests = std::max(update.requests, worker.own);
-  loads_[id].slots = update.slots;
-  loads_[id].kept_adapters = update.kept_adapters;
+  candidates_[id].load.requests = std::max(update.requests, worker.own);
+  candidates_[id].load.slots = update.slots;
+  candidates_[id].load.kept_adapters = update.kept_adapters;
   update_availability(id);
   return {};
 }
@@ -191,15 +193,21 @@ void FleetView::drop_copies(WorkerId id) {
   }
 }
 
-void FleetView::candidates(const Wanted& wanted, const Constraints& constraints,
-                           std::vector<Candidate>& workers) {
-  workers.resize(loads_.size());
-  for (WorkerId id = 0; id < loads_.size(); ++id) {
-    const std::uint32_t host_slots = loads_[id].slots.host;
-    workers[id] = {
-        .load = loads_[id],
-        .is_excluded = constraints.only.value_or(id) != id || workers_[id].enforces < wanted.needs,
-        .is_full = host_slots > 0 && workers_[id].held.size() >= host_slots};
+std::span<const Candidate> FleetView::candidates(const Wanted& wanted,
+                                                 const Constraints& constraints) {
+  const std::span<Candidate> workers = candidates_;
+  for (WorkerId id = 0; id < candidates_.size(); ++id) {
+    const std::uint32_t host_slots = candidates_[id].load.slots.host;
+    Candidate& worker = workers[id];
+    worker.affinity = {};
+    worker.health = {};
+    worker.held = nullptr;
+    // A WorkerState is rarely in the processor's cache, so it is read only if the request needs it.
+    worker.is_excluded =
+        constraints.only.value_or(id) != id ||
+        (wanted.needs != lora::Enforcement::kNone && workers_[id].enforces < wanted.needs);
+    worker.is_full =
+        !wanted.is_base_model() && host_slots > 0 && workers_[id].held.size() >= host_slots;
   }
   for (const WorkerId id : constraints.excluded) workers[id].is_excluded = true;
   if (!constraints.only) {
@@ -207,9 +215,12 @@ void FleetView::candidates(const Wanted& wanted, const Constraints& constraints,
                    constraints.now, workers);
   }
   index_.look_up(*wanted.prompt, wanted.version, workers);
-  if (!wanted.is_base_model())
-    return find_holders(versions_, wanted.version, wanted.holders, workers);
-  for (Candidate& worker : workers) worker.affinity.presence = Presence::kLoaded;
+  if (wanted.is_base_model()) {
+    for (Candidate& worker : workers) worker.affinity.presence = Presence::kLoaded;
+  } else {
+    find_holders(versions_, wanted.version, wanted.holders, workers);
+  }
+  return workers;
 }
 
 WorkerRoute FleetView::open(WorkerRoute route, const Wanted& wanted, Duration work,
@@ -232,7 +243,7 @@ WorkerRoute FleetView::open(WorkerRoute route, const Wanted& wanted, Duration wo
 
 WorkerRoute FleetView::count(const WorkerRoute& route) {
   ++workers_[route.worker].own;
-  ++loads_[route.worker].requests;
+  ++candidates_[route.worker].load.requests;
   if (route.held == nullptr) return route;
   change_copy(route.worker, *route.held, [](HeldCopy& copy) {
     ++copy.own;
@@ -250,7 +261,7 @@ WorkerRoute FleetView::open_copy(const Wanted& wanted, WorkerId id, SteadyTime n
                 .held = &find_or_add(wanted.version, wanted.name),
                 .visit = {.worker = id},
                 .is_background = true,
-                .work = estimates_.add(id, loads_[id].speeds.load, now)});
+                .work = estimates_.add(id, candidates_[id].load.speeds.load, now)});
 }
 
 void FleetView::note_first_token(const WorkerRoute& route) {
@@ -276,7 +287,7 @@ void FleetView::finish(const WorkerRoute& route, AttemptResult result, SteadyTim
   WorkerState& worker = workers_[route.worker];
   DYN_ASSERT(worker.own > 0);
   --worker.own;
-  --loads_[route.worker].requests;
+  --candidates_[route.worker].load.requests;
   stop_waiting(route);
   estimates_.remove(route.worker, route.work, now);
   if (worker.phase != Phase::kRemoved) {
@@ -285,7 +296,7 @@ void FleetView::finish(const WorkerRoute& route, AttemptResult result, SteadyTim
   }
   if (route.held == nullptr) return;
   if (route.is_background && !is_final(result)) {
-    loads_[route.worker].copies_from = now + kWorkerCopyPause;
+    candidates_[route.worker].load.copies_from = now + kWorkerCopyPause;
     for (auto& [uid, held] : entries_of(versions_, route.held->version.uid))
       held.copies_from = now + kModelCopyPause;
   }
@@ -332,7 +343,7 @@ FleetView::Peers FleetView::peers_for(const placement::Version& version,
 }
 
 std::vector<bool> FleetView::loaded_on(const placement::Version& version, Copies copies) const {
-  std::vector<bool> is_loaded(loads_.size());
+  std::vector<bool> is_loaded(candidates_.size());
   for (const auto& [uid, held] : versions_of(version.uid)) {
     if (!version.is_served_by(held.version)) continue;
     for (const HeldCopy& copy : held.copies) {
@@ -347,7 +358,7 @@ std::vector<FleetView::ReplacedCopy> FleetView::replaced_copies() const {
   std::vector<ReplacedCopy> found;
   for (const auto& [uid, held] : versions_) {
     if (versions_.count(uid) == 1) continue;
-    std::vector<bool> keeps_other(loads_.size());
+    std::vector<bool> keeps_other(candidates_.size());
     for (const auto& [same_uid, other] : versions_of(uid)) {
       for (const HeldCopy& copy : other.copies) {
         if (copy.is_kept) keeps_other[copy.worker] = true;
@@ -364,7 +375,7 @@ std::vector<FleetView::ReplacedCopy> FleetView::replaced_copies() const {
 std::optional<Sickness> FleetView::sickness(WorkerId id, SteadyTime now) const {
   const WorkerState& worker = workers_[id];
   if (worker.is_terminating || worker.is_draining) return std::nullopt;
-  if (loads_[id].is_usable()) return health_.sickness(id, now);
+  if (candidates_[id].load.is_usable()) return health_.sickness(id, now);
   const bool is_connected = worker.phase == Phase::kConnected;
   if (is_connected && worker.progress == EngineProgress::kStalled)
     return Sickness{SickReason::kStalled};
@@ -376,7 +387,7 @@ std::optional<Sickness> FleetView::sickness(WorkerId id, SteadyTime now) const {
 bool FleetView::has_doubts(const placement::Version& version) const {
   for (WorkerId id = 0; id < workers_.size(); ++id) {
     const WorkerState& worker = workers_[id];
-    if (worker.phase != Phase::kRemoved && worker.was_usable && !loads_[id].is_usable())
+    if (worker.phase != Phase::kRemoved && worker.was_usable && !candidates_[id].load.is_usable())
       return true;
   }
   return health_.has_doubts(version);
@@ -403,7 +414,7 @@ void FleetView::erase(const HeldVersion& held) {
 
 void FleetView::update_availability(WorkerId id) {
   WorkerState& worker = workers_[id];
-  WorkerLoad& load = loads_[id];
+  WorkerLoad& load = candidates_[id].load;
   if (load.is_usable()) --usable_workers_;
   if (worker.phase != Phase::kConnected) {
     load.availability = Availability::kDisconnected;

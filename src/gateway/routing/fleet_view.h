@@ -55,9 +55,9 @@ class FleetView {
   // The worker gets no request until its next snapshot.
   void disconnect(WorkerId id);
 
-  // Overwrites `workers` with every worker as this request finds it.
-  void candidates(const Wanted& wanted, const Constraints& constraints,
-                  std::vector<Candidate>& workers);
+  // Returns every worker as this request finds it. The next call overwrites the result.
+  [[nodiscard]] std::span<const Candidate> candidates(const Wanted& wanted,
+                                                      const Constraints& constraints);
 
   // Counts a request that will occupy the engine for `work`. A copy that it adds counts as loading
   // at once, so that a burst causes one load.
@@ -114,8 +114,10 @@ class FleetView {
   // which models they belong to, so it cannot report them.
   [[nodiscard]] SteadyTime unreported_unloads_at() const { return unreported_unloads_at_; }
 
-  // The result is indexed by WorkerId.
-  [[nodiscard]] std::span<const WorkerLoad> loads() const { return loads_; }
+  // Every WorkerId is below this number.
+  [[nodiscard]] std::size_t size() const { return workers_.size(); }
+
+  [[nodiscard]] const WorkerLoad& load(WorkerId id) const { return candidates_[id].load; }
 
   [[nodiscard]] const Backlog& backlog(WorkerId id) const { return workers_[id].backlog; }
 
@@ -145,7 +147,8 @@ class FleetView {
     bool was_usable = false;
     std::uint32_t own = 0;  // the requests of this gateway
     std::unordered_set<HeldVersion*> held = {};
-    std::unordered_set<HeldVersion*> active = {};  // with reported requests, or unreported
+    // The agent has reported requests for these copies, or has not yet reported them at all.
+    std::unordered_set<HeldVersion*> active = {};
     Backlog backlog = {};
   };
 
@@ -164,12 +167,13 @@ class FleetView {
 
   std::string capability_;
   std::vector<WorkerState> workers_;
-  std::vector<WorkerLoad> loads_;  // parallel to workers_
+  // These are parallel to workers_. Their loads are always current, so a choice copies none.
+  std::vector<Candidate> candidates_;
   HeldVersions versions_;
   std::unordered_multimap<std::string_view, HeldVersion*> by_name_;  // keys point into the values
   FleetHealth health_;
   AffinityIndex index_;
-  WorkEstimates estimates_{loads_};
+  WorkEstimates estimates_{candidates_};
   std::uint64_t last_ticket_ = 0;
   std::size_t usable_workers_ = 0;
   SteadyTime unreported_unloads_at_ = SteadyTime::min();

@@ -99,16 +99,16 @@ TEST_F(FleetTest, CountsItsOwnRequestsOnce) {
   const WorkerId id = add({copy()});
   const WorkerRoute first = *route();
   const WorkerRoute second = *route();
-  EXPECT_EQ(fleet_.loads()[id].requests, 2);
+  EXPECT_EQ(fleet_.load(id).requests, 2);
   ASSERT_TRUE(report(id, {.requests = 5, .copies = {copy(CopyState::kLoaded, 2)}}));
-  EXPECT_EQ(fleet_.loads()[id].requests, 5);
-  EXPECT_EQ(fleet_.loads()[id].active_adapters, 1);
+  EXPECT_EQ(fleet_.load(id).requests, 5);
+  EXPECT_EQ(fleet_.load(id).active_adapters, 1);
   fleet_.finish(first);
   fleet_.finish(second);
-  EXPECT_EQ(fleet_.loads()[id].requests, 3);
-  EXPECT_EQ(fleet_.loads()[id].active_adapters, 0);
+  EXPECT_EQ(fleet_.load(id).requests, 3);
+  EXPECT_EQ(fleet_.load(id).active_adapters, 0);
   ASSERT_TRUE(report(id, {.requests = 5}));
-  EXPECT_EQ(fleet_.loads()[id].active_adapters, 1) << "the unchanged count is now of others";
+  EXPECT_EQ(fleet_.load(id).active_adapters, 1) << "the unchanged count is now of others";
 }
 
 TEST_F(FleetTest, ForgetsACopyThatIsRefusedOrNeverReported) {
@@ -140,7 +140,7 @@ TEST_F(FleetTest, ASnapshotOrAnEvictionEndsAHolder) {
   ASSERT_TRUE(report(id, {.is_snapshot = true, .capabilities = {"carry"}}));
   EXPECT_FALSE(route(kKeptOnly));
   fleet_.finish(open);
-  EXPECT_EQ(fleet_.loads()[id].active_adapters, 0);
+  EXPECT_EQ(fleet_.load(id).active_adapters, 0);
 }
 
 TEST_F(FleetTest, ATerminatingHolderServesUntilItsReplacementIsLoaded) {
@@ -204,8 +204,8 @@ TEST_F(FleetTest, AllCountsReturnToZeroAfterRandomEvents) {
   for (const WorkerRoute& chosen : open) fleet_.finish(chosen);
   for (const WorkerId id : ids) {
     ASSERT_TRUE(report(id, {.is_snapshot = true, .capabilities = {"carry"}}));
-    EXPECT_EQ(fleet_.loads()[id].requests, 0);
-    EXPECT_EQ(fleet_.loads()[id].active_adapters, 0);
+    EXPECT_EQ(fleet_.load(id).requests, 0);
+    EXPECT_EQ(fleet_.load(id).active_adapters, 0);
   }
   EXPECT_TRUE(fleet_.versions_named("a").empty());
 }

@@ -14,11 +14,11 @@ constexpr Duration kMedianInterval = std::chrono::milliseconds(50);
 }  // namespace
 
 void WorkEstimates::reset(WorkerId id) {
-  reported_.resize(loads_.size());
-  queues_.resize(loads_.size());
+  reported_.resize(workers_.size());
+  queues_.resize(workers_.size());
   reported_[id] = {};
   queues_[id] = {};
-  loads_[id].speeds = median_;
+  workers_[id].load.speeds = median_;
   is_median_stale_ = true;
 }
 
@@ -27,7 +27,7 @@ void WorkEstimates::apply(WorkerId id, const std::optional<placement::WorkReport
   const placement::Speeds speeds = report ? report->speeds : placement::Speeds{};
   if (std::exchange(reported_[id], speeds) != speeds) is_median_stale_ = true;
   if (is_median_stale_ && now >= next_median_at_) update_median(now);
-  WorkerLoad& load = loads_[id];
+  WorkerLoad& load = workers_[id].load;
   load.speeds = placement::effective_speeds(speeds, median_);
   queues_[id].is_reported = report.has_value();
   if (!report) return;
@@ -38,7 +38,7 @@ void WorkEstimates::apply(WorkerId id, const std::optional<placement::WorkReport
 }
 
 QueuedWork WorkEstimates::add(WorkerId id, Duration work, SteadyTime now) {
-  WorkerLoad& load = loads_[id];
+  WorkerLoad& load = workers_[id].load;
   SteadyTime& unreported_end = queues_[id].unreported_end;
   if (load.requests == 0) load.queue_end = unreported_end = now;
   load.queue_end = std::max(load.queue_end, now) + work;
@@ -49,7 +49,7 @@ QueuedWork WorkEstimates::add(WorkerId id, Duration work, SteadyTime now) {
 // Without this, a huge prompt that an older agent has refused would keep its worker idle.
 void WorkEstimates::remove(WorkerId id, const QueuedWork& work, SteadyTime now) {
   const Duration unused = std::clamp(work.end - now, Duration::zero(), work.duration);
-  if (!queues_[id].is_reported) loads_[id].queue_end -= unused;
+  if (!queues_[id].is_reported) workers_[id].load.queue_end -= unused;
   queues_[id].unreported_end -= unused;
 }
 
@@ -59,7 +59,7 @@ void WorkEstimates::update_median(SteadyTime now) {
   const placement::Speeds median = placement::median_speeds(reported_, median_);
   if (std::exchange(median_, median) == median) return;
   for (WorkerId id = 0; id < reported_.size(); ++id) {
-    loads_[id].speeds = placement::effective_speeds(reported_[id], median_);
+    workers_[id].load.speeds = placement::effective_speeds(reported_[id], median_);
   }
 }
 

@@ -18,8 +18,9 @@ struct QueuedWork {
 
 class WorkEstimates {
  public:
-  // It outlives the object, and is indexed by WorkerId.
-  explicit WorkEstimates(std::vector<WorkerLoad>& loads) : loads_(loads) {}
+  // It keeps the loads of `workers` up to date. That outlives the object, and is indexed by
+  // WorkerId.
+  explicit WorkEstimates(std::vector<Candidate>& workers) : workers_(workers) {}
 
   // For a worker that is new or removed.
   void reset(WorkerId id);
@@ -38,7 +39,7 @@ class WorkEstimates {
 
   void update_median(SteadyTime now);
 
-  std::vector<WorkerLoad>& loads_;
+  std::vector<Candidate>& workers_;
   std::vector<placement::Speeds> reported_;
   std::vector<Queue> queues_;
   placement::Speeds median_ = placement::kDefaultSpeeds;  // it outlasts the reports

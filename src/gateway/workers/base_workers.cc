@@ -48,7 +48,7 @@ std::shared_ptr<Worker> BaseWorkers::add(WorkerPod pod) {
   const std::scoped_lock lock(mutex_);
   Pool& pool = pool_of(*worker);
   worker->id = pool.fleet.add_worker(worker->pod.uid);
-  pool.workers.resize(pool.fleet.loads().size());
+  pool.workers.resize(pool.fleet.size());
   pool.workers[worker->id] = worker;
   ++size_;
   // An agent of release 0.3.0 does not report the name, nor does one with etcd discovery.
@@ -136,7 +136,7 @@ void BaseWorkers::for_each_worker(
         pool->fleet.loaded_on(model == nullptr ? kBaseVersion : model->version);
     for (const WorkerPtr& worker : pool->workers) {
       if (!worker) continue;
-      const WorkerLoad& load = pool->fleet.loads()[worker->id];
+      const WorkerLoad& load = pool->fleet.load(worker->id);
       visit(worker,
             {load.is_usable(), is_holder[worker->id], load.slots.batch, load.active_adapters});
     }
@@ -151,8 +151,7 @@ std::vector<BaseWorkers::Keeper> BaseWorkers::keepers(const placement::Version* 
         version == nullptr ? kBaseVersion : *version, FleetView::Copies::kKept);
     for (const WorkerPtr& worker : pool->workers) {
       if (worker && worker->can_publish && worker->has_versioned_names)
-        found.push_back(
-            {worker, pool->fleet.loads()[worker->id].is_available(), keeps[worker->id]});
+        found.push_back({worker, pool->fleet.load(worker->id).is_available(), keeps[worker->id]});
     }
   }
   return found;

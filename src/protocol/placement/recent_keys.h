@@ -6,6 +6,8 @@
 #include <list>
 #include <unordered_map>
 
+#include <boost/unordered/unordered_flat_map.hpp>
+
 #include "protocol/placement/work_report.h"
 
 namespace dynamod::placement {
@@ -38,7 +40,7 @@ class RecentKeys {
 
  private:
   std::list<Entry> order_;
-  std::unordered_map<std::uint64_t, std::list<Entry>::iterator> positions_;
+  boost::unordered_flat_map<std::uint64_t, std::list<Entry>::iterator> positions_;
 };
 
 // RecentKeys with a limit, whose changes are reported to gateways. Only the net changes are kept,

@@ -19,7 +19,7 @@ namespace dynamod::placement {
 
 // A worker that is avoided for being slow gets no new samples, and is tried again after this time.
 inline constexpr Duration kSampleLifetime = std::chrono::seconds(55);
-// Until the engine states the size of its cache.
+// This size is assumed until the engine states that of its cache.
 inline constexpr std::size_t kCachedBlocksDefault = 4096;
 
 // Whether the first bytes of the answer mark the end of the prefill.
@@ -58,7 +58,7 @@ class WorkMeter {
 
   void end_hold(std::uint64_t prompt_bytes) { held_bytes_ -= prompt_bytes; }
 
-  // So does a load.
+  // A load counts as queued work between these calls.
   void begin_load() { ++queued_loads_; }
 
   void end_load() { --queued_loads_; }
@@ -67,7 +67,7 @@ class WorkMeter {
   void note_engine_load(Duration took, SteadyTime now);
   void note_download(Duration took, SteadyTime now);
 
-  // By files_key().
+  // Returns the versions on the disk, each as its files_key().
   [[nodiscard]] ReportedKeys& files() { return files_; }
 
   void set_cache_tokens(std::uint64_t tokens);
@@ -76,9 +76,9 @@ class WorkMeter {
 
   void forget_prompts_of(const Version& version) { blocks_.erase_tagged(files_key(version)); }
 
-  // With the changes since the last call.
+  // Returns the present queue and speeds, and the keys that have changed since the last call.
   [[nodiscard]] WorkReport take_report(SteadyTime now);
-  // Call take_report() first.
+  // Returns all keys. Call take_report() first, or the next report repeats earlier changes.
   [[nodiscard]] WorkReport snapshot(SteadyTime now) const;
 
  private:

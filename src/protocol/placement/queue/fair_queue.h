@@ -142,8 +142,8 @@ class FairQueue {
 
   void set_batch_slots(std::uint32_t batch_slots) { batch_slots_ = batch_slots; }
 
-  // If the new request should be refused, returns how long its tenant's clients wait. It
-  // never is unless several of the tenant's requests wait, and the engine has no room for them.
+  // If the new request should be refused, returns the time after which its tenant's clients give
+  // up. That happens only while several of the tenant's requests wait and the engine has no room.
   [[nodiscard]] std::optional<Duration> overload_of(const Request& request, SteadyTime now) const;
   // The request waits until start_next() returns it. A tenant that had none waiting starts level
   // with those that have, so idle time earns no credit.

@@ -169,7 +169,8 @@ Result<> ModelStore::open(const std::string& pod) {
 
 std::shared_ptr<ModelTransfer> ModelStore::transfer_of(const std::string& name) {
   std::shared_ptr<ModelTransfer>& transfer = transfers_[name];
-  if (!transfer) transfer = std::make_shared<ModelTransfer>(services_.clock);
+  if (!transfer)
+    transfer = std::make_shared<ModelTransfer>(services_.clock, options_.download.files);
   return transfer;
 }
 

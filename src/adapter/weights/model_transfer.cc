@@ -15,7 +15,6 @@ namespace dynamod::adapter {
 
 namespace {
 
-constexpr std::size_t kCopiesAtOnce = 4;  // each has its own hash, and so a core
 constexpr Duration kSteerPeriod = std::chrono::seconds(1);
 // Without a source, an attempt ends when the operator has named no peer for so long.
 constexpr Duration kOriginsAwaitedFor = std::chrono::seconds(3);
@@ -75,6 +74,7 @@ void ModelTransfer::direct(const weights::Origins& origins) {
 }
 
 void ModelTransfer::describe(weights::Report& report) const {
+  report.files_at_once = files_at_once_;
   report.source_bytes = source_bytes_;
   report.peer_bytes = peer_bytes_;
   report.can_read = phase_ == Phase::kRunning && !source_error_;
@@ -154,7 +154,7 @@ void ModelTransfer::set_files(std::vector<SourceFile> files) {
 Async<bool> ModelTransfer::verify(Offload* offload, std::string directory) {
   note(TransferEvent::kCheckStarted);
   auto check = [&](std::size_t i) { return verify_file(offload, directory, i); };
-  CO_CHECK(co_await for_each_index(files_.size(), weights::kReadsAtOnce, std::move(check)));
+  CO_CHECK(co_await for_each_index(files_.size(), files_at_once_, std::move(check)));
   note(TransferEvent::kStopped);
   co_return count(FileState::kVerified) == files_.size();
 }
@@ -273,7 +273,7 @@ void ModelTransfer::start_files(const Attempt& attempt, TaskGroup* tasks) {
     if (source_error_) file.note(FileEvent::kWithdrawn);
     const bool reads_it = file.state == FileState::kClaimed && reads < reads_at_once_;
     // The order may be older than the peer's failure.
-    const bool copies_it = file.state == FileState::kMissing && copies < kCopiesAtOnce &&
+    const bool copies_it = file.state == FileState::kMissing && copies < files_at_once_ &&
                            !file.peer.empty() &&
                            !bad_peers_.contains({file.peer, weights::BadPeer::kAllFiles}) &&
                            !bad_peers_.contains({file.peer, static_cast<int>(i)});

@@ -50,8 +50,10 @@ class ModelTransfer {
     std::function<void(const std::string& address, const Error& error)> on_peer_failure;
   };
 
-  // `clock` outlives the transfer.
-  explicit ModelTransfer(Clock& clock) : clock_(clock) {}
+  // `clock` outlives the transfer. It verifies, reads or copies up to `files_at_once` files at a
+  // time.
+  ModelTransfer(Clock& clock, std::size_t files_at_once)
+      : clock_(clock), files_at_once_(files_at_once) {}
 
   // Sets the origins of the files that are still needed. It has no effect unless run() is
   // transferring files.
@@ -139,6 +141,7 @@ class ModelTransfer {
   [[nodiscard]] std::size_t count(FileState state) const;
 
   Clock& clock_;
+  std::size_t files_at_once_;
   Phase phase_ = Phase::kIdle;
   std::vector<File> files_;
   std::shared_ptr<Partial> partial_;
@@ -151,7 +154,7 @@ class ModelTransfer {
   std::optional<Error> disk_error_;    // ends this attempt
   std::optional<std::pair<std::size_t, Error>> failed_file_;
   std::map<std::pair<std::string, int>, SteadyTime> bad_peers_;  // until when
-  std::size_t reads_at_once_ = weights::kReadsAtOnce;
+  std::size_t reads_at_once_ = weights::kFilesAtOnceMin;
   std::uint64_t source_bytes_ = 0;
   std::uint64_t peer_bytes_ = 0;
   Broadcast changed_;

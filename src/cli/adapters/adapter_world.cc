@@ -15,15 +15,16 @@
 #include "adapter/sources/cloud/gcs_source.h"
 #include "adapter/sources/oci/oci_source.h"
 #include "adapter/verify/inspect.h"
+#include "base/system/cores.h"
 #include "base/system/process_doors.h"
 #include "cli/adapters/store_transport.h"
 #include "protocol/placement/cache_volume.h"
+#include "protocol/weights/orders.h"
 
 namespace dynamod::cli {
 
 namespace {
 
-constexpr unsigned kThreads = 4;  // disk and hashes, beside the loop
 // vLLM and SGLang close a connection after 5 s at rest, and a load may be on its way to them then.
 constexpr std::chrono::seconds kIdleLimit(3);
 constexpr std::size_t kBundleBytesMax = std::size_t{4} << 20;  // Mozilla's has 200 kB
@@ -123,7 +124,9 @@ AdapterDoors::AdapterDoors(Executor loop, const Env& process_env, LogLevel level
       clock(make_real_clock(executor)),
       rng(random_seed()),
       files(make_real_files()),
-      offload(make_thread_offload(executor, kThreads)),
+      files_at_once(
+          weights::files_at_once(usable_cores(*files), cgroup_memory(*files).value_or(UINT64_MAX))),
+      offload(make_thread_offload(executor, static_cast<unsigned>(files_at_once))),
       log(*clock, level, stderr_log_sink()),
       processes(make_real_processes(executor, *clock)),
       web(http::make_curl_transport(executor, *clock, web_options(env))),

@@ -28,6 +28,7 @@ struct AdapterDoors {
   std::unique_ptr<Clock> clock;
   Rng rng;
   std::unique_ptr<Files> files;
+  std::size_t files_at_once;  // `offload` has a thread for each.
   std::unique_ptr<Offload> offload;
   Log log;
   std::unique_ptr<Processes> processes;

@@ -52,6 +52,7 @@ AgentWeights::AgentWeights(const Services& services, const AgentFlags& flags, st
       secrets_(doors_.executor, *doors_.clock, services.env, flags.cluster),
       store_(doors_.services(), make_sources(doors_, flags.sources),
              {.cache = weights_cache(flags.weights, flags.cache.keep_free_percent, std::move(name)),
+              .download = {.files = doors_.files_at_once},
               .pool = source_pool_options(doors_, flags.sources, secrets_),
               .peers = peer_options(doors_, flags.auth, "base weights"),
               .other_cache = cache_root(flags.cache, services.env)}),

@@ -43,9 +43,9 @@ std::size_t claims_left(const Report& report, std::size_t cold) {
   if (!report.can_read) return 0;
   const std::size_t files = report.files.size();
   const std::uint64_t mean_bytes = std::max<std::uint64_t>(report.found.size_bytes / files, 1);
-  const std::size_t limit =
-      std::min(std::max<std::size_t>(kClaimedBytesMax / mean_bytes, kClaimedFilesMin),
-               (files + cold - 1) / cold);
+  const std::size_t limit = std::min(
+      std::max<std::size_t>(kClaimedBytesMax / mean_bytes, report.files_at_once + kSpareClaims),
+      (files + cold - 1) / cold);
   return limit -
          std::min(limit, static_cast<std::size_t>(std::ranges::count(report.files, kFileClaimed)));
 }
@@ -123,7 +123,7 @@ Origins FileBoard::assign(const std::string& address, const Report& report,
   for (const BadPeer& bad : report.bad_peers) damaged.emplace(bad.file, bad.address);
   std::size_t cold = 1 + workers_.size() - complete_.size();
   for (const Worker* worker : useless) cold -= has_all(worker->files) ? 0U : 1U;
-  origins.reads_at_once = (kReadsAtOnce + cold - 1) / cold;
+  origins.reads_at_once = (report.files_at_once + cold - 1) / cold;
   std::size_t claims = claims_left(report, cold);
   std::map<const Worker*, int> listed;
   std::vector<std::size_t> overdue;

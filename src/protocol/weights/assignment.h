@@ -17,11 +17,11 @@
 
 namespace dynamod::weights {
 
-// These limit a worker's claims, so that workers that start later share the reading. A claim is a
-// file that the worker is to read from the source. Reading either amount takes longer than the time
-// between two orders.
+// A claim is a file that a worker is to read from the source. So that workers that start later
+// share the reading, it claims only this many bytes, or this many files beyond those that it can
+// read at once. Either lasts until its next order.
 inline constexpr std::uint64_t kClaimedBytesMax = std::uint64_t{4} << 30;
-inline constexpr std::size_t kClaimedFilesMin = 6;
+inline constexpr std::size_t kSpareClaims = 2;
 
 // Judges whether a worker reads its files so slowly that others should not wait for it.
 class ReaderPace {

@@ -118,6 +118,21 @@ TEST(AssignFiles, SharesTheConcurrentReadsAmongColdWorkers) {
   EXPECT_EQ(reads({{"a", ".."}, {"b", ".."}, {"c", ".."}, {"d", ".."}}), 1U);
 }
 
+TEST(AssignFiles, FollowsTheCoresAndTheMemoryOfTheAgent) {
+  constexpr std::uint64_t kMebibyte = 1 << 20;
+  EXPECT_EQ(files_at_once(1, 64 * kMebibyte), 4U);
+  EXPECT_EQ(files_at_once(12, 512 * kMebibyte), 12U);
+  EXPECT_EQ(files_at_once(96, UINT64_MAX), 32U);
+  Report report = worker_with(std::string(30, '.'));
+  report.found.size_bytes = 150'000 * kMebibyte;
+  report.files_at_once = files_at_once(96, 512 * kMebibyte);
+  const Origins origins = assign_files(report, {}, 0);
+  EXPECT_EQ(origins.reads_at_once, 16U);
+  EXPECT_EQ(std::ranges::count(origins.files, kFromSource), 18);
+  EXPECT_EQ(parse_report(encode_report({.files_at_once = 16}))->files_at_once, 16U);
+  EXPECT_EQ(parse_report(R"({"reason": "Resolving"})")->files_at_once, 4U);
+}
+
 TEST(ChooseHolders, NamesOnlyReachablePeersWithEveryFile) {
   const std::vector<Peer> peers = {{"a", "vv"}, {"b", "v."}, {"c", "vv"}, {"d", ""}, {"e", "vv"}};
   EXPECT_THAT(board_of(2, peers).holders("self", worker_with("", {{"c"}}), 1),

@@ -61,7 +61,8 @@ Result<Pin> parse_pin(const json::object& object) {
 
 Result<Origins> parse_origins(const json::object& object) {
   Origins origins{.peers = texts_in(object, "peers")};
-  origins.reads_at_once = std::clamp<std::size_t>(count_in(object, "readsAtOnce"), 1, kReadsAtOnce);
+  origins.reads_at_once =
+      std::clamp<std::size_t>(count_in(object, "readsAtOnce"), 1, kFilesAtOnceMax);
   for (const json::value& origin : array_in(object, "files")) {
     if (!origin.is_int64() || origin.get_int64() < kFromSource ||
         std::cmp_greater_equal(origin.get_int64(), origins.peers.size())) {
@@ -185,6 +186,13 @@ Result<Order> parse_order(std::string_view text) {
   return order;
 }
 
+std::size_t files_at_once(unsigned cores, std::uint64_t memory_bytes) {
+  // The page cache between a file's writer and its hash counts for the container's limit.
+  constexpr std::uint64_t kMemoryBytesPerFile = std::uint64_t{32} << 20;
+  const auto fitting = std::min<std::uint64_t>(cores, memory_bytes / kMemoryBytesPerFile);
+  return std::clamp<std::size_t>(fitting, kFilesAtOnceMin, kFilesAtOnceMax);
+}
+
 std::string encode_report(const Report& report) {
   json::object object{{"reason", to_string(report.reason)},
                       {"message", report.message},
@@ -200,6 +208,7 @@ std::string encode_report(const Report& report) {
                       {"rule", std::to_underlying(report.rule)},
                       {"warning", report.warning},
                       {"cause", lora::word_of(report.cause)}};
+  object["filesAtOnce"] = report.files_at_once;
   object["silentPods"] = array_of(report.silent_pods);
   object["found"] = encode_pin(report.found);
   json::array& bad_peers = make_array(object, "badPeers");
@@ -227,6 +236,8 @@ Result<Report> parse_report(std::string_view text) {
                 .silent_pods = texts_in(object, "silentPods"),
                 .warning = lora::worker_text(text_in(object, "warning")),
                 .cause = lora::parse_cause(text_in(object, "cause"))};
+  report.files_at_once =
+      std::clamp<std::size_t>(count_in(object, "filesAtOnce"), kFilesAtOnceMin, kFilesAtOnceMax);
   TRY(report.found, parse_pin(object_in(object, "found")));
   if (!report.held.empty() && !lora::is_content_digest(report.held))
     return malformed("what it holds is no digest");

@@ -64,15 +64,20 @@ struct Pin {
 inline constexpr int kNoOrigin = -1;
 inline constexpr int kFromSource = -2;
 
-// Files that one worker hashes at a time, each on a core. Cold workers together read no more than
-// this from the source, or one each: fewer files end earlier, and are copied while the next arrive.
-inline constexpr std::size_t kReadsAtOnce = 4;
+// A worker fetches and hashes several files at a time, each on a core. Agents of 0.3.0 take the
+// minimum. Cold workers together read no more from the source than one of them could, or one file
+// each: fewer files end earlier, and are copied while the next arrive.
+inline constexpr std::size_t kFilesAtOnceMin = 4;
+inline constexpr std::size_t kFilesAtOnceMax = 32;
+
+// Returns that number for an agent that may use these cores and this much memory.
+[[nodiscard]] std::size_t files_at_once(unsigned cores, std::uint64_t memory_bytes);
 
 // Tells a worker where to get each file. Files are numbered in the order of their names.
 struct Origins {
-  std::vector<std::string> peers = {};       // "http://10.0.1.5:9090"
-  std::vector<int> files = {};               // empty until the worker has reported its files
-  std::size_t reads_at_once = kReadsAtOnce;  // from the source
+  std::vector<std::string> peers = {};          // "http://10.0.1.5:9090"
+  std::vector<int> files = {};                  // empty until the worker has reported its files
+  std::size_t reads_at_once = kFilesAtOnceMin;  // from the source
 
   friend bool operator==(const Origins&, const Origins&) = default;
 };
@@ -143,6 +148,7 @@ struct Report {
   std::vector<std::string> silent_pods = {};
   std::string warning = {};
   lora::Cause cause = lora::Cause::kUnknown;
+  std::size_t files_at_once = kFilesAtOnceMin;
 
   friend bool operator==(const Report&, const Report&) = default;
 };

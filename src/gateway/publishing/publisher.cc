@@ -147,8 +147,8 @@ std::expected<BasePtr, ApiError> Publisher::choose_base(const TrainerCall& call)
   return std::unexpected(ApiError{
       400, "invalid_request",
       call.base.empty()
-          ? "The gateway has several base models. Name one in `base_model_name`, or use a key or a "
-            "gateway that has only one."
+          ? "The gateway has several base models. Use a key or a gateway that has only one. A load "
+            "can also name one in `base_model_name`."
           : fmt::format("{} is no base model of this gateway. /v1/models lists them.",
                         in_quotes(call.base)),
       "base_model_name"});

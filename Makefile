@@ -47,8 +47,13 @@ help: ## List the common targets
 help-all: ## List all targets, with the packages, the parts of each suite and the benchmarks
 	@$(TARGET_LIST) | expand -t 28
 
+# The first build takes minutes, so the engine is downloaded meanwhile, unless RUN_FLAGS may choose another.
 run: configure-dev ## Build dynamod and run its demo on this machine (ENGINE=mock needs no download)
+ifeq ($(wildcard $(DEV)/src/cli/dynamod)$(filter mock,$(ENGINE))$(filter --engine% --help -h,$(RUN_FLAGS)),)
+	@$(PYTHON) tools/build-demo $(DEV) $(or $(ENGINE),vllm)
+else
 	@cmake --build $(DEV) --target dynamod
+endif
 	@$(DEV)/src/cli/dynamod demo $(if $(ENGINE),--engine $(ENGINE)) $(if $(filter mock,$(ENGINE)),--data-dir build/up) $(RUN_FLAGS)
 
 run-kubernetes: release-for-tests ## The same on a real Kubernetes API server, with Dynamo's own workers (micromamba or Go 1.26 in PATH)
@@ -84,10 +89,10 @@ deb: release ## Write only the .deb
 image: image-root $(if $(ARM64),image-root-arm64) ## Write the container image to dist/dynamod-image.tar, without Docker (IMAGE=localhost/dynamod:VERSION; ARM64=1 adds arm64)
 	@packaging/image build/image-root $(VERSION) "$(IMAGE)" $(IMAGE_ARCHIVE) $(if $(ARM64),arm64=build/image-root-arm64)
 
-test: dev ## Build and run the tests that need no cluster (SANITIZE=1 adds ASan and UBSan)
-	@$(PYTHON) tools/run-ctest $(DEV) --label-exclude apiserver_oracle
+test: dev ## Build and run the unit tests (SANITIZE=1 adds ASan, UBSan, the simulations and the fuzzers' inputs)
+	@$(PYTHON) tools/run-ctest $(DEV) --label-exclude apiserver_oracle $(if $(SANITIZE),,--exclude-regex '^(sim/|fuzz_)')
 
-test-core: configure-dev ## Run `test` without the tests of src/local, the whole program and the tools
+test-core: configure-dev ## Run the unit tests and the simulations of the operator, the agent and the gateway
 	@cmake --build $(DEV) --target core_tests
 	@$(PYTHON) tools/run-ctest $(DEV) --label-regex '^core$$'
 

@@ -1,6 +1,10 @@
-add_subdirectory(sim)
+# `make test` runs the simulations and replays the fuzzers' inputs only with sanitizers, as in CI.
+if(NOT DYNAMOD_SANITIZE)
+  set(only_on_request EXCLUDE_FROM_ALL)
+endif()
+add_subdirectory(sim ${only_on_request})
 add_subdirectory(apiserver/oracle)
-add_subdirectory(fuzz)
+add_subdirectory(fuzz ${only_on_request})
 add_subdirectory(tidy)
 add_subdirectory(apiserver/streams)
 add_subdirectory(tools)

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "local/demo/scenario.h"
+#include "local/up/demo_download.h"
 #include "local/up/machine_settings.h"
 #include "local/up/runtime_tools.h"
 
@@ -14,7 +15,7 @@ class DemoPreparation {
  public:
   // Both outlive the object.
   DemoPreparation(ProcessDoors& doors, const Env& env)
-      : doors_(doors), env_(env), tools_(doors, env) {}
+      : doors_(doors), env_(env), tools_(doors, env), download_(doors, env, tools_) {}
 
   // Downloads nothing if the machine cannot run the scenario; the error says why not.
   [[nodiscard]] Async<local::DemoSetup> prepare(const local::Scenario& scenario,
@@ -26,14 +27,12 @@ class DemoPreparation {
   void end_line() { tools_.end_line(); }
 
  private:
-  Result<int> count_workers();
-  Async<> download(const local::Scenario& scenario);
   Async<> write_files(local::DemoSetup setup);
 
   ProcessDoors& doors_;
   const Env& env_;
   RuntimeTools tools_;
-  local::RuntimeSpec runtime_;  // of the scenario last prepared; empty if it needs none
+  DemoDownload download_;
 };
 
 }  // namespace dynamod::cli

@@ -1,0 +1,88 @@
+#include "local/up/demo_download.h"
+
+#include <filesystem>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "adapter/sources/hub_config.h"
+#include "http/client/curl_transport.h"
+#include "local/demo/model_cache.h"
+#include "ui/console.h"
+
+namespace dynamod::cli {
+
+Async<> DemoDownload::run(local::DemoSetup* setup) {
+  const local::Scenario& scenario = *setup->scenario;
+  CO_CHECK(co_await tools_.look_for_gpus());
+  runtime_ = {};
+  if (scenario.runtime.empty()) co_return Result<>();
+  CO_TRY(runtime_, tools_.choose(scenario.runtime, UnusableGpus::kUseCpus));
+  CO_CHECK(check_system_libraries(runtime_));
+  if (scenario.weights == local::Weights::kReal) {
+    CO_TRY(setup->workers, count_workers());
+  }
+  co_return co_await download(scenario);
+}
+
+std::string DemoDownload::hub_cache() const {
+  return std::filesystem::absolute(local::demo_hub(env_, *doors_.files).cache);
+}
+
+Result<int> DemoDownload::count_workers() {
+  local::Capacity capacity;
+  TRY(capacity.memory_bytes, local::available_memory(*doors_.files));
+  if (runtime_.device == local::Device::kCuda) {
+    capacity.gpus = tools_.hardware().gpus;
+    if (capacity.gpus == 0) {
+      return fail(Error::Kind::kUnavailable,
+                  "the installed runtime is for GPUs and none is visible: run `dynamod "
+                  "runtime install vllm --device cpu`");
+    }
+  }
+  TRY(const int workers, local::plan_workers(capacity));
+  if (workers == 1) {
+    print_line(fmt::format("Running one worker instead of two: this machine has {}.",
+                           capacity.gpus == 1
+                               ? "one GPU"
+                               : size_text(capacity.memory_bytes) + " of memory available"));
+  }
+  return workers;
+}
+
+Async<> DemoDownload::download(local::Scenario scenario) {
+  const local::RuntimeSpec runtime = runtime_;
+  const std::string model(scenario.base_model);
+  const std::string cache = hub_cache();
+  const bool needs_runtime = !tools_.has(runtime);
+  const bool needs_model = scenario.weights == local::Weights::kReal &&
+                           !local::is_model_cached(*doors_.files, cache, model);
+  if (!needs_runtime && !needs_model) co_return Result<>();
+
+  CO_CHECK(local::check_disk(disk_need(tools_.store().root(), tools_.missing_bytes(runtime))));
+  std::string plan = "Downloading, once:";
+  if (needs_runtime) plan += "\n  " + tools_.download_text(runtime);
+  if (needs_model) {
+    CO_CHECK(local::check_disk(disk_need(cache, local::kDemoModelBytes)));
+    const auto hub = http::make_curl_transport(doors_.executor, *doors_.clock, {});
+    const adapter::HubAccess access = local::demo_hub(env_, *doors_.files);
+    // No packages are downloaded for a model that cannot be had. A private mirror may want a token
+    // that only huggingface_hub finds.
+    const adapter::HubRevision wanted{model};
+    auto config = co_await adapter::download_config(hub.get(), doors_.clock.get(), access, wanted);
+    if (!config && config.error().kind != Error::Kind::kUnauthorized)
+      co_return std::unexpected(std::move(config).error().within("the model " + model));
+    plan += fmt::format("\n  model {}: {} from {}, into {}", model,
+                        size_text(local::kDemoModelBytes), access.endpoint, cache);
+  }
+  print_line(plan + "\nCtrl-C stops; `dynamod demo --engine mock` downloads nothing.");
+  if (needs_runtime) CO_CHECK(co_await tools_.install(runtime));
+  if (!needs_model) co_return Result<>();
+  const std::string environment = tools_.store().directory(runtime.name);
+  auto downloaded = co_await local::download_model(tools_.runner(), environment,
+                                                   local::demo_model_files(model, cache));
+  if (downloaded) co_return downloaded;
+  co_return std::unexpected(std::move(downloaded).error().within("download " + model));
+}
+
+}  // namespace dynamod::cli

@@ -1,0 +1,37 @@
+// Checks that this machine can run a demo's engine, and downloads the engine and its model. It needs
+// little of the rest of dynamod, so `make run` can use it while the rest is being built.
+#pragma once
+
+#include <string>
+
+#include "local/demo/scenario.h"
+#include "local/up/runtime_tools.h"
+
+namespace dynamod::cli {
+
+class DemoDownload {
+ public:
+  // All arguments must outlive the object.
+  DemoDownload(ProcessDoors& doors, const Env& env, RuntimeTools& tools)
+      : doors_(doors), env_(env), tools_(tools) {}
+
+  // Downloads what `setup->scenario` lacks, and sets the number of workers that fit. If the machine
+  // cannot run the scenario, it downloads nothing and the error says why.
+  [[nodiscard]] Async<> run(local::DemoSetup* setup);
+
+  // Returns the runtime that the last run() has chosen. It is empty if the scenario needs none.
+  [[nodiscard]] const local::RuntimeSpec& runtime() const { return runtime_; }
+
+  [[nodiscard]] std::string hub_cache() const;
+
+ private:
+  Result<int> count_workers();
+  Async<> download(local::Scenario scenario);
+
+  ProcessDoors& doors_;
+  const Env& env_;
+  RuntimeTools& tools_;
+  local::RuntimeSpec runtime_;
+};
+
+}  // namespace dynamod::cli

@@ -35,11 +35,18 @@ void PauseWatch::note_answer(const Run& run, const Answers& before) {
 }
 
 void PauseWatch::note_departure(const Run& run, const Answers& before) {
+  const bool is_new_series = presumed_at_ < run.ended_at - (3 * run.stay());
+  if (is_new_series && state_ == State::kPresumed) end(presumed_at_);
   begin_if_shown_by(run, before, has_no_evidence(run, before) ? State::kPresumed : State::kWorking);
   if (state_ == State::kWorking) return;
   const Duration length = run.ended_at - began_at_;
   bool is_credible = true;
-  if (state_ == State::kPresumed) is_credible = !run.has_output || run.began_at < began_at_;
+  if (state_ == State::kPresumed) {
+    if (is_new_series) presumed_since_ = began_at_;
+    presumed_at_ = run.ended_at;
+    is_credible = (!run.has_output || run.began_at < began_at_) &&
+                  presumed_at_ - presumed_since_ <= kPauseMax;
+  }
   if (state_ == State::kSilent)
     is_credible = is_usual_load(++departures_ / kSdkAttempts, length, before);
   if (length <= kPauseMax && is_credible) return;

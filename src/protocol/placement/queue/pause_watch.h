@@ -76,6 +76,10 @@ class PauseWatch {
   SteadyTime began_at_ = SteadyTime::min();
   SteadyTime ended_at_ = SteadyTime::min();
   std::size_t departures_ = 0;
+  // These are the start and the latest departure of a series of presumed pauses. The series has one
+  // time limit, or an occasional answer would hide a flood for ever.
+  SteadyTime presumed_since_ = {};
+  SteadyTime presumed_at_ = SteadyTime::min();
 };
 
 }  // namespace dynamod::placement

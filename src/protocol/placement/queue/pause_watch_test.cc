@@ -70,6 +70,22 @@ TEST_F(PauseWatchTest, AStreamWithOutputEndsThePresumedPauseOfAnIdleEngine) {
   EXPECT_FALSE(leave(6s));
 }
 
+TEST_F(PauseWatchTest, OccasionalAnswersDoNotExtendAPresumedPause) {
+  before_ = {.mean_seconds = 1};
+  for (Duration after = 5s; after < 70s; after += 1s) {
+    EXPECT_EQ(leave(after), after <= 60s) << after / 1s;
+    if (after % 25s != 0s) continue;
+    watch_.note_answer({kLastAnswer + after - 1s, kLastAnswer + after}, before_);
+    before_.latest_at = kLastAnswer + after;
+  }
+}
+
+TEST_F(PauseWatchTest, AnEarlierCancellationDoesNotUseUpThePresumption) {
+  before_ = {};
+  EXPECT_TRUE(leave(5s));
+  EXPECT_TRUE(leave(5min));
+}
+
 TEST_F(PauseWatchTest, CountersDecideWhetherAnIdleEngineIsPaused) {
   before_ = {};
   EXPECT_TRUE(leave(1s));

@@ -23,6 +23,8 @@ constexpr double kSecondsPerExcessRequest = 0.1;
 constexpr double kSecondsPerLackingSlot = 1;
 constexpr double kSecondsPerScarceSlot = 4;
 constexpr double kSecondsPerTakenSlot = 0.03;
+// More requests than this slow a batch down too much to be ignored for a free slot.
+constexpr double kIgnoredRequestsMax = 32;
 // A load stalls its worker's requests. Without this, a saturated fleet would spend its time on
 // further copies.
 constexpr double kStallWeight = 0.5;
@@ -125,13 +127,14 @@ double batch_slot_cost(const Candidate& worker, const CopyCounts& copies) {
 
 // Returns what the rest of the fleet adds to cost_of(). A worker with one hot adapter has many
 // requests and many free slots. So while slots are scarce, a request that needs one sees every
-// worker as if it had the mean number of requests.
+// worker as if it had about the mean number of requests.
 double fleet_cost(const Candidate& worker, const Demand& demand, const CopyCounts& copies) {
   double cost = 0;
   double requests = worker.load.requests;
   if (demand.needs_batch_slot && copies.slot_scarcity > 0) {
     const double share = worker.affinity.requests > 0 ? 0 : std::min(2 * copies.slot_scarcity, 1.0);
-    const double shift = share * (copies.mean_requests - requests);
+    const double shift = share * std::clamp(copies.mean_requests - requests, -kIgnoredRequestsMax,
+                                            kIgnoredRequestsMax);
     requests += shift;
     cost = batch_slot_cost(worker, copies) + (kSecondsPerRequest * shift);
   }

@@ -45,13 +45,12 @@ struct Choice {
 //     if none is loading it. So a burst causes one download.
 //   - A further copy also costs half of its load for each request that it would stall. On a full
 //     worker it also costs the load that brings the evicted adapter back.
-//   - A batch slot costs nothing while half of the fleet's are free, and up to 4 s beyond that,
-//   which
-//     its requests share. A worker's free slots then count for more than its number of requests.
+//   - Batch slots are scarce once half of the fleet's are in use. One then costs up to 4 s, which
+//     its requests share, and a worker's free slots count for more than its number of requests.
 //   - Each request beyond 6, and beyond 1.1 x the mean + 1, adds 0.1 to its worker's cost.
-//   - If a worker without the files would have been cheaper, or all holders are much busier than
-//     another worker, that one gets a background copy. For this, the requests on a hot adapter's
-//     holder share the cost of the copy.
+//   - If a worker without the files would have been cheaper, that one gets a background copy. For
+//     this, the requests on a hot adapter's holder share the cost of the copy. Unless batch slots
+//     are scarce, a worker that is much less busy than all holders gets one too.
 //   - A leaving holder serves while its replacement loads, but not instead of starting one.
 // Returns nothing if no worker is eligible.
 [[nodiscard]] std::optional<Choice> choose(std::span<const Candidate> workers, const Demand& demand,

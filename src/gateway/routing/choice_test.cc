@@ -122,6 +122,8 @@ TEST(ChooseWorker, WhileBatchSlotsAreScarceFreeSlotsCountForMoreThanRequests) {
   set_load(fleet[0].load, {7, 7});
   set_load(fleet[1].load, {20, 5});
   EXPECT_EQ(choose(fleet, kOnDemand), add(1));
+  set_load(fleet[1].load, {150, 5});
+  EXPECT_EQ(choose(fleet, kOnDemand), add(0));
   set_load(fleet[1].load, {20, 1});
   EXPECT_EQ(choose(fleet, kOnDemand), add(0));
 }

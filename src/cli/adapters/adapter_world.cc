@@ -118,14 +118,16 @@ http::CurlOptions direct_options() {
   return options;
 }
 
-AdapterDoors::AdapterDoors(Executor loop, const Env& process_env, LogLevel level)
+AdapterDoors::AdapterDoors(Executor loop, const Env& process_env, LogLevel level, Work work)
     : executor(std::move(loop)),
       env(process_env),
       clock(make_real_clock(executor)),
       rng(random_seed()),
       files(make_real_files()),
-      files_at_once(
-          weights::files_at_once(usable_cores(*files), cgroup_memory(*files).value_or(UINT64_MAX))),
+      files_at_once(work == Work::kAdapters
+                        ? weights::kFilesAtOnceMin
+                        : weights::files_at_once(usable_cores(*files),
+                                                 cgroup_memory(*files).value_or(UINT64_MAX))),
       offload(make_thread_offload(executor, static_cast<unsigned>(files_at_once))),
       log(*clock, level, stderr_log_sink()),
       processes(make_real_processes(executor, *clock)),

@@ -19,7 +19,10 @@ namespace dynamod::cli {
 
 // The doors of a store, which are all of its loop.
 struct AdapterDoors {
-  AdapterDoors(Executor loop, const Env& process_env, LogLevel level = LogLevel::kWarning);
+  enum class Work : std::uint8_t { kAdapters, kBaseModels };
+
+  AdapterDoors(Executor loop, const Env& process_env, LogLevel level = LogLevel::kWarning,
+               Work work = Work::kAdapters);
 
   [[nodiscard]] adapter::Store::Services services() { return {executor, *clock, rng, *offload}; }
 

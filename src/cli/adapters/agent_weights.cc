@@ -48,7 +48,7 @@ std::string weights_cache_root(const WeightsFlags& flags) {
 
 AgentWeights::AgentWeights(const Services& services, const AgentFlags& flags, std::string name)
     : services_(services),
-      doors_(thread_.executor(), services.env, flags.log_level),
+      doors_(thread_.executor(), services.env, flags.log_level, AdapterDoors::Work::kBaseModels),
       secrets_(doors_.executor, *doors_.clock, services.env, flags.cluster),
       store_(doors_.services(), make_sources(doors_, flags.sources),
              {.cache = weights_cache(flags.weights, flags.cache.keep_free_percent, std::move(name)),

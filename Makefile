@@ -310,7 +310,7 @@ bench-gateway: release-for-tests ## Measure the gateway and the agent beside ngi
 	@cmake --build $(RELEASE) --target gpu_engine inference_load workload model_load
 	@bench/gateway/run $(if $(BASELINE),--baseline "$(BASELINE)") $(if $(PARTS),--parts $(PARTS))
 
-bench-placement: release-for-tests ## Measure the first token and misses on simulated workers, and 10,000 OnDemand models on kube-apiserver (TRACES=DIR)
+bench-placement: release-for-tests ## Measure the first token and misses on simulated workers, and 10,000 OnDemand models on kube-apiserver (micromamba or Go 1.26 in PATH; TRACES=DIR)
 	@tools/bootstrap plot
 	@cmake --build $(RELEASE) --target ttft_sim model_load bare_client
 	@bench/placement/run --plot build/placement.svg --first-token-plot build/first-token.svg $(if $(TRACES),--traces $(TRACES))

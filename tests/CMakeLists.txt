@@ -1,5 +1,6 @@
 # `make test` runs the simulations and replays the fuzzers' inputs only with sanitizers, as in CI.
-if(NOT DYNAMOD_SANITIZE)
+# `make test-standalone` compiles them too.
+if(DYNAMOD_UNITS AND NOT DYNAMOD_SANITIZE)
   set(only_on_request EXCLUDE_FROM_ALL)
 endif()
 add_subdirectory(sim ${only_on_request})

@@ -20,7 +20,9 @@ constexpr double kSecondsPerRequest = 0.03;
 constexpr double kCrowdedFactor = 1.1;
 constexpr double kCrowdedMin = 6;  // fewer do not slow each other down
 constexpr double kSecondsPerExcessRequest = 0.1;
-constexpr double kSecondsPerLackingSlot = 1;
+// A load that only leads to a shorter wait for a slot rarely pays, so most of the cost is fixed.
+constexpr double kSecondsWithoutSlot = 0.7;
+constexpr double kSecondsPerLackingSlot = 0.3;
 constexpr double kSecondsPerScarceSlot = 4;
 constexpr double kSecondsPerTakenSlot = 0.03;
 // More requests than this slow a batch down too much to be ignored for a free slot.
@@ -151,9 +153,10 @@ double fleet_cost(const Candidate& worker, const Demand& demand, const CopyCount
     time += load.speeds.download;
   if (load.requests > 0) time += std::max(load.queue_end, demand.now) - demand.now;
   time += kWorkWeight * work_of(worker, demand);
+  const std::uint32_t lacking = lacking_slots(worker, demand);
   return (to_seconds(Duration(1)) * static_cast<double>(time.count())) +
          (kSecondsPerRequest * load.requests) +
-         (kSecondsPerLackingSlot * lacking_slots(worker, demand));
+         (lacking > 0 ? kSecondsWithoutSlot + (kSecondsPerLackingSlot * lacking) : 0);
 }
 
 bool may_take_request(Presence presence, const CopyCounts& copies) {

@@ -36,7 +36,8 @@ struct Choice {
 
 // Returns the cost of sending the request to this worker, in seconds:
 //   download, unless on its disk + queued work + 4 x work_of()
-//     + 0.03 x requests in flight + 1 for each batch slot that it lacks - Affinity::bonus
+//     + 0.03 x requests in flight - Affinity::bonus
+//     + 1 if it must wait for a batch slot, and 0.3 for each adapter that already does
 [[nodiscard]] double cost_of(const Candidate& worker, const Demand& demand);
 
 // Returns the cheapest available worker that holds the version or may load it, except that:

@@ -83,7 +83,7 @@ TEST(CostOf, AddsItsTerms) {
       {"requests and queued work", {10, 1, 3s}, {kLoaded}, 0, 3.3},
       {"no queue without requests", {0, 0, 3s}, {kLoaded}, 0, 0},
       {"a full batch", {2, 2}, {kLoaded}, 0, 1.06},
-      {"with others waiting for it", {3, 3}, {kLoaded}, 0, 2.09},
+      {"with others waiting for it", {3, 3}, {kLoaded}, 0, 1.39},
       {"unless the adapter is in it", {2, 2}, {kLoaded, 1}, 0, 0.06},
       {"a bonus", {}, {.presence = kLoaded, .bonus = 100ms}, 0, -0.1},
   };
@@ -171,7 +171,7 @@ TEST(ChooseWorker, FollowsItsRules) {
        {{kLoaded}},
        kOnDemand,
        use_and_copy(0, 1)},
-      {"also for a batch full of others", {{3, 3}}, {{kLoaded}}, kOnDemand, use_and_copy(0, 1)},
+      {"also for a long wait for a slot", {{6, 6}}, {{kLoaded}}, kOnDemand, use_and_copy(0, 1)},
       {"but not at maxReplicas", {{1, 1, 3s}}, {{kLoaded}, {kOnDisk}}, kOneCopy, use(0)},
       {"and no request waits for it", {{1, 1, 9s}}, {{kLoaded}, {kDownloading}}, kOnDemand, use(0)},
       {"until its files are there", {{1, 1, 9s}}, {{kLoaded}, {kLoading}}, kOnDemand, use(1)},

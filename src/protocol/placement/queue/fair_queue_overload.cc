@@ -48,7 +48,7 @@ void FairQueue::learn(const Entry& entry, Ending ending, SteadyTime now) {
   forget_old_departures(tenant, now);
   if (ending.kind == Ending::Kind::kOther) return;
   Run run = run_of(entry, now);
-  run.has_output = ending.output_tokens > 0;
+  run.output_tokens = ending.output_tokens;
   const Tokens tokens{entry.tokens, static_cast<double>(ending.output_tokens)};
   learn_own_stops(entry, ending, now);
   const bool has_read_enough = entry.is_stream && tokens.output > 0 && tenant.closes_streams();

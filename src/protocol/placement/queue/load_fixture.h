@@ -36,6 +36,7 @@ struct Load {
   std::pair<double, double> pause = {};
   std::pair<double, double> counted = {20, 50};
   bool has_counters = true;
+  EngineSize size = EngineSize::kKnown;  // If it is unknown, the excess waits inside the engine.
 
   [[nodiscard]] double step_for(std::size_t batch) const {
     return step + (step_for_each * static_cast<double>(batch));
@@ -58,6 +59,7 @@ class LoadModel {
       : load_(std::move(load)), mode_(mode), queue_(load_.batch_slots), random_(seed) {
     for (const LoadClients& clients : load_.clients)
       groups_.push_back({.next_arrival = clients.from, .next_cancel = clients.cancel_every});
+    queue_.set_engine_size(load_.size);
     while (now_ < load_.counted.second) step();
   }
 
@@ -97,10 +99,13 @@ class LoadModel {
 
   void step() {
     const bool is_paused = now_ >= load_.pause.first && now_ < load_.pause.second;
-    now_ += load_.step_for(queue_.running());
+    now_ += load_.step_for(std::min(queue_.running(), load_.sequences));
     if (load_.has_counters) queue_.note_progress(!is_paused, time());
+    std::size_t batch = 0;
     for (auto call = calls_.begin(); call != calls_.end();) {
-      if (call->is_running && !is_paused) ++call->made;
+      const bool has_place =
+          call->is_running && (load_.size == EngineSize::kKnown || ++batch <= load_.sequences);
+      if (has_place && !is_paused) ++call->made;
       call = end_if_due(*call) ? calls_.erase(call) : std::next(call);
     }
     for (std::size_t group = 0; group < groups_.size(); ++group) arrive(group);
@@ -155,8 +160,12 @@ class LoadModel {
   }
 
   void start() {
-    while (const auto next = queue_.start_next(load_.sequences, time()))
-      std::ranges::find(calls_, *next, &Call::handle)->is_running = true;
+    const std::size_t window = load_.size == EngineSize::kKnown ? load_.sequences : SIZE_MAX;
+    while (const auto next = queue_.start_next(window, time())) {
+      const auto call = std::ranges::find(calls_, *next, &Call::handle);
+      call->is_running = true;
+      if (load_.size == EngineSize::kUnknown) calls_.splice(calls_.end(), calls_, call);
+    }
   }
 
   Load load_;

@@ -30,7 +30,12 @@ bool is_usual_load(std::size_t requests, Duration time, const PauseWatch::Answer
 void PauseWatch::note_answer(const Run& run, const Answers& before) {
   begin_if_shown_by(run, before, State::kWorking);
   end(run.ended_at);
-  if (run.began_at > before.latest_at) busy_since_ = run.ended_at;
+  const auto tokens = static_cast<double>(run.output_tokens);
+  latest_token_seconds_ = tokens > 0 ? to_seconds(run.time()) / tokens : 0;
+  if (run.began_at > before.latest_at) {
+    busy_since_ = run.ended_at;
+    first_token_seconds_ = latest_token_seconds_;
+  }
   slow_answer_ = std::max(run.time(), slow_answer_ * 15 / 16);
 }
 
@@ -44,7 +49,7 @@ void PauseWatch::note_departure(const Run& run, const Answers& before) {
   if (state_ == State::kPresumed) {
     if (is_new_series) presumed_since_ = began_at_;
     presumed_at_ = run.ended_at;
-    is_credible = (!run.has_output || run.began_at < began_at_) &&
+    is_credible = (run.output_tokens == 0 || run.began_at < began_at_) &&
                   presumed_at_ - presumed_since_ <= kPauseMax;
   }
   if (state_ == State::kSilent)
@@ -97,10 +102,12 @@ void PauseWatch::begin_if_shown_by(const Run& run, const Answers& before, State 
 }
 
 // The usual load is known only if the engine has been answering for a while, up to this run.
+// Answers that have become much slower in that time show a flood.
 bool PauseWatch::has_no_evidence(const Run& run, const Answers& before) const {
-  if (moved_at_ || run.has_output) return false;
-  return before.latest_at < run.began_at - run.time() ||
-         to_seconds(before.latest_at - busy_since_) < 2 * before.mean_seconds;
+  if (moved_at_ || run.output_tokens > 0) return false;
+  if (before.latest_at < run.began_at - run.time()) return true;
+  return to_seconds(before.latest_at - busy_since_) < 2 * before.mean_seconds &&
+         latest_token_seconds_ <= 1.5 * first_token_seconds_;
 }
 
 void PauseWatch::end(SteadyTime now) {

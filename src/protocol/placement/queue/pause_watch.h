@@ -19,7 +19,7 @@ struct Run {
   std::size_t batch = 0;  // the engine's requests at its start, or at its end if those are more
   std::size_t batch_at_start = 0;
   Duration queued = {};  // before its start
-  bool has_output = false;
+  std::uint64_t output_tokens = 0;
 
   [[nodiscard]] Duration time() const { return ended_at - began_at; }
 
@@ -68,6 +68,9 @@ class PauseWatch {
   Duration slow_answer_ = {};                 // about the longest run of the last few answers
   SteadyTime worked_at_ = SteadyTime::min();  // No pause begins before this.
   SteadyTime busy_since_ = {};  // Since then, each answer has begun before the last one ended.
+  // A token took these times in the first and in the latest of those answers, or 0 if unknown.
+  double first_token_seconds_ = 0;
+  double latest_token_seconds_ = 0;
   std::optional<SteadyTime> moved_at_;
   SteadyTime gap_ended_at_ =
       SteadyTime::min();  // of the latest gap in the counters, as far as known

@@ -66,8 +66,20 @@ TEST_F(PauseWatchTest, AStreamWithOutputEndsThePresumedPauseOfAnIdleEngine) {
   before_ = {};
   EXPECT_TRUE(leave(5s));
   watch_.note_departure(
-      {.began_at = kLastAnswer + 1s, .ended_at = kLastAnswer + 6s, .has_output = true}, before_);
+      {.began_at = kLastAnswer + 1s, .ended_at = kLastAnswer + 6s, .output_tokens = 1}, before_);
   EXPECT_FALSE(leave(6s));
+}
+
+TEST_F(PauseWatchTest, FirstAnswersThatGetSlowerShowAFloodAndLongerOnesDoNot) {
+  for (const std::uint64_t tokens : {50U, 150U}) {
+    watch_ = {};
+    const SteadyTime start = kLastAnswer - 3s;
+    watch_.note_answer({.began_at = start, .ended_at = start + 1s, .output_tokens = 50}, {});
+    watch_.note_answer({.began_at = start, .ended_at = kLastAnswer, .output_tokens = tokens},
+                       {.latest_at = start + 1s});
+    before_ = {.latest_at = kLastAnswer, .mean_seconds = 2, .per_second = 1};
+    EXPECT_EQ(leave(3s), tokens == 150);
+  }
 }
 
 TEST_F(PauseWatchTest, OccasionalAnswersDoNotExtendAPresumedPause) {

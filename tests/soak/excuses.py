@@ -172,7 +172,10 @@ EXCUSES = [
         "It passes on the errors of a frontend that is stopping or lacks workers.",
         lambda it: (
             it.has(Rule.REQUEST, Entry.OLD_GATEWAY, DYNAMO, (404, 500, 503))
-            and (it.has((Event.RESTART_FRONTEND, Event.KILL_ENGINE), 503) or it.is_during(Event.SCALE_TO_ZERO, after=2))
+            and (
+                it.has((Event.RESTART_FRONTEND, Event.KILL_ENGINE), 503)
+                or it.is_during(Event.SCALE_TO_ZERO, after=MARGIN)
+            )
         ),
     ),
     Excuse(
@@ -228,7 +231,8 @@ EXCUSES = [
         "reference/failures.md",
         "Nothing protects the engines from overload then, and `status` cannot see how requests end.",
         lambda it: (
-            it.has((Rule.FLOOD, Rule.UNNAMED), Entry.NO_GATEWAY) and (it.follows_crowd or it.is_during(*SICKNESS))
+            it.has((Rule.FLOOD, Rule.UNNAMED), Entry.NO_GATEWAY)
+            and (it.follows_crowd or it.is_during(*SICKNESS, after=MARGIN))
         ),
     ),
 ]

@@ -1,5 +1,5 @@
-// Checks that this machine can run a demo's engine, and downloads the engine and its model. It needs
-// little of the rest of dynamod, so `make run` can use it while the rest is being built.
+// Checks that this machine can run a demo's engine, and downloads the engine and its model. It
+// needs little of the rest of dynamod, so `make run` can use it while the rest is being built.
 #pragma once
 
 #include <string>

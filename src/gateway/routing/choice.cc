@@ -27,6 +27,7 @@ constexpr double kSecondsPerScarceSlot = 4;
 constexpr double kSecondsPerTakenSlot = 0.03;
 // More requests than this slow a batch down too much to be ignored for a free slot.
 constexpr double kIgnoredRequestsMax = 32;
+constexpr double kIgnoredShareMax = 0.99;  // The rest still breaks ties.
 // A load stalls its worker's requests. Without this, a saturated fleet would spend its time on
 // further copies.
 constexpr double kStallWeight = 0.5;
@@ -134,7 +135,8 @@ double fleet_cost(const Candidate& worker, const Demand& demand, const CopyCount
   double cost = 0;
   double requests = worker.load.requests;
   if (demand.needs_batch_slot && copies.slot_scarcity > 0) {
-    const double share = worker.affinity.requests > 0 ? 0 : std::min(2 * copies.slot_scarcity, 1.0);
+    const double share =
+        worker.affinity.requests > 0 ? 0 : std::min(2 * copies.slot_scarcity, kIgnoredShareMax);
     const double shift = share * std::clamp(copies.mean_requests - requests, -kIgnoredRequestsMax,
                                             kIgnoredRequestsMax);
     requests += shift;

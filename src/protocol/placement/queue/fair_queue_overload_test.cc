@@ -117,7 +117,8 @@ TEST_F(OverloadedQueueTest, NothingIsRefusedDuringAPauseOrJustAfterIt) {
   is_paused_ = false;
   flood(kTimeout * 3 / 4);
   EXPECT_FALSE(is_refused());
-  flood(kTimeout);
+  // This engine has no counters, and the flood lets no answer through, so the pause lasts a minute.
+  flood(8 * kTimeout);
   EXPECT_TRUE(is_refused());
 }
 
@@ -129,6 +130,7 @@ TEST_F(OverloadedQueueTest, TheOrderReturnsWhenTheDeparturesAreForgotten) {
 }
 
 TEST_F(OverloadedQueueTest, AReleasedRequestLeavesTheWindowAndItsSlotButCountsForTheCap) {
+  queue_.note_progress(true, now_);  // Without counters, the silence would count as a pause.
   queue_.set_batch_slots(1);
   for (int count = 0; count < 100; ++count) {
     (void)add("a", "x");

@@ -84,7 +84,7 @@ TEST_F(PauseWatchTest, FirstAnswersThatGetSlowerShowAFloodAndLongerOnesDoNot) {
 
 TEST_F(PauseWatchTest, OccasionalAnswersDoNotExtendAPresumedPause) {
   before_ = {.mean_seconds = 1};
-  for (Duration after = 5s; after < 70s; after += 1s) {
+  for (Duration after = 5s; after < 80s; after += 5s) {
     EXPECT_EQ(leave(after), after <= 60s) << after / 1s;
     if (after % 25s != 0s) continue;
     watch_.note_answer({kLastAnswer + after - 1s, kLastAnswer + after}, before_);

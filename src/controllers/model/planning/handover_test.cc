@@ -90,6 +90,12 @@ TEST(PlanReleases, LetsAnAgentStopIfNoReplacementIsComing) {
   EXPECT_EQ(steps(2, "tNE", kReplacementWait), "..L");
 }
 
+TEST(PlanReleases, LeavesTheCopyOfATerminatingWorkerThatWouldUseTheBaseModel) {
+  ModelWorld world = placed_world(1, "Ntt");
+  worker_of(world, 1).falls_back_to_base = true;
+  EXPECT_EQ(planned_steps(world), "..U");
+}
+
 TEST(PlanReleases, CountsEachRoleByItself) {
   ModelWorld world = placed_world(1, "NnEn");
   worker_of(world, 2).group = worker_of(world, 3).group = 1;

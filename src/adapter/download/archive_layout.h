@@ -1,5 +1,5 @@
-// Which entries of an archive are the adapter. A trainer's output has the final adapter at the top
-// and earlier ones in checkpoint-N below it. Pure.
+// Selects the entries of an archive that make up the adapter. There may be several candidates: a
+// trainer's output has the final adapter at the top, and earlier ones in checkpoint-N. Pure.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// How large each file of an adapter may be. Checked before the file is copied.
+// Limits the size of each file of an adapter, before the file is copied.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,5 @@
-// Reads the parts of a remote adapter that describe it, without its weights.
+// Reads a remote adapter's config, tensor header and added tokens, so that resolving a source can
+// reject an unusable adapter without downloading its weights.
 #pragma once
 
 #include <optional>
@@ -8,8 +9,9 @@
 
 namespace dynamod::adapter {
 
-// `remote` stands for the source; its `file` is ignored. Returns nothing for an archive, a large
-// header, or a server without range requests. Errors: those of read_range().
+// `remote` describes the source; its `file` is ignored. Returns nothing for an archive, a large
+// header, or large weights on a server without range requests. Fails with kInvalid if the config is
+// too large, and with the errors of read_range().
 [[nodiscard]] Async<std::optional<AdapterOutline>> download_outline(RemoteFile remote,
                                                                     Snapshot snapshot);
 

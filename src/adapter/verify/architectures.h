@@ -12,7 +12,7 @@
 
 namespace dynamod::adapter {
 
-// Of a module's input and output; 0 when it is not known.
+// Holds the sizes of a module's input and output. An unknown size is 0.
 struct Widths {
   std::uint64_t in = 0;
   std::uint64_t out = 0;

@@ -1,5 +1,5 @@
-// What only one engine's loader demands of an adapter: of its config, of tensors that are not LoRA
-// pairs, and of modules that must come together. Pure.
+// Checks the requirements that are specific to one engine's loader. They concern the config,
+// tensors that are not LoRA pairs, and modules that must come together. Pure.
 #pragma once
 
 #include "adapter/verify/architectures.h"

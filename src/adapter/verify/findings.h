@@ -20,8 +20,8 @@ class Findings {
   // Refuses a feature that the engine does not support. If the engine is newer than the rules, it
   // may have gained the feature, so this only adds a note.
   void refuse_unsupported(std::string_view message);
-  // Like refuse_unsupported(), but only adds a note unless the engine is known to have default
-  // flags.
+  // Reports a feature that a flag of the engine could enable. It acts like refuse_unsupported() if
+  // the engine is known to have default flags, and otherwise adds a note.
   void refuse_by_default(std::string_view message);
   void note(std::string_view message);
 
@@ -42,7 +42,7 @@ class Findings {
   EngineLimits engine_;
 };
 
-// A name or value from a file, short enough to leave room for the rest of a message.
+// Cleans and shortens a name or value from a file, so that a message can quote it.
 [[nodiscard]] std::string excerpt(std::string_view text);
 
 }  // namespace dynamod::adapter

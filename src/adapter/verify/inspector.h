@@ -27,8 +27,8 @@ struct AdapterOutline {
   bool has_new_embeddings = false;
 };
 
-// Whether the weights in `directory` have all experts of a layer in one pair. False if they cannot
-// be read. Reads only their header.
+// Returns whether the weights in `directory` have all experts of a layer in one LoRA pair. It reads
+// only their header, and returns false if that fails.
 [[nodiscard]] bool has_fused_experts(const std::string& directory);
 
 class Inspector {

@@ -23,10 +23,13 @@ class ModuleSupport {
   ModuleSupport(const SortedTensors& tensors, const Architecture* model,
                 const AdapterConfig& config, Findings& findings);
 
-  // Whether the engine may apply the module. Otherwise it is counted for the reports below.
+  // Returns false if the engine is known to skip or refuse the module. Each module that a rule
+  // covers is counted for the reports below, even if it is admitted because the rule is uncertain
+  // or the module applies only to the prompt.
   [[nodiscard]] bool admit(std::string_view path);
 
-  // Both report once for each rule. Skipped modules refuse an adapter of which nothing is applied.
+  // Each adds at most one finding per rule. Skipped modules cause a note, or a refusal if the
+  // number of `applied` modules is 0.
   void report_refusals();
   void report_skips(std::size_t applied);
 

@@ -24,7 +24,8 @@ struct AnswerOptions {
   // A direct caller's stream ends with an error event if the engine's breaks. A
   // gateway gets the break itself, so that it knows of the failure.
   bool is_direct = false;
-  // If set, it gets the lease when the answer is over, with the engine's ID of the response in it.
+  // If set, this takes over the lease when the answer ends, so that a background response keeps its
+  // adapter. `response_id` is the engine's ID of that response.
   std::function<void(std::string response_id, Lease lease)> keep_lease = {};
   std::unique_ptr<WorkTracker::Prefill> prefill = nullptr;  // it ends with the first bytes
   // The ticket ends with the lease, or earlier if the caller stops reading.

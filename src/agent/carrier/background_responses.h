@@ -12,7 +12,7 @@
 
 namespace dynamod::agent {
 
-// Each costs the engine a request every few seconds.
+// Their number is limited because each one is polled at the engine every few seconds.
 inline constexpr std::size_t kBackgroundResponsesMax = 1024;
 
 class BackgroundResponses {

@@ -1,4 +1,4 @@
-// The carrier's GET requests to its engine: health, metrics, models and stored responses.
+// Makes the carrier's GET requests to its engine, for health, metrics, models and stored responses.
 #pragma once
 
 #include <cstddef>
@@ -11,20 +11,21 @@
 
 namespace dynamod::agent {
 
-// `headers` are a caller's; the engine checks the key in them.
+// It adds no API key. Each `headers` argument comes from a caller, and the engine checks its key.
 class EnginePages {
  public:
   // `engine` and `agent` outlive the object. `agent` must serve GET /v1/loras.
   EnginePages(http::Transport& engine, Url url, http::Handler& agent)
       : engine_(engine), url_(std::move(url)), agent_(agent) {}
 
-  // These three answer 503 if the engine does not answer.
+  // Returns the engine's answer to GET `path`. Like metrics() and list_models(), it returns a 503
+  // response if the engine does not answer.
   [[nodiscard]] Async<http::Response> pass_on(std::string path, http::Headers headers);
-  // With `queued` added to the engine's waiting gauge, on which autoscalers rely. Engines ask for
-  // no key there. `reader` outlives the call.
+  // Returns the engine's metrics with `queued` added to its gauge of waiting requests, so that
+  // autoscalers also see the agent's queue. It needs no key. `reader` must outlive the call.
   [[nodiscard]] static Async<http::Response> metrics(engine::MetricsReader* reader,
                                                      std::size_t queued);
-  // The engine's base models, and the kept adapters under their clients' names.
+  // Lists the engine's base models, and the kept adapters under the names that clients use.
   [[nodiscard]] Async<http::Response> list_models(http::Headers headers);
 
   // True if /health fails within a quarter of a second. An engine that is slower may be busy.

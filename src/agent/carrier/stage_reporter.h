@@ -12,6 +12,9 @@
 
 namespace dynamod::agent {
 
+// Reports during the upload are interim responses (102). Proxies may drop those, so later reports
+// use a staged answer if the gateway reads one: a 202 whose body has the stages, and then the real
+// response.
 class StageReporter {
  public:
   // The request is held from now on. `clock` and the request's responder outlive the object.
@@ -20,7 +23,8 @@ class StageReporter {
   // The request's body has been read, so a staged answer may begin. finish() must follow.
   void end_upload();
   void enter(placement::Stage stage);
-  // The handler must return `response` next. If a staged answer has begun, this sends its head.
+  // Ends the reports. If a staged answer has begun, it writes the head of `response` into that
+  // answer's body. The handler must return `response` next.
   void finish(http::Response& response);
 
  private:

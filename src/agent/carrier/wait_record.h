@@ -34,6 +34,7 @@ class WaitRecord {
 
   // Makes the agent's span the parent of the engine's.
   void pass_on(http::Headers& to_engine) const;
+  // Adds the measured waits to a response for a gateway, and records its status in the span.
   void note_answer(http::Response& response);
 
   // Returns null unless the request is sampled. The span ends with its last owner.

@@ -1,4 +1,5 @@
-// A token bucket for the loads and evictions that requests cause.
+// Limits the rate of demand loads and evictions with a token bucket, because each of them costs
+// Dynamo's frontend tens of milliseconds.
 #pragma once
 
 #include <algorithm>
@@ -11,7 +12,7 @@ namespace dynamod::agent {
 
 class ChangeBudget {
  public:
-  // One change for each `interval`, and `burst` at once after a pause. A zero interval is no limit.
+  // Allows one change per `interval`, and saves up to `burst`. A zero interval means no limit.
   ChangeBudget(Duration interval, int burst) : interval_(interval), window_(interval * burst) {}
 
   [[nodiscard]] std::size_t available(SteadyTime now) const {

@@ -1,6 +1,6 @@
-// The copies as gateways see them: for each version of a model, the resident that answers for it,
-// its loads and its requests. Several versions share a resident if their names and weights are
-// equal.
+// Maps each version of a model to the resident that answers for it, and counts its running loads
+// and requests. Requests find their copy here, and the holdings stream reports the changes to
+// gateways. Several versions share a resident if their names and weights are equal.
 #pragma once
 
 #include <cstdint>
@@ -21,11 +21,13 @@ struct CopyEntry {
   placement::Version version = {};
   std::string name = {};
   ResidentPtr resident = {};
-  std::uint32_t loads = 0;
-  std::uint32_t requests = 0;   // in flight, or waiting for a load
-  bool is_unreported = false;   // take_changes() has not yet returned its last change
-  bool is_canary = false;       // it was loaded as one, and has not become the stable version
-  bool is_overwritten = false;  // the agent has had newer weights of its source
+  std::uint32_t loads = 0;     // Counts the loads in progress.
+  std::uint32_t requests = 0;  // in flight, or waiting for a load
+  bool is_unreported = false;  // take_changes() has not yet returned its last change
+  bool is_canary = false;      // it was loaded as one, and has not become the stable version
+  // The agent has had newer weights from the same source. The copy then serves only requests for
+  // which placement::accepts_canary_copy() holds, and is reported as a canary.
+  bool is_overwritten = false;
 };
 
 // A model's stable versions replace each other, and so do its canaries.
@@ -33,6 +35,8 @@ enum class Track : std::uint8_t { kStable, kCanary };
 
 using CopyPtr = std::shared_ptr<CopyEntry>;
 
+// Says how soon gateways must learn of a change. kHoldings is published at once, and kCounts may
+// wait for placement::kCountsInterval.
 enum class Urgency : std::uint8_t { kCounts, kHoldings };
 
 // How a request finds its copy.
@@ -50,13 +54,15 @@ class CopyIndex {
 
   [[nodiscard]] RequestPath path() const { return path_; }
 
-  // A copy that can answer for `version` now, the kept one first; null if there is none.
+  // Returns a copy that can answer for `version` now, or null. It prefers the kept copy.
   [[nodiscard]] CopyPtr find_open(const placement::Version& version) const;
-  // Creates it if needed. It is removed when it has no resident, load or request left.
+  // Returns the entry of `version`, and creates it if needed. An entry is removed when its last
+  // resident, load or request has gone.
   [[nodiscard]] CopyPtr entry(const placement::Version& version, const std::string& name);
   [[nodiscard]] std::vector<CopyPtr> copies_of(const std::string& uid) const;
 
-  // Takes the version from the resident that had it, if any.
+  // Makes `resident` answer for `version`, in place of any other resident. With kByName it replaces
+  // the resident's previous version, or does nothing if the resident is kept for another.
   void bind(const placement::Version& version, const ResidentPtr& resident,
             Track track = Track::kStable);
   void unbind(const CopyPtr& copy);
@@ -83,7 +89,7 @@ class CopyIndex {
 
   // Changes are recorded only while there is a listener. It must not call the index.
   void set_listener(std::function<void(Urgency)> listener);
-  // For a change that concerns no single copy.
+  // Notifies the listener of a change that concerns no single copy.
   void announce(Urgency urgency) const;
   [[nodiscard]] std::vector<placement::Copy> take_changes();
   [[nodiscard]] std::vector<placement::Copy> snapshot() const;

@@ -1,6 +1,6 @@
-// The names that demand has loaded and their versions, in a file, so that the agent's next run does
-// not take them for kept copies and can report them. Versioned names need none, since their form
-// identifies them. The file is not synced: no engine outlives its machine.
+// Records in a file which names were loaded on demand, and with which versions. A restarted agent
+// can then report them, and does not mistake them for kept copies. Versioned names are recognised
+// by their form and need no record. The file is not synced, because no engine outlives its machine.
 #pragma once
 
 #include <cstdint>
@@ -36,7 +36,8 @@ class DemandNames {
   // Removes the names that are not `in_engine`, unless a load of them may still arrive.
   [[nodiscard]] Async<> prune(std::function<bool(const std::string&)> in_engine);
 
-  // A load of this name got no answer.
+  // Call when a load gets no answer, so that prune() keeps the name while the load may still
+  // arrive.
   void expect_late_load(const std::string& name);
 
  private:

@@ -1,4 +1,4 @@
-// The name under which the engine knows an adapter. Pure.
+// Converts between the name that clients use for an adapter and its name in the engine. Pure.
 #pragma once
 
 #include <cstdint>

@@ -32,8 +32,8 @@ namespace dynamod::agent {
 // How long a load or an unload waits for other requests to end.
 inline constexpr Duration kSlotWaitLimit = std::chrono::minutes(5);
 
-// How long a trial waits for a slot to become idle. The copy of the trial before it is spared for
-// less than this.
+// A trial waits this long for an idle slot. That outlasts kEnsuredFor (demand/leases.h), for which
+// the previous trial's copy is protected from eviction.
 inline constexpr Duration kTrialSlotWaitLimit = std::chrono::seconds(4);
 
 struct SlotPressure;
@@ -91,16 +91,19 @@ class EngineSlots {
 
   using PlaceResult = std::expected<Placed, Unplaced>;
 
-  // Loads an adapter for requests, one at a time in the order of LoadTurns, and never beyond the
-  // host slots. A call that waits for its name to be free lets later ones pass. A busy copy is
-  // closed for its slot only while a request waits, and for its name only while anyone does.
+  // Loads an adapter for requests, or reuses a resident that has it. Loads run one at a time in the
+  // order of LoadTurns, and never exceed the host slots. A call that waits for a conflicting name
+  // lets later ones pass. A busy copy is closed to free its slot only while a client's request
+  // waits; to free its name, a waiting trial is enough.
   [[nodiscard]] Task<PlaceResult> place(Demand demand);
 
-  // With a frontend, forgets the spares without waiting for a list: gateways hold the requests for
-  // a name while another version of it is reported.
+  // Call when the engine has exited. Behind a frontend, this forgets the spares without waiting for
+  // a list, because gateways hold a name's requests while another version of it is reported.
   void note_engine_ended();
 
   // The remaining methods mirror those of engine::Engine, but see only kept adapters.
+
+  // Returns how long the engine may still read an adapter's files after an unload.
   [[nodiscard]] Duration lingers() const;
   // Makes these weights the kept copy of `name`, reusing a resident that has them. It evicts idle
   // spares to make room, and exceeds the host slots if there are none. It fails with kConflict if a

@@ -37,9 +37,10 @@ enum class ResidentEvent : std::uint8_t {
   kStaged,     // the operator loads it
   kReplaced,   // the operator keeps another one, and gateways know this one
   kAbandoned,  // the operator keeps another one, and no gateway knows this one
-  kReleased,   // these three leave a kept one as it is
-  kDemanded,
-  kDismissed,
+  // The next three events change only a spare; a kept resident stays kept.
+  kReleased,
+  kDemanded,   // a request claims it, so it becomes a demand copy
+  kDismissed,  // it becomes unwanted, and is unloaded once it is idle
   kOvertaken,  // demand has loaded another version of its model
   kClosed,
   kOpened,

@@ -1,5 +1,5 @@
-// Who waits for a load on demand. That decides how long the load waits for a slot, and whether a
-// busy copy is closed for it.
+// Counts the callers that wait for a demand load. The counts decide how long the load waits for a
+// slot, and whether a busy copy is closed for it.
 #pragma once
 
 #include <cstddef>

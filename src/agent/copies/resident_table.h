@@ -18,12 +18,12 @@ namespace dynamod::agent {
 // What the AdapterRecord of a kept name holds or is loading; see claim_of().
 struct Claim {
   std::optional<Weights> held = {};
-  placement::Version version = {};  // of `held`; its UID may be ""
-  bool moves = false;               // the operator releases it when the pod terminates
-  std::optional<Weights> next = {};
+  placement::Version version = {};   // of `held`; its UID may be ""
+  bool moves = false;                // the operator releases it when the pod terminates
+  std::optional<Weights> next = {};  // the weights that are to replace `held`
   std::optional<placement::Version> incoming = {};  // the version that is being loaded
   bool is_confirmed = false;  // what the engine has under the name can only be `held`
-  bool is_changing = false;
+  bool is_changing = false;   // the record is in any phase but kIdle
 
   friend bool operator==(const Claim&, const Claim&) = default;
 };

@@ -1,4 +1,6 @@
-// Connects the agent's WorkMeter to the clock, the disk and the holdings stream.
+// Tracks the prompts that await their first token, and which versions have files in the cache. It
+// records both in a WorkMeter, and announces changes to the holdings stream, from which gateways
+// estimate a request's cost on this worker.
 #pragma once
 
 #include <cstdint>
@@ -63,7 +65,7 @@ class WorkTracker {
 
   [[nodiscard]] placement::WorkMeter& meter() { return meter_; }
 
-  // The cache has the version's files under this digest.
+  // Records that the cache has the version's files under `digest`.
   void note_files(const placement::Version& version, const std::string& digest);
   // Stops reporting the files that have left the cache.
   Task<> check_files();

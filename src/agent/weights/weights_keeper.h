@@ -57,6 +57,8 @@ class WeightsKeeper {
   [[nodiscard]] const std::string& name() const { return reference_.name; }
 
  private:
+  // In kConfirming the files are complete, and the keeper waits for an order with the pinned
+  // digest.
   enum class Phase : std::uint8_t { kRestoring, kIdle, kResolving, kFetching, kConfirming };
   enum class Event : std::uint8_t { kFilesChanged, kUnpinnedOrder, kPinnedOrder, kFetched, kEnded };
 

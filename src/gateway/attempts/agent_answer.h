@@ -17,6 +17,8 @@ struct AgentAnswer {
   std::string_view body = {};  // as far as it has arrived
   bool is_for_adapter = false;
   bool reports_faults = true;  // false for an agent that never sets placement::kFaultHeader
+  // The error came well after the hold had ended. An agent refuses a held request by then, so this
+  // one must have reached the engine. It matters only without `reports_faults`.
   bool is_after_hold = false;
 };
 

@@ -34,6 +34,7 @@ class Attempts {
  private:
   [[nodiscard]] bool may_attempt() const;
   [[nodiscard]] bool has_room_to_hold() const;
+  // Returns true once Shortage::kStranded has lasted too long to be a copy's replacement in place.
   [[nodiscard]] bool stays_stranded(Shortage shortage);
   [[nodiscard]] WorkerQuery next_query() const;
   [[nodiscard]] SteadyTime hold_end() const;

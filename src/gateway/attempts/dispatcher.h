@@ -30,8 +30,10 @@ struct DispatchServices : Context {
 // The outcome of sending a request once.
 struct Attempt {
   AttemptResult result = AttemptResult::kInconclusive;
-  std::optional<Answer> answer = std::nullopt;          // a final result always has one
-  WorkerPtr worker = nullptr;                           // null: no other worker can take its place
+  std::optional<Answer> answer = std::nullopt;  // a final result always has one
+  // The next attempt avoids this worker. It is null if no other could take its place, as after a
+  // failed call to Dynamo's frontend, and then the loop pauses before it retries.
+  WorkerPtr worker = nullptr;
   std::optional<Assignment> assignment = std::nullopt;  // if the result counts for the worker
   std::string cause = {};  // If set, it replaces ResultRule::cause in the client's error.
   Duration queued = {};    // The request waited this long in the agent's queue.

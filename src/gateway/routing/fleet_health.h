@@ -28,7 +28,8 @@ inline constexpr Duration kSlowLoadMin = std::chrono::seconds(2);
 // Each worker tracks this many failing models. Further ones count only towards its ejection.
 inline constexpr std::size_t kFailingModelsMax = 256;
 
-// The hash of a key's tenant. 0 without keys, where a model's failures are those of its tenant.
+// Identifies a tenant by the hash of its name. It is 0 without API keys, and then failures affect
+// the routing of all requests without waiting for a second tenant to confirm them.
 using TenantKey = std::uint64_t;
 
 // Identifies a request's adapter, version and tenant by their hashes.
@@ -40,7 +41,7 @@ struct ModelKey {
 
 [[nodiscard]] ModelKey model_key(const placement::Version& version, TenantKey tenant = 0);
 
-// An attempt on a worker.
+// Describes one attempt on a worker. Pass the same Visit to begin(), end() and judge().
 struct Visit {
   WorkerId worker = 0;
   ModelKey model = {};
@@ -53,7 +54,8 @@ struct Visit {
 // that proof, a bad request could get healthy workers ejected.
 enum class Verdict : std::uint8_t { kUnproven, kWorkersFault };
 
-// A retry after a failure avoids every worker whose last attempt failed, and is no trial.
+// With kAfterFailure, a retry avoids workers whose last attempt failed, and treats an open breaker
+// as excluding its worker even if a trial is due.
 enum class Caution : std::uint8_t { kNormal, kAfterFailure };
 
 enum class SickReason : std::uint8_t {
@@ -82,7 +84,8 @@ struct Sickness {
 // requests meanwhile, so after repeated failures it is avoided while its verdicts are pending.
 class FleetHealth {
  public:
-  // Sets the health of the workers that have had trouble.
+  // Sets Candidate::health for the workers with recent trouble, and leaves the others unchanged.
+  // `workers` must be indexed by WorkerId.
   void assess(ModelKey model, Caution caution, SteadyTime now, std::span<Candidate> workers) const;
   [[nodiscard]] std::optional<Sickness> sickness(WorkerId id, SteadyTime now) const;
 
@@ -101,6 +104,8 @@ class FleetHealth {
   // Records that the worker has completed a load for a request.
   void note_load(WorkerId id, SteadyTime now) { last_of(id).loaded_at = now; }
 
+  // Records whether the worker's agent suspects that its engine has stalled. The first answer to an
+  // attempt that began before the suspicion also clears it, because the agent's report may lag.
   void set_suspect(WorkerId id, bool is_suspect, SteadyTime now);
 
   void forget(WorkerId id);
@@ -135,7 +140,8 @@ class FleetHealth {
     Witnesses witnesses = {};
   };
 
-  // A request that is not sent again gets no verdict. Its worker is compared with the others.
+  // A slow load or an interrupted answer gets no verdict from a retry. These times show instead
+  // whether other workers did better in the same period.
   struct LastResults {
     SteadyTime answered_at = SteadyTime::min();
     SteadyTime loaded_at = SteadyTime::min();
@@ -158,13 +164,14 @@ class FleetHealth {
     [[nodiscard]] Breaker* track(ModelKey model, std::string_view adapter);
 
     Breaker requests;
-    Spread failures;  // of `requests`
-    Spread faults;
+    Spread failures;  // Covers every failure of `requests`, proven or not.
+    Spread faults;    // Covers those that a verdict has blamed on the worker.
     Interruptions interruptions;
     Breaker loads;
     std::map<std::uint64_t, FailingModel> models;  // by ModelKey::version
     SteadyTime busy_until = SteadyTime::min();
-    SteadyTime no_loads_until = SteadyTime::min();  // instead of an ejection
+    // A worker that cannot be ejected, because too many are, is avoided for loads until then.
+    SteadyTime no_loads_until = SteadyTime::min();
     SteadyTime suspect_since = {};
     bool is_suspect = false;
     bool has_answered_as_suspect = false;

@@ -95,8 +95,9 @@ struct Order {
   // Before the object is pinned, the worker only resolves the source: at this revision, if any.
   Pin pin = {};
   bool is_pinned = false;
-  bool is_served = false;                 // it is the engine's model, and no draft model
-  bool allows_code = false;               // the source policy requires signers
+  bool is_served = false;  // it is the engine's model, and no draft model
+  // The engine may get the model's Python files, because the source policy requires a signature.
+  bool allows_code = false;
   std::string retry = {};                 // a new value ends the pause after a failure
   std::vector<std::string> holders = {};  // a few peers that have all files
   Origins origins = {};

@@ -1,4 +1,5 @@
-// What one of Dynamo's frontends has said that it serves.
+// Describes which names Dynamo's frontends serve. An update waits until they list its version, so
+// that gateways do not switch to a name that a frontend would reject.
 #pragma once
 
 #include <cstdint>
@@ -19,6 +20,7 @@ struct FrontendList {
 
 // Says whether the frontends list the name to which an update is about to switch.
 struct Listing {
+  // kOverdue still holds the update back, and also reports it as failed.
   enum class State : std::uint8_t { kPassed, kAwaited, kOverdue };
 
   State state = State::kPassed;

@@ -33,6 +33,7 @@ using TermsPtr = std::shared_ptr<const lora::SourceTerms>;
 struct CopyTerms {
   Text uid = {};
   Text revision = {};
+  // The operator releases the copy when its pod terminates, so the agent's drain waits for that.
   bool moves = false;
   TermsPtr source = {};
 

@@ -30,11 +30,13 @@ struct ResolveCall {
   Track track = Track::kWanted;
   ModelVersion version = {};
   std::optional<Duration> interval = {};  // also the longest wait after a failure
-  std::string request = {};
+  std::string request = {};               // the SourceView::request that this call answers
   bool is_fresh = false;     // earlier results are discarded, and so is a call in flight
   bool takes_cache = false;  // an agent may answer from its cache
-  std::vector<std::string> caches = {};  // the addresses of such agents, which are asked in turn
-  bool asks_source_first = false;        // caches answer only if the source cannot be reached
+  // The agents at these addresses are asked in turn. With `takes_cache` they may have the files.
+  // Otherwise it is one that will load them, so that checking a pin also fills its cache.
+  std::vector<std::string> caches = {};
+  bool asks_source_first = false;  // caches answer only if the source cannot be reached
 };
 
 // The model's spec.source after the source policy has been applied.
@@ -52,7 +54,7 @@ struct SourceView {
   bool has_resolver = false;
   Resolution resolution = {};
 
-  // What a resolve asks for: the expected digest is a pin there.
+  // Returns the version to resolve, with the expected digest as its pin if there is one.
   [[nodiscard]] ModelVersion version_to_resolve() const {
     return expected_digest.empty() ? version : with_pin(version, expected_digest);
   }

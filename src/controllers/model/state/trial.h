@@ -80,8 +80,10 @@ struct TrialCall {
 struct TrialPlan {
   Track track = Track::kWanted;
   ModelVersion version = {};
-  std::string name = {};    // the clients' name for the model
-  std::size_t attempt = 0;  // a failure of another attempt no longer counts
+  std::string name = {};  // the clients' name for the model
+  // This hash changes with each edit of the spec and each dynamod.dev/reconcile. Failures under
+  // another value no longer count, so either action retries a failed trial.
+  std::size_t attempt = 0;
   std::vector<TrialCall> calls = {};
   SteadyTime gateway_seen_at = {};
 };
@@ -89,7 +91,11 @@ struct TrialPlan {
 // Whether the answers of a trial of one version hold for the other.
 [[nodiscard]] bool is_same_trial(const ModelVersion& a, const ModelVersion& b);
 
+// Marks a call as running. It first resets `copy` if the worker has restarted, or if `attempt` has
+// changed and the copy is not loaded.
 void record_call(TrialCopy& copy, const WorkerView& worker, std::size_t attempt, SteadyTime now);
+// Ends the call with the agent's answer. A repeated failure keeps its first message, and a busy
+// worker's refusal leaves a loaded copy loaded, so that neither causes a status write.
 void record_answer(TrialCopy& copy, Track track, const worker::EnsureOutcome& outcome,
                    SteadyTime now);
 

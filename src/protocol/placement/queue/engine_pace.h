@@ -18,10 +18,11 @@ inline constexpr std::size_t kSmallBatchMax = 32;
 // the others wait inside the engine, which looks like a slow batch.
 enum class EngineSize : std::uint8_t { kKnown, kUnknown };
 
-// Timeouts end requests at the same age, and people and editors do not.
+// Returns whether two clients left after the same time, within about 3%. That suggests a fixed
+// timeout, because users and code editors cancel at varying times.
 [[nodiscard]] bool is_same_timeout(Duration stay, Duration other);
 
-// Of a run.
+// Counts the tokens that the engine has read and generated for one request.
 struct Tokens {
   double prompt = 0;
   double output = 0;  // 0 if there are none, or if they are unknown
@@ -29,31 +30,33 @@ struct Tokens {
 
 // What a client that has left during its run says about the batch.
 enum class BatchVerdict : std::uint8_t {
-  kUnrelated,     // nothing
+  kUnrelated,     // nothing shows that the batch was the cause
   kTooSlow,       // a smaller batch would probably have answered it
   kNoAnswers,     // no request finishes at all, so a small batch is worth trying
   kSmallIsNoUse,  // no request finishes, and a small batch does not change that
 };
 
-// How quickly one engine, or the fleet behind one frontend, has answered lately.
+// Measures how quickly one engine, or the fleet behind one frontend, has answered lately. It leaves
+// out the runs that a pause has held up, so that a pause is not mistaken for too large a batch.
 class EnginePace {
  public:
   void note_answer(const Run& run, Tokens tokens);
 
-  // Report every client that leaves here first, also one that was still queued. `run` is the
-  // request that shows best what the engine does.
+  // Feeds the detection of pauses. Call it for every client that leaves, before note_departure().
+  // For a client that was still queued, pass the run of the latest running request, if there is
+  // one.
   void note_loss(const Run& run) { pause_.note_departure(run, recent_answers()); }
 
-  // Judges a client that has spent most of its stay in the engine.
+  // Returns whether the batch explains why a client has left. Call it only if the client spent most
+  // of its stay in the engine, so that Run::has_queued() is false.
   [[nodiscard]] BatchVerdict note_departure(const Run& run, Tokens tokens);
 
-  // Whether the engine has done any work since the last call. Runs that a stall has held up say
-  // nothing about the batch.
+  // Records whether the engine's counters have changed since the last call.
   void note_progress(bool has_moved, SteadyTime now) { pause_.note_progress(has_moved, now); }
 
   void set_engine_size(EngineSize size);
 
-  // Caps hold nothing back while the engine has fewer requests than this.
+  // Returns the batch size below which no tenant's BatchCap is enforced.
   [[nodiscard]] std::size_t uncapped_batch() const {
     return is_small_batch_slow_ ? quick_batch() : kSmallBatchMax;
   }
@@ -61,7 +64,7 @@ class EnginePace {
   // Whether tokens take clearly longer than in a small batch.
   [[nodiscard]] bool is_slowed() const;
 
-  // Whether a pause of the engine took much of the time from `since` to `now`.
+  // Returns whether a pause accounts for a wait from `since` to `now`; see PauseWatch::explains().
   [[nodiscard]] bool was_paused(SteadyTime since, SteadyTime now) const {
     return pause_.explains(since, now);
   }

@@ -1,7 +1,8 @@
-// Recognises an engine's pause from its counters, or from its traffic where none can be read.
-// In a pause, answers stop at once although the load is one that the engine has just carried. In an
-// overload, they get slower first, or more requests arrive. If the engine has no counters and was
-// idle before, both look alike, and a pause is presumed. It does no I/O and reads no clock.
+// Detects that an engine has paused, so that the resulting timeouts are not treated as overload. It
+// uses the engine's counters and its traffic. In a pause, answers stop at once under a load that
+// the engine has just carried; in an overload, they slow down first, or more requests arrive. If
+// the engine has no counters and was idle before, both look alike, and a pause is presumed. It does
+// no I/O and reads no clock.
 #pragma once
 
 #include <cstddef>
@@ -38,17 +39,21 @@ class PauseWatch {
     double per_second = 0;
   };
 
-  // An answer ends the pause.
+  // Records a completed request, which ends any pause.
   void note_answer(const Run& run, const Answers& before);
+  // Records that a client has left, which may reveal a pause. A pause that has lasted too long, or
+  // has lost more clients than the usual load explains, is discarded as a probable overload.
   void note_departure(const Run& run, const Answers& before);
   // Reports whether the engine's counters have changed since the last call. That ends a pause too.
   void note_progress(bool has_moved, SteadyTime now);
 
-  // Whether the latest pause took much of the time from `since` to `now`.
+  // Returns whether the latest pause reaches into the time from `since` to `now`, and is at least a
+  // third as long. The whole pause counts, including any part before `since`.
   [[nodiscard]] bool explains(SteadyTime since, SteadyTime now) const;
 
-  // Whether a pause or a gap in the counters took much of the run. Such a gap alone is no pause,
-  // because some engines count tokens only when a request ends.
+  // Applies the test of explains() to the run, for the latest pause and for the latest gap in the
+  // counters. A gap alone is not a pause, because some engines count tokens only when a request
+  // ends.
   [[nodiscard]] bool has_held_up(const Run& run) const;
 
  private:
@@ -72,8 +77,8 @@ class PauseWatch {
   double first_token_seconds_ = 0;
   double latest_token_seconds_ = 0;
   std::optional<SteadyTime> moved_at_;
-  SteadyTime gap_ended_at_ =
-      SteadyTime::min();  // of the latest gap in the counters, as far as known
+  // The counters last stood still for `gap_`, until this time. Both advance while the gap lasts.
+  SteadyTime gap_ended_at_ = SteadyTime::min();
   Duration gap_ = {};
   // These describe the latest pause.
   SteadyTime began_at_ = SteadyTime::min();

@@ -71,10 +71,10 @@ void delay_unload(const ModelWorld& world, const Goal& goal, Group& group, Endpo
                   SteadyTime now) {
   const WorkerView& worker = one.worker;
   const std::size_t needed = world.placement ? world.placement->copies : 1;
-  // This worker would answer the requests that it still has with the base model. Without an agent,
+  // This worker would answer the requests that it still has with the base model. Without a gateway,
   // its pod does not wait for the unload, and takes the copy with it.
   if (world.placement && needed > 0 && worker.terminating && worker.falls_back_to_base &&
-      !worker.traits.reads_uids)
+      !worker.traits.has_gateway)
     return group.block(one);
   if (group.reachable >= needed && (worker.terminating || !keeps_every_copy(world))) return;
   // An agent's pod stops only when its copies are released, and is killed with its requests at the

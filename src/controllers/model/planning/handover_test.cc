@@ -94,6 +94,10 @@ TEST(PlanReleases, LeavesTheCopyOfATerminatingWorkerThatWouldUseTheBaseModel) {
   ModelWorld world = placed_world(1, "Ntt");
   worker_of(world, 1).falls_back_to_base = true;
   EXPECT_EQ(planned_steps(world), "..U");
+  worker_of(world, 1).traits.reads_uids = true;
+  EXPECT_EQ(planned_steps(world), "..U");
+  worker_of(world, 1).traits.has_gateway = true;
+  EXPECT_EQ(planned_steps(world), ".UU");
 }
 
 TEST(PlanReleases, CountsEachRoleByItself) {

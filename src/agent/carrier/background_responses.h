@@ -12,7 +12,8 @@
 
 namespace dynamod::agent {
 
-// Their number is limited because each one is polled at the engine every few seconds.
+// Their number is limited because each one is polled at the engine every few seconds. The limit
+// applies when a request arrives, so the requests that are already in flight can exceed it.
 inline constexpr std::size_t kBackgroundResponsesMax = 1024;
 
 class BackgroundResponses {

@@ -170,6 +170,10 @@ Task<> WeightsKeeper::restore() {
     if (stamps) is_exposed = co_await expose(std::move(entry), *std::move(content));
   }
   if (is_exposed.value_or(false)) co_return;
+  if (!opened) {
+    co_return services_.log.warning("The weights on the volume cannot be opened",
+                                    {{"model", name()}, {"error", opened.error().message}});
+  }
   services_.log.warning("The weights on the volume are damaged, and are fetched again",
                         {{"model", name()}});
 }

@@ -63,6 +63,9 @@ Admission::Ticket::~Ticket() {
   if (state_ == State::kWaiting) {
     admission_.waiting_.erase(entry_->id);
     admission_.wait_metric_.observe(to_seconds(now - arrived_));
+  } else if (ending_.kind == placement::Ending::Kind::kClientLeft &&
+             admission_.window_.is_guessed()) {
+    admission_.doubted_at_ = admission_.doubted_at_.value_or(now);
   }
   admission_.queue_.remove(entry_, ending_, now);
   admission_.start_requests();
@@ -203,20 +206,28 @@ Async<> Admission::sample_while_busy() {
     co_await clock_.sleep_for(pause);
   }
   window_.note_idle();
+  doubted_at_.reset();
   apply_window();
   is_sampling_ = false;
   co_return Result<>();
 }
 
+engine::ReadPriority Admission::read_priority() const {
+  using enum engine::ReadPriority;
+  if (doubted_at_) return kOverload;
+  return is_growing_ && has_backlog() ? kNormal : kRoutine;
+}
+
 // Updates the window from the engine's gauges, and returns the least time until the next sample.
 Task<Duration> Admission::sample() {
-  using engine::ReadPriority;
   const std::size_t in_flight = queue_.running();  // a slow page shows this moment
-  const ReadPriority priority =
-      is_growing_ && has_backlog() ? ReadPriority::kNormal : ReadPriority::kRoutine;
-  const engine::MetricsReader::Reading reading = co_await engine_.read(priority, kQueueSampleLimit);
-  if (!reading) co_return kSaturatedPause;
+  engine::MetricsReader::Reading reading =
+      co_await engine_.read(read_priority(), kQueueSampleLimit);
   const SteadyTime now = clock_.now();
+  // The search for a stall shares the budget, and may have taken the read that this needs.
+  if (!reading && doubted_at_) reading = engine_.recent(now - *doubted_at_);
+  if (!reading) co_return kSaturatedPause;
+  doubted_at_.reset();
   if (!reading->status || *reading->status >= 500) {
     window_.note_silence(now);
     co_return kAfterFailurePause;

@@ -112,6 +112,7 @@ class Admission {
   [[nodiscard]] bool is_busy() const;
   Async<> review_while_waiting();
   Async<> sample_while_busy();
+  [[nodiscard]] engine::ReadPriority read_priority() const;
   Task<Duration> sample();
 
   Clock& clock_;
@@ -122,6 +123,8 @@ class Admission {
   std::map<std::uint64_t, Ticket*> waiting_;  // by the entry's ID
   std::map<std::string, Ticket*, std::less<>> movable_;
   worker::EngineMovement movement_;
+  // This is set when a client leaves the engine while the window is a guess, until the next sample.
+  std::optional<SteadyTime> doubted_at_;
   SteadyTime sampled_at_{};  // or when the sampling began
   std::size_t streams_ = 0;  // in the engine
   std::size_t silent_streams_ = 0;

@@ -217,6 +217,22 @@ TEST_F(AdmissionTest, ClientsThatGiveUpGetTheEnginesCapacityAndTheExcessGets429)
   EXPECT_EQ(loop.await(request_of("quiet"))->status, 200);
 }
 
+TEST_F(AdmissionTest, AFloodIsAnsweredAlthoughEarlierTrafficHasUsedUpTheReadsOfASlowPage) {
+  page_cost_ = 1s;
+  open();
+  for (int round = 0; round < 40; ++round) {
+    flood(4);
+    loop.run_for(400ms);
+  }
+  ASSERT_EQ(scrapes_, 3);
+  flood_and_leave(8s, Leaving::kSilently);
+  answers_.clear();
+  flood_and_leave(10s, Leaving::kSilently);
+  EXPECT_EQ(std::ranges::count(answers_ | std::views::keys, 200), 160);
+  EXPECT_LE(waiting_, 4);
+  EXPECT_EQ(scrapes_, 4);
+}
+
 TEST_F(AdmissionTest, RequestsThatMoveToAnotherWorkerAreNoSignOfOverload) {
   open();
   flood_and_leave(10s, Leaving::kAfterNotice);

@@ -113,16 +113,18 @@ TEST_F(MetricsReaderTest, ALongPageIsNotRenderedWhereAFilterWorks) {
   EXPECT_THAT(targets.back(), HasSubstr("/metrics/?name%5B%5D=vllm:num_requests_running&"));
 }
 
-TEST_F(MetricsReaderTest, WithoutAFilterALongPageIsScannedAndAStallMayBorrowTwoReads) {
+TEST_F(MetricsReaderTest, WithoutAFilterALongPageIsScannedAndOverloadAndStallsMayBorrowReads) {
   can_filter = false;
   mib = 64;
   page_cost = 4s;
   EXPECT_EQ(read()->signals.queue(), (placement::EngineQueue{0, 3}));
   EXPECT_FALSE(read());
+  EXPECT_TRUE(read(ReadPriority::kOverload));
+  EXPECT_FALSE(read(ReadPriority::kOverload));
   EXPECT_TRUE(read(ReadPriority::kUrgent));
   EXPECT_TRUE(read(ReadPriority::kUrgent));
   EXPECT_FALSE(read(ReadPriority::kUrgent));
-  EXPECT_EQ(targets.size(), 4);
+  EXPECT_EQ(targets.size(), 5);
 }
 
 TEST_F(MetricsReaderTest, AServerThatWasStoppedHasSpentNothing) {

@@ -17,7 +17,8 @@ constexpr Duration kFirstTimeoutCost = std::chrono::seconds(1);
 bool ReadBudget::allows(ReadPriority priority, SteadyTime now) const {
   Duration overdraft{};
   if (priority == ReadPriority::kRoutine) overdraft = -kSavingsMax / 2;
-  if (priority == ReadPriority::kUrgent) overdraft = 2 * last_cost_.value_or(Duration());
+  if (priority == ReadPriority::kOverload) overdraft = last_cost_.value_or(Duration());
+  if (priority == ReadPriority::kUrgent) overdraft = 3 * last_cost_.value_or(Duration());
   return now + (overdraft * parts_) >= repaid_at_;
 }
 

@@ -14,7 +14,8 @@ namespace dynamod::engine {
 enum class ReadPriority : std::uint8_t {
   kRoutine,  // leaves half of the savings to the others
   kNormal,
-  kUrgent,  // may borrow two reads, which a stall needs: one to compare with, and one to confirm
+  kOverload,  // It may borrow one read.
+  kUrgent,    // It may borrow two more, which a stall needs: one to compare, and one to confirm.
 };
 
 // A token bucket, in which a read that overdraws it delays the next.

@@ -25,6 +25,7 @@ std::size_t reserve_for(std::size_t running) {
 
 void AdmissionWindow::update(const Sample& sample, SteadyTime now) {
   silences_ = 0;
+  estimated_growth_ = 0;
   if (!sample.engine) {
     size_ = SIZE_MAX;
     return;
@@ -57,9 +58,15 @@ void AdmissionWindow::estimate(const Traffic& traffic, SteadyTime now) {
   using namespace std::chrono_literals;
   const bool has_queue = traffic.silent_streams > std::max<std::size_t>(2, traffic.streams / 4);
   if (is_unlimited() || has_queue) return;
-  if (!is_full_) return probe(std::max<std::size_t>(2, size_ / 4), 500ms, now);
-  if (2 * traffic.streams >= traffic.in_flight) return probe(reserve_for(size_), 1s, now);
-  probe(std::max<std::size_t>(1, size_ / 32), 10s, now);
+  const std::size_t before = size_;
+  if (!is_full_) {
+    probe(std::max<std::size_t>(2, size_ / 4), 500ms, now);
+  } else if (2 * traffic.streams >= traffic.in_flight) {
+    probe(reserve_for(size_), 1s, now);
+  } else {
+    probe(std::max<std::size_t>(1, size_ / 32), 10s, now);
+  }
+  estimated_growth_ += size_ - before;
 }
 
 void AdmissionWindow::note_silence(SteadyTime now) {

@@ -54,6 +54,10 @@ class AdmissionWindow {
   // Returns true if the engine's gauges are unavailable, in which case nothing is held back.
   [[nodiscard]] bool is_unlimited() const { return size_ == SIZE_MAX; }
 
+  // Returns true if estimate() has grown the window by half since the last sample. Requests may
+  // then be timing out inside the engine, where the fair queue cannot reorder them.
+  [[nodiscard]] bool is_guessed() const { return 3 * estimated_growth_ >= size_; }
+
   void update(const Sample& sample, SteadyTime now);
   // Grows the window cautiously without the gauges. Call it when requests wait for the window and
   // the last sample is old, which happens because a costly metrics page is read rarely.
@@ -74,7 +78,8 @@ class AdmissionWindow {
 
   std::size_t size_ = kInitial;
   std::size_t step_ = kInitial;
-  std::size_t proven_ = 0;  // requests that the engine has run at once
+  std::size_t estimated_growth_ = 0;  // Counts what estimate() has added since the last sample.
+  std::size_t proven_ = 0;            // requests that the engine has run at once
   double burst_tokens_ = 0;
   std::size_t running_ = 0;  // at the last sample
   std::size_t growth_ = 0;   // of that, at its last change

@@ -299,7 +299,7 @@ bench-engines: release-for-tests ## Measure conversations on two real vLLM worke
 	@tools/bootstrap proxies
 	@bench/conversations/run
 
-bench-fetch: release-for-tests ## Measure how adapters come, beside curl, s5cmd, aws and hf (25 GB of disk, 20 of memory; GIGABYTES=1 for less)
+bench-fetch: release-for-tests ## Measure how adapters come, beside curl, s5cmd, aws and hf (Go 1.26 in PATH for s5cmd; 25 GB of disk, 20 of memory; GIGABYTES=1 for less)
 	@tools/bootstrap fetch
 	@cmake --build $(RELEASE) --target assignment_bench
 	@$(RELEASE)/bench/assignment_bench

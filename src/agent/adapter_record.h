@@ -22,7 +22,8 @@
 
 namespace dynamod::agent {
 
-// A load that the engine never answered is assumed to have ended after this time.
+// A load that the engine never answered is assumed to have ended after this time. Its files are
+// retained that long, even if a successful rollback has cleared AdapterRecord::next.
 inline constexpr Duration kLateLoadLimit = std::chrono::hours(1);
 
 enum class Phase : std::uint8_t {
@@ -74,6 +75,9 @@ enum class Outcome : std::uint8_t {
 // Converts the error of an engine call into the reason and message that the caller gets.
 [[nodiscard]] Refusal engine_refusal(const std::string& name, const Error& error);
 
+// How a new version replaces the held one. If its load fails, the agent rolls back to the held
+// version. A rollback that fails temporarily is retried later. If the engine rejects the held
+// version too, the agent stops keeping it.
 enum class Replacement : std::uint8_t {
   kInPlace,     // the old version is unloaded first
   kSideBySide,  // the old version serves until the new one is loaded

@@ -15,10 +15,12 @@ namespace dynamod::agent {
 
 // Half of the server's connections, so that held requests leave room for all others.
 inline constexpr std::size_t kHeldRequestsMax = 2048;
-// When they are full, a key that has fewer than kSmallTenantHeldMax of them may use this many more.
+// Beyond that limit, this many more requests can be held for tenants that have fewer than
+// kSmallTenantHeldMax held requests.
 inline constexpr std::size_t kHeldRequestsReserve = 256;
 inline constexpr std::size_t kSmallTenantHeldMax = 16;
-// How long an ensured copy is spared. A gateway retries the frontend for 2 s after a load.
+// ensure() protects a copy from eviction for this long. A gateway retries the frontend for 2 s
+// after a load.
 inline constexpr Duration kEnsuredFor = std::chrono::seconds(3);
 // An engine that has not answered a check's request by then is busy. The operator waits longer.
 inline constexpr Duration kCheckLimit = std::chrono::seconds(3);
@@ -66,7 +68,8 @@ class Leases final : public LeaseSource {
   // the engine fails or drops it.
   [[nodiscard]] Task<CheckResult> check(CarriedRequest request, std::string engine_name);
 
-  // Refuses these models from now on. Kept copies stay until the operator releases them.
+  // Refuses requests for these models. Only the latest kRevocationsMax UIDs are remembered, and
+  // only in memory. Kept copies stay until the operator releases them.
   void revoke(const std::vector<std::string>& uids);
   // Makes held requests test whether they are now refused.
   void wake_requests();

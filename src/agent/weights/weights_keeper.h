@@ -48,7 +48,9 @@ class WeightsKeeper {
   // again.
   [[nodiscard]] Async<> run();
   // Accepts an order and returns the current progress without waiting. Repeating an order is
-  // harmless; one for other content interrupts the running attempt. The caller sets `can_copy`.
+  // harmless; one for other content interrupts the running attempt. Once files have been linked
+  // into the hub cache, an order that pins other content fails with kPinConflict, and the files
+  // stay. The caller sets `can_copy`.
   [[nodiscard]] weights::Report apply(weights::Order order);
 
   // Returns whether the verified files are in the hub cache. It may be called from any thread.

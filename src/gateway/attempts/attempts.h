@@ -67,7 +67,8 @@ class Attempts {
   Duration pause_;
   std::optional<SteadyTime> stranded_since_;
   // The next attempt avoids these workers. The first `spent_` have answered with an error, and stay
-  // excluded. The others are tried again after a pause.
+  // excluded until the version changes. The others are tried again after a pause. A worker that
+  // refused for overload is also tried again, after a pause or another kind of failure.
   std::vector<WorkerPtr> tried_;
   std::size_t spent_ = 0;
   std::vector<WorkerPtr> overloaded_;  // They have just refused it for overload.

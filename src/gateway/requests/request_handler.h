@@ -25,6 +25,7 @@ namespace dynamod::gateway {
 // 4. on_answer() sets the response headers, and hands the exchange to relay() (answer_body.h).
 // A phase that answers the request itself skips to the last one. The handler never returns an
 // Error: every failure becomes a response in the error format of the client's API.
+// Health checks and the routes of publishing/trainer_routes.h bypass all four phases.
 class RequestHandler final : public http::Handler {
  public:
   // `context` and `transport` belong to this thread. `shared` and `transport` must outlive the

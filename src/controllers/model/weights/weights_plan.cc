@@ -94,8 +94,10 @@ std::string named_digest(const WeightsWorld& world) {
   return "";
 }
 
-// The first complete copy gives the digest. A copy with that digest also tells its files, if the
-// pin lacks their names, or if the digest has turned out to be that of the other rule.
+// Completes a stored pin from the workers' reports. A missing digest comes from the first report
+// that has one. A report with the pinned digest also supplies the file names if the pin has none,
+// or if it counts fewer files, which means that another weights::Rule selected the files behind the
+// digest.
 void complete_pin(const WeightsWorld& world, const std::string& source_hash, weights::Pin& pin) {
   const auto is_complete = [](const weights::Pin& found) { return !found.digest.empty(); };
   if (pin.digest.empty())

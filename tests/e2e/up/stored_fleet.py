@@ -10,7 +10,9 @@ from harness.mock_fleet import Answer, post
 from harness.up import WAIT_SECONDS
 from stored_state import BASE_MODEL, kubectl
 
-BASE_FILES = sharded_model(1, shards=2, shard_bytes=100) | {"modeling.py": b"# Stored under another name.\n"}
+RULE_1_FILES = sharded_model(1, shards=2, shard_bytes=100) | {"modeling.py": b"# Stored under another name.\n"}
+BASE_FILES = RULE_1_FILES | {"calibration.dat": b"Only rule 2 takes this file."}
+SOURCE_FILES = BASE_FILES | {"pytorch_model.bin": b"No rule takes a pickle."}
 PUBLISHED = "acme/policy"
 # The manifest has the first count, and the scaling adapter is set to the second.
 INITIAL_WORKERS, WORKERS = 3, 2
@@ -25,7 +27,7 @@ def graph(run: Path) -> dict[str, Any]:
     worker = {"name": "Worker", "type": "worker", "modelRef": {"name": BASE_MODEL}}
     scaling = {"replicas": INITIAL_WORKERS, "scalingAdapter": {}}
     annotations = {
-        WEIGHTS: f"base@{digest_of(BASE_FILES)}",
+        WEIGHTS: f"base@{digest_of(BASE_FILES)}, draft@{digest_of(RULE_1_FILES)}",
         "dynamod.dev/gateway": "true",
         "dynamod.dev/gateway-replicas": "1",
         "dynamod.dev/gateway-api-keys-secret": "keys",
@@ -55,6 +57,18 @@ def pods(data: Path, component_type: str) -> list[dict[str, Any]]:
 def pin(data: Path) -> dict[str, str | None]:
     weights = json.loads(kubectl(data, "get", "dynamomodel/base", "--output=jsonpath={.status.weights}") or "{}")
     return {key: weights.get(key) for key in ("revision", "digest")}
+
+
+def pinned_files(data: Path) -> dict[str, Any]:
+    """Returns what the status of each base model says about the choice of its files."""
+    models = json.loads(kubectl(data, "get", "dynamomodels", "base", "draft", "--output=json"))["items"]
+    keys = ("digest", "rule", "names", "leftOut", "missing")
+    return {model["metadata"]["name"]: {key: model["status"]["weights"].get(key) for key in keys} for model in models}
+
+
+def holders(data: Path) -> set[str]:
+    """Returns the pods that are recorded on the volumes of base weights."""
+    return {path.read_text() for path in data.glob("node/pods/*/volumes/dynamod-weights/weights-1/holds/*/pod-1")}
 
 
 def call_gateway(data: Path, path: str, body: dict[str, Any]) -> Answer:

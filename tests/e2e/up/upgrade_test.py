@@ -12,6 +12,7 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 import pytest
 
 import stored_fleet
+import stored_generation
 import stored_state
 from conftest import START_SECONDS, eventually
 from harness.mock_fleet import CHAT, chat
@@ -22,10 +23,11 @@ from harness.workers import call
 from listing_engine import listing_engine
 from stored_state import ADAPTER, FIXTURES, SOURCE, Programs, auth_flags, http, kubectl, listed_adapters
 
-RELEASES = ["f94cd18", "c286421", "0dfa4170", "7345901e"]
+RELEASES = ["f94cd18", "c286421", "0dfa4170", "7345901e", "1d3bbd23"]
 since_c286421 = pytest.mark.parametrize("state", RELEASES[1:], indirect=True)
 since_0dfa4170 = pytest.mark.parametrize("state", RELEASES[2:], indirect=True)
 since_7345901e = pytest.mark.parametrize("state", RELEASES[3:], indirect=True)
+since_1d3bbd23 = pytest.mark.parametrize("state", RELEASES[4:], indirect=True)
 LOAD = "POST /v1/load_lora_adapter"
 
 
@@ -381,3 +383,40 @@ def test_a_published_model_answers_and_its_tenant_can_unload_it(fleet, expected)
 def test_a_scaled_graph_keeps_its_count_when_its_manifest_is_applied(fleet, expected):
     applied = kubectl(fleet, "apply", "--output=json", "-f", "-", stdin=json.dumps(expected["fleet"]["graph"]))
     assert json.loads(applied)["spec"]["components"][0]["replicas"] == stored_fleet.WORKERS
+
+
+@since_1d3bbd23
+def test_pins_of_both_rules_keep_their_files_and_holders(fleet, expected):
+    files, holders = expected["fleet"]["files"], set(expected["fleet"]["holders"])
+    assert (files["base"]["rule"], files["draft"]["rule"], len(holders)) == (2, 1, stored_fleet.WORKERS)
+    assert all((files["base"]["names"], files["base"]["leftOut"], files["draft"]["missing"]))
+    workers = stored_fleet.WORKERS + 1
+    kubectl(fleet, "scale", "dgdsa/fleet-worker", f"--replicas={workers}")
+    stored_fleet.wait_until_ready(fleet, workers)
+    assert stored_fleet.pinned_files(fleet) == files
+    assert holders < stored_fleet.holders(fleet)
+
+
+@since_1d3bbd23
+def test_an_update_keeps_its_generation_and_ends_with_the_old_pods(programs, state, expected):
+    data, recorded = state / "generations", expected["generation"]
+    programs.apiserver(data)
+    kubectl(data, "patch", "dgd/pairs", "--subresource=status", "--type=merge", '--patch={"status":null}')
+    programs.operator(data, free_port())
+    eventually(lambda: kubectl(data, "get", "dgd/pairs", "--output=jsonpath={.status.conditions}"), "a reconcile")
+    assert stored_generation.workers(data) == recorded
+
+    kubectl(data, "delete", "pods", "--all")
+    eventually(lambda: not stored_generation.paced_roles(data), "the end of the update")
+    workers = stored_generation.workers(data)
+    for role, before in recorded.items():
+        assert (before[stored_generation.RELEASED_PODS], workers[role][stored_generation.RELEASED_PODS]) == ("1", None)
+        assert workers[role][stored_generation.SUFFIX] == before[stored_generation.SUFFIX]
+        assert workers[role]["spec"]["template"] == before["spec"]["template"]
+
+
+@since_1d3bbd23
+def test_a_command_finds_a_recorded_instance(programs, state):
+    programs.up(state / "up")  # It registers itself in another XDG_STATE_HOME.
+    environment = {"HOME": str(state / "home"), "XDG_STATE_HOME": str(state / "home")}
+    assert str(state / "up") in subprocess.check_output([DYNAMOD, "status"], env=environment, text=True)

@@ -1,0 +1,45 @@
+"""A graph of prefill and decode workers in the middle of an update, for the stored state of releases."""
+
+import json
+from pathlib import Path
+from typing import Any
+
+from stored_state import BASE_MODEL, kubectl
+
+SUFFIX, RELEASED_PODS = "dynamod.dev/worker-suffix", "dynamod.dev/released-pods"
+ROLES = ("prefill", "decode")
+_IMAGE = "example.test/vllm-runtime:1.6.1"
+
+
+def graph(context_length: int) -> dict[str, Any]:
+    def component(role: str, replicas: int, **container: list[str]) -> dict[str, Any]:
+        pod = {"containers": [{"name": "main", "image": _IMAGE, **container}]}
+        return {"name": role, "type": role, "replicas": replicas, "podTemplate": {"spec": pod}}
+
+    command = ["python3", "-m", "dynamo.vllm"]
+    flags = ["--model", BASE_MODEL, "--max-model-len", str(context_length), "--disaggregation-mode"]
+    components = [component(role, 4, command=command, args=[*flags, role]) for role in ROLES]
+    return {
+        "apiVersion": "nvidia.com/v1beta1",
+        "kind": "DynamoGraphDeployment",
+        "metadata": {"name": "pairs"},
+        "spec": {"backendFramework": "vllm", "components": [component("frontend", 1), *components]},
+    }
+
+
+def workers(data: Path) -> dict[str, Any]:
+    """Returns the generation's annotations and the Deployment's spec of each role that has a Deployment."""
+    items = json.loads(kubectl(data, "get", "dynamocomponentdeployments,deployments", "--output=json"))["items"]
+    specs = {item["metadata"]["name"]: item["spec"] for item in items if item["kind"] == "Deployment"}
+    found = {}
+    for item in items:
+        name, role = item["metadata"]["name"], item["spec"].get("type")
+        if role in ROLES and name in specs:
+            annotations = {key: item["metadata"]["annotations"].get(key) for key in (SUFFIX, RELEASED_PODS)}
+            found[role] = annotations | {"spec": specs[name]}
+    return found
+
+
+def paced_roles(data: Path) -> set[str]:
+    """Returns the roles whose Deployment keeps its old pods until the operator releases them."""
+    return {role for role, worker in workers(data).items() if worker["spec"].get("minReadySeconds")}

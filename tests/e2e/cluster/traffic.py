@@ -3,11 +3,13 @@
 The node has no kube-proxy. As with one, a new connection goes to a ready endpoint, and an open one stays with its pod.
 """
 
+import contextlib
 import http.client
 import itertools
 import json
 import threading
 from collections import Counter
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Self
 
@@ -39,12 +41,17 @@ class Gateway:
     def ask(self, model: str) -> str:
         return _ask(self.connect(), model, stream=False, connection_header="close")
 
+    def ask_every_pod(self, model: str) -> set[str]:
+        connections = (http.client.HTTPConnection(address, 8000, timeout=LIMIT_SECONDS) for address in self.addresses())
+        return {_ask(connection, model, stream=False, connection_header="close") for connection in connections}
+
 
 class Traffic:
     """One client opens a connection for each request. The other keeps its connection until the gateway closes it."""
 
     def __init__(self, gateway: Gateway, expected: dict[str, str]) -> None:
-        self._gateway, self._expected = gateway, expected
+        self._gateway = gateway
+        self._expected = {model: {answer} for model, answer in expected.items()}
         self._answers: dict[str, Counter[str]] = {"close": Counter(), "keep-alive": Counter()}  # by pod address
         self._stopped = threading.Event()
         self._pool = ThreadPoolExecutor()
@@ -73,6 +80,14 @@ class Traffic:
         wanted = [count + _ANSWERS_PER_CHECK for count in counts()]
         eventually(lambda: all(now >= least for now, least in zip(counts(), wanted, strict=True)), "further answers")
 
+    @contextlib.contextmanager
+    def changing(self, model: str, answer: str) -> Iterator[None]:
+        """Accepts the model's old and new answer until each pod has given the new one, and then only that."""
+        self._expected[model] = self._expected[model] | {answer}
+        yield
+        eventually(lambda: self._gateway.ask_every_pod(model) == {answer}, f"the new answer of {model}")
+        self._expected[model] = {answer}
+
     def _run(self, connection_header: str) -> None:
         connection = None
         for stream, model in itertools.cycle(itertools.product((False, True), self._expected)):
@@ -80,8 +95,10 @@ class Traffic:
                 return
             if connection is None or connection.sock is None:
                 connection = self._gateway.connect()
+            expected_at_start = self._expected[model]
             answer = _ask(connection, model, stream, connection_header)
-            assert answer == self._expected[model], f"{model} at {self._gateway.service} ({connection.host}): {answer}"
+            expected = expected_at_start | self._expected[model]
+            assert answer in expected, f"{model} at {self._gateway.service} ({connection.host}): {answer}"
             self._answers[connection_header][connection.host] += 1
 
 

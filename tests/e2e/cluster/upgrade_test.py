@@ -1,44 +1,58 @@
 """The steps of docs/upgrading.md, from the previous release's own chart and image, under traffic.
 
 One namespace has a graph with its gateway. The other has a Deployment from `dynamod inject`, and the chart's gateway.
+Both have managed base weights and a published model. A third has a worker without either.
 """
 
-import functools
 import hashlib
 import json
-import shutil
-import threading
 from collections.abc import Iterator
-from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
-from pathlib import Path
+from http.client import HTTPConnection
 
 import pytest
 
 import installation
 import workloads
-from commands import TIMEOUT, Object, dynamod, eventually, get, helm, kubectl, run
+from commands import LIMIT_SECONDS, TIMEOUT, Object, dynamod, eventually, get, helm, kubectl, run
 from harness import releases
+from harness.base_models import WEIGHTS, ModelSource, base_model, commit_of, digest_of, sharded_model
 from harness.cluster import Cluster
+from harness.mock_fleet import post
 from harness.namespace import GATEWAY
-from harness.paths import REPOSITORY
+from harness.publishing_fleet import HELLO, LOAD, TRAINER_PORT
 from node import Node
 from traffic import Gateway, Traffic
 from workloads import BASE_ANSWER, BASE_MODEL
 
 GRAPH, PLAIN = TEAMS = "graph", "plain"
+UNMANAGED = "unmanaged"
 WORKERS = 2
-WEIGHTS = "adapter_model.safetensors"
-STORE_PORT = 9000
-STORE_URL = f"http://{GATEWAY}:{STORE_PORT}/"
+PUBLISHED = "policy"
+ADAPTER_FILE = "adapter_model.safetensors"
+PINNED_FILES, LATER_FILES = (sharded_model(seed, shards=8, shard_bytes=100_000) for seed in (1, 2))
+# Release 0.3.0 leaves this file out. Later releases would take it for a new pin, which has another digest.
+HUB_FILES = PINNED_FILES | {"calibration.dat": bytes(1000)}
 OLD_IMAGE = f"localhost/dynamod:{releases.version_of(releases.PREVIOUS)}"
 GATEWAY_PODS = "nvidia.com/dynamo-component-type=gateway"
 WORKER_PODS = "nvidia.com/dynamo-base-model-hash"
+PRINT_ENGINE_FILES = """
+import hashlib, json, os, pathlib
+[repository] = pathlib.Path(os.environ["HF_HUB_CACHE"]).glob("models--*")
+snapshot = repository / "snapshots" / (repository / "refs/main").read_text()
+print(json.dumps({path.name: hashlib.sha256(path.read_bytes()).hexdigest() for path in snapshot.iterdir()}))
+"""
 
 
-def test_from_the_previous_release(namespace: str, cluster: Cluster, node: Node, store: Path) -> None:
+def test_from_the_previous_release(
+    namespace: str, cluster: Cluster, node: Node, hub: ModelSource, store: ModelSource
+) -> None:
     assert installation.image() != OLD_IMAGE
     node.ctr("images", "import", str(releases.image_of(releases.PREVIOUS)))
-    install_previous_release(namespace)
+    install_previous_release(namespace, hub, store)
+    pinned = {team: pin(team) for team in TEAMS}
+    check_base_weights(pinned)
+    hub.publish("base", LATER_FILES)
+
     gateways = [Gateway(cluster.api, GRAPH, "fleet-gateway"), Gateway(cluster.api, PLAIN, "dynamod-gateway")]
     expected = {
         BASE_MODEL: BASE_ANSWER,
@@ -48,6 +62,8 @@ def test_from_the_previous_release(namespace: str, cluster: Cluster, node: Node,
     unused = declare(store, "unused", "OnDemand")
     for name, answer in expected.items():
         wait_for_answer(gateways, name, answer)
+    expected[PUBLISHED] = save(store, "step-1")
+    publish(gateways, store, "step-1")
 
     with Traffic(gateways[0], expected) as to_graph, Traffic(gateways[1], expected) as to_plain:
 
@@ -55,34 +71,55 @@ def test_from_the_previous_release(namespace: str, cluster: Cluster, node: Node,
             to_graph.check()
             to_plain.check()
 
+        def check_publishing(step: str) -> None:
+            answer = save(store, step)
+            with to_graph.changing(PUBLISHED, answer), to_plain.changing(PUBLISHED, answer):
+                publish(gateways, store, step)
+            check_traffic()
+
         check_traffic()
-        before = workers()
+        before, base_bytes, adapter_bytes = workers(), hub.sent_bytes, store.sent_bytes
         upgrade(namespace)
         check_traffic()
         assert "Loaded LoRA" not in installation.operator_log(namespace)
+        assert (hub.sent_bytes, store.sent_bytes) == (base_bytes, adapter_bytes)
         assert [gateway.ask("unused") for gateway in gateways] == [unused] * 2
         wait_for_answer(gateways, "added", declare(store, "added", "All"))
         assert workers() == before
+        check_publishing("step-2")
+        check_base_weights(pinned)
+        assert {team: pin(team) for team in TEAMS} == pinned
+        assert containers(workers()) == containers(before)
         assert [images(team, WORKER_PODS) for team in TEAMS] == [[OLD_IMAGE] * WORKERS] * 2
 
         replace_agents()
         check_traffic()
+        check_publishing("step-3")
+        check_base_weights(pinned)
+        # A new agent reads the index to list the source, and one byte to prove its access. Peers send it the files.
+        listing_bytes = len(HUB_FILES["model.safetensors.index.json"]) + 1
+        assert hub.sent_bytes - base_bytes == len(TEAMS) * WORKERS * listing_bytes
 
 
 @pytest.fixture
-def store(tmp_path: Path) -> Iterator[Path]:
-    """The directory behind STORE_URL. HTTP needs no settings, so agents can have the operator's default image."""
-    handler = functools.partial(SimpleHTTPRequestHandler, directory=tmp_path)
-    with ThreadingHTTPServer((GATEWAY, STORE_PORT), handler) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        yield tmp_path
-        server.shutdown()
+def hub() -> Iterator[ModelSource]:
+    """Serves the base model. Agents take HF_ENDPOINT from their engine."""
+    with ModelSource(GATEWAY) as source:
+        source.publish("base", HUB_FILES)
+        yield source
 
 
-def install_previous_release(namespace: str) -> None:
-    for team in TEAMS:
+@pytest.fixture
+def store() -> Iterator[ModelSource]:
+    """Serves the adapters. HTTP needs no settings, so agents can have the operator's default image."""
+    with ModelSource(GATEWAY) as source:
+        yield source
+
+
+def install_previous_release(namespace: str, hub: ModelSource, store: ModelSource) -> None:
+    for team in (*TEAMS, UNMANAGED):
         installation.create_restricted_namespace(team)
-    values = f"--set={workloads.SMALL_CHART_GATEWAY},gateway.namespace={PLAIN},sourcePolicy.allow={{{STORE_URL}}}"
+    publishing = [f"--publish-from={store.url}/models", f"--trainer-port={TRAINER_PORT}"]
     helm(
         "install",
         installation.RELEASE,
@@ -91,21 +128,29 @@ def install_previous_release(namespace: str) -> None:
         namespace,
         "--wait",
         TIMEOUT,
-        values,
+        f"--set={workloads.SMALL_CHART_GATEWAY},gateway.namespace={PLAIN}",
+        f"--set=sourcePolicy.allow={{hf://,{store.url}/}}",
+        f"--set-json=gateway.extraArgs={json.dumps(publishing)}",
     )
+    workloads.create(UNMANAGED, workloads.graph_with_default_agent())
+    for team in TEAMS:
+        workloads.create(team, base_model("base", BASE_MODEL, "hf://org/base"))
 
     pod = workloads.engine_pod() | {"terminationGracePeriodSeconds": 30}
+    pod["containers"][0]["env"] = [{"name": "HF_ENDPOINT", "value": hub.url}]
     graph = workloads.graph_of("fleet", BASE_MODEL, pod, WORKERS)
-    graph["metadata"]["annotations"] = dict(workloads.SMALL_GATEWAY)
+    annotations = {WEIGHTS: "base", "dynamod.dev/gateway-args": json.dumps(publishing)}
+    graph["metadata"]["annotations"] = workloads.SMALL_GATEWAY | annotations
     workloads.create(GRAPH, graph)
 
     deployment = workloads.deployment(pod)
     deployment["spec"]["replicas"] = WORKERS
-    inject = ["inject", "-f", "-", "--gateway", f"--base-model={BASE_MODEL}", f"--image={OLD_IMAGE}"]
+    inject = ["inject", "-f", "-", "--gateway", "--weights=base", f"--base-model={BASE_MODEL}", f"--image={OLD_IMAGE}"]
     inject.append(f"--operator-account={namespace}/dynamo-operator")
     injected = run(releases.program_of(releases.PREVIOUS), *inject, stdin=json.dumps(deployment))
     kubectl("apply", "-n", PLAIN, "-f", "-", stdin=injected)
     kubectl("wait", "-n", GRAPH, "--for=condition=Ready", "dgd/fleet", TIMEOUT)
+    kubectl("wait", "-n", UNMANAGED, "--for=condition=Ready", "dgd/defaults", TIMEOUT)
     kubectl("rollout", "status", "-n", PLAIN, "deployment/vllm", TIMEOUT)
 
 
@@ -128,19 +173,57 @@ def replace_agents() -> None:
     wait_for_new_image(GRAPH, GATEWAY_PODS)
 
 
-def declare(store: Path, name: str, policy: str) -> str:
-    """Creates a model with weights of its own in both namespaces, and returns its answer."""
-    file = shutil.copytree(REPOSITORY / "examples/adapters/hello", store / name) / WEIGHTS
-    weights = bytearray(file.read_bytes())
-    weights[-4] = len(list(store.iterdir()))  # the low bits of a number
-    file.write_bytes(weights)
+def pin(team: str) -> Object:
+    record = get(team, "dynamomodel/base")["metadata"]["annotations"]["dynamod.dev/pin"]
+    return dict(json.loads(record))
+
+
+def check_base_weights(pinned: dict[str, Object]) -> None:
+    """Checks the status, the pin and the files that each engine sees. A new agent may add file names to the pin."""
+    status = {"reason": "Verified", "revision": commit_of(HUB_FILES), "digest": digest_of(PINNED_FILES)}
+    files = {name: hashlib.sha256(data).hexdigest() for name, data in PINNED_FILES.items()}
+    for team in TEAMS:
+        ready = f"--for=jsonpath={{.status.weights.readyWorkers}}={WORKERS}"
+        kubectl("wait", "-n", team, ready, "dynamomodel/base", TIMEOUT)
+        assert status.items() <= get(team, "dynamomodel/base")["status"]["weights"].items()
+        assert pinned[team].items() <= pin(team).items()
+        for pod in workloads.worker_pods(team):
+            engine = ("-n", team, pod["metadata"]["name"], "--container=main")
+            assert json.loads(kubectl("exec", *engine, "--", "python3", "-c", PRINT_ENGINE_FILES)) == files
+
+
+def save(store: ModelSource, name: str) -> str:
+    """Stores an adapter with weights of its own, and returns its answer."""
+    files = {path.name: path.read_bytes() for path in HELLO.glob("adapter_*")}
+    weights = bytearray(files[ADAPTER_FILE])
+    weights[-4] = len(store.latest)  # the low bits of a number
+    store.publish(name, files | {ADAPTER_FILE: bytes(weights)})
+    return f"My weights are {hashlib.sha256(weights).hexdigest()[:8]}."
+
+
+def publish(gateways: list[Gateway], store: ModelSource, step: str) -> None:
+    """Loads a saved adapter through each gateway, as a trainer does, without a retry."""
+    for gateway in gateways:
+        connection = HTTPConnection(gateway.addresses()[0], TRAINER_PORT, timeout=LIMIT_SECONDS)
+        answer = post(connection, {"lora_name": PUBLISHED, "lora_path": f"{store.url}/models/{step}"}, LOAD)
+        assert answer.status == 200, f"{step} at {gateway.service}: {answer.body!r}"
+        assert answer.json()["digest"] == digest_of(store.latest[step])
+
+
+def declare(store: ModelSource, name: str, policy: str) -> str:
+    """Creates a model with weights of its own behind both gateways, and returns its answer."""
+    answer = save(store, name)
     model = workloads.model()
     model["metadata"]["name"] = name
-    model["spec"] |= {"modelName": name, "source": {"uri": STORE_URL + name}, "placement": {"policy": policy}}
+    model["spec"] |= {
+        "modelName": name,
+        "source": {"uri": f"{store.url}/models/{name}"},
+        "placement": {"policy": policy},
+    }
     for team in TEAMS:
         workloads.create(team, model)
         kubectl("wait", "-n", team, "--for=condition=Ready", f"dynamomodel/{name}", TIMEOUT)
-    return f"My weights are {hashlib.sha256(weights).hexdigest()[:8]}."
+    return answer
 
 
 def wait_for_answer(gateways: list[Gateway], name: str, answer: str) -> None:
@@ -150,14 +233,20 @@ def wait_for_answer(gateways: list[Gateway], name: str, answer: str) -> None:
 
 def workers() -> dict[str, Object]:
     """Returns what changes when a worker is replaced, restarts or unloads an adapter. Demand may add loads at any time."""
-    histories = {name: history for team in TEAMS for name, history in workloads.worker_history(team).items()}
+    teams = (*TEAMS, UNMANAGED)
+    histories = {name: history for team in teams for name, history in workloads.worker_history(team).items()}
     return {name: history | {"loads": None} for name, history in histories.items()}
+
+
+def containers(histories: dict[str, Object]) -> dict[str, list[str]]:
+    return {name: history["containers"] for name, history in histories.items()}
 
 
 def images(namespace: str, selector: str) -> list[str]:
     """Returns the image of dynamod in each pod, including those that terminate."""
     pods = get(namespace, "pods", f"--selector={selector}")["items"]
-    return [pod["spec"]["containers"][-1]["image"] for pod in pods]
+    # With managed weights, the agent is the last init container.
+    return [pod["spec"].get("initContainers", pod["spec"]["containers"])[-1]["image"] for pod in pods]
 
 
 def wait_for_new_image(namespace: str, selector: str) -> None:

@@ -163,8 +163,9 @@ def worker_history(namespace: str) -> dict[str, Object]:
     for pod in worker_pods(namespace):
         name = pod["metadata"]["name"]
         requests = kubectl("logs", "-n", namespace, name, "--container=main")
+        statuses = pod["status"].get("initContainerStatuses", []) + pod["status"]["containerStatuses"]
         history[name] = {
-            "containers": [status["containerID"] for status in pod["status"]["containerStatuses"]],
+            "containers": [status["containerID"] for status in statuses],
             "loads": requests.count('/v1/load_lora_adapter HTTP/1.1" 200'),
             "unloads": requests.count('/v1/unload_lora_adapter HTTP/1.1" 200'),
         }

@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from benchlib.arena import TOOLS
+from benchlib.plots import saved_figure
 from benchlib.proxies import AGENT, BASE_MODEL, GATEWAY, Proxy, Site
 
 OURS, HASHING = "dynamod", "consistent_hash"
@@ -29,6 +30,10 @@ class Run:
     rates: dict[str, float]
     running: float
     kibibytes: float  # by which the proxy has grown
+
+
+# For each scenario and seed, this has the run of each proxy.
+Results = dict[str, list[dict[str, Run]]]
 
 
 @dataclass(frozen=True)
@@ -137,13 +142,30 @@ def measure(directory: Path, sources: str, scenario: Scenario, seed: int) -> dic
         return {name: future.result() for name, future in futures.items()}
 
 
-def print_table(directory: Path, sources: str, names: Sequence[str], seeds: Sequence[int]) -> None:
+def print_table(directory: Path, sources: str, names: Sequence[str], seeds: Sequence[int]) -> Results:
+    results = {}
     columns = (*POLICIES, OURS)
     print(f"\n| | {' | '.join(columns)} | loads a second: {HASHING}, {OURS} |\n" + "|---" * (len(columns) + 2) + "|")
     for name in names:
         scenario = SCENARIOS[name]
-        rounds = [measure(directory / f"{name}-{seed}", sources, scenario, seed) for seed in seeds]
+        results[name] = rounds = [measure(directory / f"{name}-{seed}", sources, scenario, seed) for seed in seeds]
         cells = ["; ".join(f"{scenario.figure(one[way]):,.0f}" for one in rounds if way in one) for way in columns]
         compared = (HASHING, OURS) if scenario.adapters and HASHING in rounds[0] else ()
         loads = (statistics.mean(one[way].rates["bench:adapter_loads_total"] for one in rounds) for way in compared)
         print(f"| {scenario.title} | {' | '.join(cells)} | {', '.join(f'{rate:.1f}' for rate in loads)} |", flush=True)
+    return results
+
+
+def plot(path: Path, results: Results, seeds: Sequence[int]) -> None:
+    """Draws each seed's p90, for the scenarios that compare routing policies."""
+    names = [name for name in results if SCENARIOS[name].figure is p90]
+    with saved_figure(path, 4 * max(len(names), 1), 3.6) as figure:
+        for number, name in enumerate(names, start=1):
+            axes = figure.add_subplot(1, len(names), number)
+            for way, marker in zip((*POLICIES, OURS), "s^Do", strict=True):
+                axes.plot(list(map(str, seeds)), [p90(one[way]) for one in results[name]], marker, label=way)
+            title, unit = SCENARIOS[name].title.split(": ")
+            axes.set(title=title, xlabel="seed", ylabel=unit, yscale="log")
+            axes.yaxis.set_major_formatter("{x:,.0f}")
+            axes.grid(alpha=0.3)
+            axes.legend(fontsize=8)

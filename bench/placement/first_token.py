@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from benchlib.arena import TOOLS
+from benchlib.plots import saved_figure
 
 TRACE_FILE = "mooncake_conversation_trace.jsonl"
 BLOCK_TOKENS = 512
@@ -199,17 +200,12 @@ def curve(workload: Workload, flags: tuple[str, ...]) -> list[tuple[float, float
 
 def plot(path: Path, chosen: dict[str, Workload]) -> None:
     """p90 against traffic, for the last four workloads."""
-    import matplotlib
-    from matplotlib.figure import Figure
-
-    matplotlib.rcParams.update({"svg.fonttype": "none", "svg.hashsalt": "dynamod", "font.size": 10})
-    figure = Figure(figsize=(8, 6), layout="constrained")
-    for number, (name, workload) in enumerate(list(chosen.items())[-4:], start=1):
-        axes = figure.add_subplot(2, 2, number)
-        for router, marker in zip(ROUTERS, "s^vDo", strict=False):
-            rates, seconds = zip(*curve(workload, ROUTERS[router]), strict=True)
-            axes.plot(rates, seconds, marker=marker, markersize=4, label=router)
-        axes.set(title=name, xlabel="requests a second", ylabel="simulated p90, s", ylim=(0, SATURATED_SECONDS))
-        axes.grid(alpha=0.3)
-    figure.axes[0].legend()
-    figure.savefig(path, metadata={"Date": None, "Creator": None} if path.suffix == ".svg" else None)
+    with saved_figure(path, 8, 6) as figure:
+        for number, (name, workload) in enumerate(list(chosen.items())[-4:], start=1):
+            axes = figure.add_subplot(2, 2, number)
+            for router, marker in zip(ROUTERS, "s^vDo", strict=False):
+                rates, seconds = zip(*curve(workload, ROUTERS[router]), strict=True)
+                axes.plot(rates, seconds, marker=marker, markersize=4, label=router)
+            axes.set(title=name, xlabel="requests a second", ylabel="simulated p90, s", ylim=(0, SATURATED_SECONDS))
+            axes.grid(alpha=0.3)
+        figure.axes[0].legend()

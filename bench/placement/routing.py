@@ -6,6 +6,7 @@ import random
 from collections import defaultdict
 from pathlib import Path
 
+from benchlib.plots import saved_figure
 from first_token import run_simulator
 
 ADAPTERS = 10_000
@@ -87,18 +88,13 @@ def print_table(traces: Path | None) -> None:
 
 def plot(path: Path) -> None:
     """Misses by host slots, for Zipf 1.0."""
-    import matplotlib
-    from matplotlib.figure import Figure
-
-    matplotlib.rcParams.update({"svg.fonttype": "none", "svg.hashsalt": "dynamod", "font.size": 11})
     requests, slots = zipf(1.0), [12, 16, 24, 32, 48, 64]
-    figure = Figure(figsize=(7, 3.8), layout="constrained")
-    axes = figure.add_subplot()
-    for router, marker in zip(ROUTERS, "s^o", strict=True):
-        misses = [100 * simulate(requests, router, f"--host-slots={count}")["misses"] for count in slots]
-        axes.plot(slots, misses, marker=marker, label=router)
-    axes.set(xlabel="host slots of each worker", ylabel="requests that miss, %", xticks=slots, ylim=(0, 100))
-    axes.set_title(f"{ADAPTERS:,} adapters on {WORKERS} workers, Zipf 1.0")
-    axes.grid(alpha=0.3)
-    axes.legend()
-    figure.savefig(path, metadata={"Date": None, "Creator": None} if path.suffix == ".svg" else None)
+    with saved_figure(path, 7, 3.8) as figure:
+        axes = figure.add_subplot()
+        for router, marker in zip(ROUTERS, "s^o", strict=True):
+            misses = [100 * simulate(requests, router, f"--host-slots={count}")["misses"] for count in slots]
+            axes.plot(slots, misses, marker=marker, label=router)
+        axes.set(xlabel="host slots of each worker", ylabel="requests that miss, %", xticks=slots, ylim=(0, 100))
+        axes.set_title(f"{ADAPTERS:,} adapters on {WORKERS} workers, Zipf 1.0")
+        axes.grid(alpha=0.3)
+        axes.legend()

@@ -13,13 +13,14 @@ namespace dynamod::cli {
 namespace {
 
 // Python compiles a module at its first import. Otherwise each worker would do that at its start.
+// The import runs in isolated mode, because many containers set PYTHONDONTWRITEBYTECODE.
 constexpr const char* kFirstImports = "import dynamo.vllm.main, vllm.v1.worker.gpu_model_runner";
 
 Async<> download_early(DemoDownload* download, RuntimeTools* tools, local::DemoSetup setup) {
   CO_CHECK(co_await download->run(&setup));
   if (setup.scenario->runtime != local::kVllmRuntime) co_return Result<>();
   const std::vector<std::string> command{
-      tools->store().directory(local::kVllmRuntime) + "/bin/python", "-c", kFirstImports};
+      tools->store().directory(local::kVllmRuntime) + "/bin/python", "-I", "-c", kFirstImports};
   (void)co_await tools->runner().run(command);
   co_return Result<>();
 }

@@ -29,9 +29,9 @@ def status(time, *names):
     return Status(time, time, [{"name": name, "subject": "model"} for name in names], {})
 
 
-def broken_rules(event="update", **seen):
+def broken_rules(event="update", fleet="vllm,one-gateway,own-download,no-frontend,aggregated", **seen):
     """The model is updated from second 10 to 20, and the event's fault lasts from 100 to 140."""
-    shape, [step] = Scenario.parse(f"vllm,one-gateway,own-download,no-frontend,aggregated/{event}")
+    shape, [step] = Scenario.parse(f"{fleet}/{event}")
     record = Record(shape, steps=[Period(step, 0)], faults=[Period(step, 100, 140)], **seen)
     for version, since in (("old", 0), ("new", 10)):
         record.weights.introduce(version, version)
@@ -118,3 +118,13 @@ def test_the_manual_states_each_excuse(excuse):
 )
 def test_steady_growth_fails_and_a_peak_does_not(samples, verdicts):
     assert [passed for passed, _ in compare_usage("agent", samples)] == verdicts
+
+
+@pytest.mark.parametrize(
+    ("entry", "began", "rules"),
+    [("no-gateway", 101, set()), ("no-gateway", 105, {Rule.REQUEST}), ("one-gateway", 101, {Rule.REQUEST})],
+)
+def test_only_the_moment_of_a_move_without_a_gateway_is_excused(entry, began, rules):
+    refused = Request(began, began + 0.1, Asked.REPLICAS, "m", Reply(End.REFUSED, 400))
+    fleet = f"dynamo-1.6.1,{entry},own-download,kv,aggregated"
+    assert broken_rules("scale-up", fleet, requests=[refused], starts={"worker": 100}) == rules

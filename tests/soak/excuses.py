@@ -188,6 +188,13 @@ EXCUSES = [
     ),
     # These apply without a gateway.
     Excuse(
+        "reference/dynamo-gateway.md",
+        "A worker unloads a `Replicas` copy that has moved, and the frontend learns of that a moment later.",
+        lambda it: (
+            it.has(Entry.NO_GATEWAY, Engine.NEWEST_DYNAMO, Asked.REPLICAS, NEW_WORKERS, 400) and it.meets_handover
+        ),
+    ),
+    Excuse(
         "reference/agent.md",
         "It asks the engine every 5 s, so without a gateway, an engine that restarts faster than that can lack them for as long.",
         lambda it: it.has(Entry.NO_GATEWAY, PLAIN, Asked.ALL, (400, 404)) and it.is_during(Event.KILL_ENGINE, after=5),

@@ -12,6 +12,8 @@ NAMED_WITHIN_SECONDS = 30
 LATE_SECONDS = 25
 # A gateway learns of a change from its own watch, so it may be behind the command or the other gateway that made it.
 WATCH_DELAY_SECONDS = 3
+# The copies that a new worker takes over are unloaded elsewhere within this time.
+HANDOVER_SECONDS = 4
 # The queue needs two of a flood's timeouts to see it. About half of the flood can be answered then, on an idle machine.
 FLOOD_ONSET_SECONDS = 8
 FLOOD_ANSWERS_MIN = 0.1
@@ -45,6 +47,7 @@ class Finding:
     meets_deletion: bool = False  # A pod was deleted while it lasted, or just before.
     meets_command: bool = False  # Likewise, a command changed a model.
     follows_crowd: bool = False  # This step or an earlier one had clients that give up.
+    meets_handover: bool = False  # A pod had just become ready.
 
     @property
     def reply(self):
@@ -95,9 +98,9 @@ def _finding(record, rule, what, began, ended, seen=None):
     meets_deletion = any(began - 1 <= time <= ended + 1 for time in record.deletions.values())
     meets_command = any(one.began <= ended and began <= one.ended + WATCH_DELAY_SECONDS for one in record.commands)
     follows_crowd = any(one.began <= ended and one.step.clients != Clients.PATIENT for one in record.steps)
-    return Finding(
-        rule, what, began, ended, record.shape, step, fault, seen, meets_deletion, meets_command, follows_crowd
-    )
+    meets_handover = any(time <= ended and began <= time + HANDOVER_SECONDS for time in record.starts.values())
+    circumstances = meets_deletion, meets_command, follows_crowd, meets_handover
+    return Finding(rule, what, began, ended, record.shape, step, fault, seen, *circumstances)
 
 
 def _judge_requests(record):

@@ -142,7 +142,7 @@ test-sim: ## Simulate the operator, the agent and the gateway with SEEDS (200) s
 	@DYNAMOD_SIM_SEEDS=$(SEEDS) $(PYTHON) tools/run-ctest $(RELEASE) --tests-regex '^seeds/' --parallel $$(nproc)
 
 test-threads: release-for-tests ## Run the gateway on four threads and its agents under ThreadSanitizer, with load and faults
-	@tools/bootstrap build
+	@tools/bootstrap build symbolizer
 	@cmake --preset tsan --log-level=WARNING
 	@cmake --build build/tsan --target dynamod-core
 	@tests/e2e/threads/run

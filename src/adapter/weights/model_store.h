@@ -60,6 +60,7 @@ class ModelStore {
   // Returns the pinned files once all are verified and in the cache. Files already on the volume
   // are hashed and reused; each other file waits for direct() to name its origin. The cache and
   // peers can stand in for a source that is down, but not for one that denies access.
+  // If no Secret was or is in use, content that this model has cached needs no check of access.
   [[nodiscard]] Task<ModelResult<FetchedModel>> fetch(ModelRequest request);
   // Returns what a peer may copy, or fails with kNotFound.
   [[nodiscard]] Async<FileOffer> offer(FileQuery query);

@@ -39,7 +39,7 @@ class ModelTransfer {
   // The dependencies of one call of run(). The references must outlive that call.
   struct Attempt {
     Offload& offload;
-    std::size_t& downloads;
+    std::size_t& downloads;  // It counts the store's running downloads, which share the streams.
     DownloadOptions options;
     RemoteFile remote;  // describes the source; its `file` is ignored
     // Why the source cannot be read, if the list of files is a peer's.

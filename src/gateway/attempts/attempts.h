@@ -10,15 +10,17 @@
 
 namespace dynamod::gateway {
 
-// Each thread holds this many requests, plus a reserve for tenants that have few. Requests that
-// wait at an agent count against the agent's limits instead.
+// Each thread holds at most this many requests, plus a reserve for tenants that have few. Requests
+// that wait at an agent count against the agent's limits instead.
 inline constexpr std::size_t kHeldRequestsMax = 1024;
 
 // Each round asks the Dispatcher for one attempt. After a failure, RetryPolicy decides whether
 // another worker is tried. If no worker can take the request, it is held: it waits for a change in
-// the router, up to the hold limit. Time in a queue or in an engine does not count towards that
-// limit. The model is looked up again after each round, so the request follows a new version, and a
-// canary that no worker can take falls back to the stable version.
+// the router, up to the hold limit. If a worker has already answered with an error, the client gets
+// that instead, unless RetryPolicy::waits_despite_error() is true. Time in a queue or in an engine
+// does not count towards the limit, and a dropped connection restarts it. The model is looked up
+// again after each round, so the request follows a new version, and a canary that no worker can
+// take falls back to the stable version.
 //
 // The client sees no byte of an upstream's answer before the loop ends, so a retry never repeats
 // output.

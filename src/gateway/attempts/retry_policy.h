@@ -15,6 +15,7 @@ namespace dynamod::gateway {
 inline constexpr unsigned kBrokenAttemptsMax = 3;
 inline constexpr unsigned kDeathsMax = 2;
 // After this many failed loads, the request may go only to workers that have loaded its version.
+// One attempt that ends in kDeclined or kStillLoading has the same effect.
 inline constexpr unsigned kFailedLoadsMax = 3;
 // One agent may lag behind a rotation of keys, but a bad token is refused by all.
 inline constexpr unsigned kDeniedAttemptsMax = 3;

@@ -20,7 +20,9 @@
 
 namespace dynamod::gateway {
 
-// This many faults in a row open a breaker. For loads one is enough, because they are slow to fail.
+// This many faults in a row open a breaker. Faults with a single adapter exclude the worker only
+// for that version; an ejection needs faults with several adapters or with the base model. For
+// loads one fault is enough, because they are slow to fail.
 inline constexpr std::uint64_t kFaultsUntilExcluded = 3;
 inline constexpr Duration kBusyAvoidedFor = std::chrono::seconds(1);
 // A shorter wait does not show that a load is slow: the request came with little of its hold left.
@@ -51,7 +53,9 @@ struct Visit {
 };
 
 // A failed attempt is the worker's fault if another worker has answered the same request. Without
-// that proof, a bad request could get healthy workers ejected.
+// that proof, a bad request could get healthy workers ejected. After a failed load, the other
+// worker must have needed a load too. Slow loads and interrupted answers can open a breaker without
+// this proof, in FleetHealth::end().
 enum class Verdict : std::uint8_t { kUnproven, kWorkersFault };
 
 // With kAfterFailure, a retry avoids workers whose last attempt failed, and treats an open breaker

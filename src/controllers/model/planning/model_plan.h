@@ -52,7 +52,8 @@ struct ModelPlan {
   Agenda agenda = {};
   std::vector<EndpointPlan> endpoints = {};
   // The controller must store the annotations and add the finalizer before it starts any of the
-  // actions, so that a restarted operator knows what to clean up. An empty optional means no write.
+  // actions, so that a restarted operator knows what to clean up. The agenda's resolves and trial
+  // loads do not wait for that write. An empty optional means no write.
   std::optional<Applied> write_applied = {};
   std::optional<HistoryRecord> write_history = {};
   FinalizerChange finalizer = FinalizerChange::kKeep;

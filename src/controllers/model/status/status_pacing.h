@@ -37,8 +37,11 @@ struct StatusPacingOptions {
 [[nodiscard]] bool changes_health(const kinds::DynamoModelStatus& stored,
                                   const kinds::DynamoModelStatus& next);
 
-// Whether the change from the model's stored status to `next` may wait for the budget. It may if
-// `next` is large, and only less than a quarter of the endpoints have become ready or unready.
+// Returns whether the change from the stored status to `next` may wait for the budget. It may if
+// `next` has at least kLargeStatusEndpoints, and the number of ready ones changes by less than a
+// quarter of the total. It may not during a deletion, or if the generation, the accepted version,
+// the canary's routing or the handled reconcile request changes. Conditions must keep their status
+// and reason, except for a change between two reasons that both mean that the model serves.
 [[nodiscard]] bool is_paced(const kinds::DynamoModel& model, const kinds::DynamoModelStatus& next);
 
 // The approximate size of an object with this status.

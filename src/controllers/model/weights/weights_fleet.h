@@ -2,8 +2,9 @@
 // reports. Each pod has a task that repeats one call, so a silent pod delays no other. Orders and
 // reports are complete, so either side can restart without losing state.
 //
-// Just before an order is sent, a weights::FileBoard adds where to get each missing file. Workers
-// that can copy from each other thus share the reading of the source.
+// Just before an order is sent, a weights::FileBoard (protocol/weights/assignment.h) adds where to
+// get each missing file. Workers that can copy from each other thus share the reading of the
+// source.
 #pragma once
 
 #include <functional>
@@ -33,7 +34,8 @@ class WeightsFleet : public std::enable_shared_from_this<WeightsFleet> {
     worker::WorkerClient& workers;
     TaskGroup& tasks;
     std::function<void()> on_news;  // Called when a report has changed or a call has failed.
-    std::function<bool(const std::string& pod)> has_ended;  // It takes a weights::Order::pod.
+    // Returns whether the pod, given as NAMESPACE/NAME/UID, has ended or no longer exists.
+    std::function<bool(const std::string& pod)> has_ended;
   };
 
   // Workers exchange files only if they have the same ServiceAccount, model UID and number of

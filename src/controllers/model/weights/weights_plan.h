@@ -2,8 +2,9 @@
 // and status.weights. Pure.
 //
 // The pin makes all workers run the same bytes. Until there is one, the orders ask agents to list
-// the source, and the first suitable result becomes the pin. If the listing yields no digest, the
-// first complete download supplies it. Later edits of the spec do not move the pin.
+// the source. Once no agent's first answer is awaited, the first result becomes the pin, if all
+// agents know its weights::Rule and it has any digest that the spec requires. If the listing yields
+// no digest, the first complete download supplies it. Later edits of the spec do not move the pin.
 #pragma once
 
 #include <optional>

@@ -8,9 +8,9 @@ namespace dynamod::gateway {
 
 // Each attempt gets a worker from BaseWorkers::assign(), names the wanted version in the request's
 // headers, sends it through UpstreamClient, and classifies the answer (agent_answer.h). If the
-// worker's agent does not shed load, the request first passes that worker's GatewayQueue. A stream
-// that waits in a backlog may move to a quicker worker before its first token, at most twice in one
-// attempt.
+// worker's agent does not shed load, the request first passes that worker's GatewayQueue, unless it
+// waits for a load or does not run the model. A stream that waits in a backlog may move to a
+// quicker worker before its first token, at most twice in one attempt.
 class AgentDispatcher final : public Dispatcher {
  public:
   AgentDispatcher(DispatchServices& services, Exchange& exchange, TaskGroup& background)

@@ -17,11 +17,11 @@ enum class AttemptResult : std::uint8_t {
   kRevoked,       // the model is deleted
   kLoadFailed,    // for a cause that may be this worker's
   // With these three, the attempt failed before the first byte of output.
-  kBusy,
+  kBusy,    // The status is 429, 503 or 529, and the answer is not a placement::Refusal.
   kBroken,  // The engine returned an error, and is still running.
   kDied,    // the engine or its agent may have ended, or stalled, while holding the request
   // With these three, the request ends and is not retried.
-  kInconclusive,  // it says nothing about the engine: a 4xx, a timeout, or the client left
+  kInconclusive,  // The request is invalid (most 4xx, but not 429), timed out, or was cancelled.
   kInterrupted,   // the answer broke off after its first byte
   kAnswered,      // The model produced output.
 };

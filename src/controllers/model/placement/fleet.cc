@@ -129,13 +129,22 @@ Assignment assign_copies(const Occupancy& occupancy, const CopiesWanted& wanted)
     views.push_back(&worker);
   }
   const std::size_t copies = wanted.copies + wanted.spares;
+  const bool has_generations = occupancy.fleet.has_generations();
+  const Coverage coverage = has_generations ? coverage_for(occupancy) : Coverage::kSomeGeneration;
   const std::vector<std::size_t> chosen =
-      occupancy.fleet.has_generations() ? place_in_generations(wanted.model_key, copies, candidates,
-                                                               views, coverage_for(occupancy))
-                                        : place_copies(wanted.model_key, copies, candidates);
+      has_generations ? place_in_generations(wanted.model_key, copies, candidates, views, coverage)
+                      : place_copies(wanted.model_key, copies, candidates);
   for (std::size_t i = 0; i < views.size(); ++i) {
-    if (std::ranges::binary_search(chosen, i) || (views[i]->needs_every_copy && views[i]->callable))
-      assignment.workers.push_back(static_cast<std::size_t>(views[i] - workers.data()));
+    const WorkerView& worker = *views[i];
+    const auto index = static_cast<std::size_t>(&worker - workers.data());
+    // Each step of an update changes the best workers. An unload can fail a request that only a
+    // gateway would repeat, so without one, holders keep their copies until the update has ended.
+    const bool stays = coverage == Coverage::kEveryGeneration && worker.is_dynamo &&
+                       !worker.traits.has_gateway && candidates[i].is_usable &&
+                       std::ranges::binary_search(wanted.own, index);
+    if (stays || std::ranges::binary_search(chosen, i) ||
+        (worker.needs_every_copy && worker.callable))
+      assignment.workers.push_back(index);
   }
   assignment.shortage = find_shortage(occupancy, assignment, wanted.copies, wanted.accepts_fewer);
   return assignment;

@@ -254,6 +254,41 @@ TEST(AssignCopies, KeepsBothRolesInOneGeneration) {
   }
 }
 
+TEST(AssignCopies, UnloadsNothingDuringAnUpdateOfDynamoWithoutAGateway) {
+  const struct {
+    const char* name;
+    std::vector<std::string> workers = {"d1", "d1", "d2"};
+    std::uint32_t slots = 0;
+    bool has_gateway = false;
+    bool is_sick = false;
+    bool stays = false;
+  } cases[] = {
+      {.name = "during the update", .stays = true},
+      {.name = "after it", .workers = {"d2", "d2", "d2"}},
+      {.name = "with too few slots", .slots = 1},
+      {.name = "with a gateway", .has_gateway = true},
+      {.name = "on a failing engine", .is_sick = true},
+  };
+
+  Ledger ledger;
+  for (const char* name : {"a", "b"}) ledger.set({"ns", name}, {.wanted = 2});
+  for (const auto& one : cases) {
+    std::vector<WorkerView> workers = generations_of(one.workers, one.slots);
+    for (WorkerView& worker : workers) {
+      worker.is_dynamo = true;
+      worker.traits.has_gateway = one.has_gateway;
+    }
+    workers[0].traits.is_sick = one.is_sick;
+    const Fleet fleet(workers);
+    bool stays = true;
+    for (std::uint64_t key = 0; key < 100; ++key) {
+      const CopiesWanted wanted{.model_key = key, .copies = 2, .own = {0, 1}};
+      stays &= assign_copies({fleet, ledger, {}}, wanted).workers.front() == 0;
+    }
+    EXPECT_EQ(stays, one.stays) << one.name;
+  }
+}
+
 TEST(AssignCopies, GivesEveryPrefillWorkerACopyIfTheFrontendMayUseAny) {
   std::vector<WorkerView> workers = generations_of({"p1", "p1", "d1", "d1"}, 1);
   workers[0].needs_every_copy = workers[1].needs_every_copy = true;

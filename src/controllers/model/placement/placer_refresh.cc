@@ -160,8 +160,7 @@ std::vector<std::size_t> Placer::rebuild(PlacedBase& base) {
   const std::size_t models =
       caches.models.count(kByPolicy, policy_key(base.key, PlacementPolicy::kReplicas));
   if (occupancy_of(base).fits_everywhere(models, members.all)) {
-    for (WorkerView& worker : members.all)
-      worker.needs_every_copy |= worker.falls_back_to_base && !worker.traits.has_gateway;
+    for (WorkerView& worker : members.all) worker.needs_every_copy |= worker.falls_back_unchecked();
   }
   const Fleet before = std::exchange(base.fleet, Fleet(std::move(members.all)));
   if (before.workers() != base.fleet.workers() || base.services != members.services) {

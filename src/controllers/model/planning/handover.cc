@@ -73,8 +73,7 @@ void delay_unload(const ModelWorld& world, const Goal& goal, Group& group, Endpo
   const std::size_t needed = world.placement ? world.placement->copies : 1;
   // This worker would answer the requests that it still has with the base model. Without a gateway,
   // its pod does not wait for the unload, and takes the copy with it.
-  if (world.placement && needed > 0 && worker.terminating && worker.falls_back_to_base &&
-      !worker.traits.has_gateway)
+  if (world.placement && needed > 0 && worker.terminating && worker.falls_back_unchecked())
     return group.block(one);
   if (group.reachable >= needed && (worker.terminating || !keeps_every_copy(world))) return;
   // An agent's pod stops only when its copies are released, and is killed with its requests at the

@@ -73,7 +73,7 @@ struct WorkerView : WorkerIdentity, WorkerContact {
   // A frontend pairs only workers with equal values. They share a Dynamo namespace, and agree on
   // versioned names.
   std::uint64_t generation = 0;
-  // It would answer for a missing adapter with the base model, and no gateway checks its answers.
+  // It would answer for a missing adapter with the base model, and is not set up for a gateway.
   bool falls_back_to_base = false;
   bool needs_every_copy = false;  // Its frontend may send it the requests of any adapter.
   std::uint32_t host_slots = 0;   // 0 means no limit
@@ -83,6 +83,11 @@ struct WorkerView : WorkerIdentity, WorkerContact {
   // Returns whether this is a prefill worker whose role needs its own copy. Older Dynamo prefills
   // with adapters that it does not list.
   [[nodiscard]] bool prefills() const { return is_prefill && traits.holds_versions; }
+
+  // Returns whether the base model's answer for a missing adapter would reach a client.
+  [[nodiscard]] bool falls_back_unchecked() const {
+    return falls_back_to_base && !traits.has_gateway;
+  }
 
   // Returns whether the worker's first list has neither arrived nor failed yet.
   [[nodiscard]] bool is_awaited() const { return is_reachable() && !listed_once; }

@@ -57,6 +57,15 @@ TEST_P(Transfers, EightColdWorkersCostOneDownloadAndFewWrites) {
   EXPECT_EQ(cluster.status_writes(), writes);
 }
 
+TEST_P(Transfers, ADownloadStartsWithoutFullPausesBetweenOrders) {
+  bucket.latency_max = 1ms;
+  cluster.run_for(5s);
+  cluster.net.set_latency(kApiAddress, 0ms);
+  cluster.net.set_latency(address_of(add_pod()), 0ms);
+  cluster.run_for(200ms);
+  EXPECT_GT(bucket.shard_bytes, kProbeBytes);
+}
+
 TEST_P(Transfers, AColdFleetStartsWhilePeersAndTheOperatorDie) {
   add_pods(6);
   for (int step = 0; step < 8; ++step) {

@@ -14,8 +14,10 @@ namespace {
 
 // The pause between two orders to a worker that lacks files. It grows with the number of such
 // workers, so that together they get at most 200 orders a second.
-constexpr Duration kOrderPauseMin = std::chrono::milliseconds(100);
+constexpr Duration kOrderPause = std::chrono::milliseconds(100);
 constexpr Duration kOrderPausePerWorker = std::chrono::milliseconds(5);
+// A download starts after several exchanges, so the pause after a new order grows in these steps.
+constexpr Duration kOrderPauseStep = std::chrono::milliseconds(10);
 constexpr Duration kOrderPauseInTrouble = std::chrono::seconds(1);
 // The pauses for a worker that has all files: while others may copy from it, and otherwise.
 constexpr Duration kOrderPauseOfHolder = std::chrono::seconds(3);
@@ -50,6 +52,7 @@ std::string agent_run(const kube::Pod& pod) {
 
 void wake(WeightsFleet::Member& member) {
   member.is_due = true;
+  member.repeats = 0;
   member.woken.notify_all();
 }
 
@@ -142,6 +145,7 @@ Async<> WeightsFleet::keep_ordering(std::shared_ptr<WeightsFleet> self,
                                     std::shared_ptr<Member> member) {
   while (!member->is_gone) {
     member->is_due = false;
+    ++member->repeats;
     if (member->address && member->plan) co_await self->send_order(member);
     (void)co_await with_timeout(self->services_.clock, self->pause_of(*member), "the pause",
                                 await_wake(member));
@@ -161,8 +165,9 @@ Duration WeightsFleet::pause_of(const Member& member) const {
                           (report->can_read || !weights::is_failure(report->reason));
   const bool has_just_started =
       !report && services_.clock.now() < member.heard_at + kOrderPauseInTrouble;
-  return std::max(is_working || has_just_started ? kOrderPauseMin : kOrderPauseInTrouble,
-                  starting_ * kOrderPausePerWorker);
+  Duration pause = is_working || has_just_started ? kOrderPause : kOrderPauseInTrouble;
+  if (is_working) pause = std::min(pause, member.repeats * kOrderPauseStep);
+  return std::max(pause, starting_ * kOrderPausePerWorker);
 }
 
 // Files are claimed on the board before the order is sent, and not when the agent answers.

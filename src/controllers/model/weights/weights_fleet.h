@@ -53,6 +53,7 @@ class WeightsFleet : public std::enable_shared_from_this<WeightsFleet> {
     std::string files = {};  // the reported state of each file, plus the last order's claims
     bool is_asked = false;   // at least one call has returned or failed
     SteadyTime heard_at = {};
+    std::uint32_t repeats = 0;  // Counts the calls since the order or the agent changed.
     bool is_gone = false;
     bool is_due = false;
     Broadcast woken = {};

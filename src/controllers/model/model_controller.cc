@@ -134,7 +134,7 @@ Async<json::value> ModelController::patch_metadata(ModelPtr model, json::value p
                                                   std::move(patch), options);
 }
 
-// The annotation and the finalizer are on the object before any worker is called for it.
+// The annotation and the finalizer are on the object before any worker gets an Operation for it.
 Async<> ModelController::write_intent(ModelPtr model, const ModelPlan* plan) {
   if (!plan->write_applied && !plan->write_history && plan->finalizer != FinalizerChange::kAdd)
     co_return Result<>{};

@@ -44,8 +44,8 @@ Step CopyPlan::step() const {
 
 bool surely_absent(const WorkerView& worker, const AdapterView& adapter) {
   if (worker.terminating && !worker.callable) return true;  // it will not come back
-  // No container of it has started: it waits for a node, an image or a volume.
-  if (!worker.callable && worker.container_id.empty())
+  // Its container has not started yet, or has crashed and taken the copies with it.
+  if (!worker.callable && worker.container_id.empty() && !worker.has_started_agent)
     return !adapter.running && !adapter.load.may_run();
   if (worker.lacks_lora()) return !adapter.running;
   return worker.answers() && !adapter.listed && !adapter.running && !adapter.load.may_run();

@@ -622,6 +622,17 @@ TEST(PlanModel, APodThatNeverStartedNeedsNoUnload) {
   EXPECT_EQ(decide(deleted_world({pending}), kPlanTime).finalizer, FinalizerChange::kRemove);
 }
 
+TEST(PlanModel, AnEngineKeepsItsCopyWhileItsAgentRestarts) {
+  const auto restarting = worker("w-0").lists("x").with([](auto& w) {
+    w.container_id = {};
+    w.callable = false;
+    w.has_started_agent = true;
+  });
+  EXPECT_EQ(decide(deleted_world({restarting}), kPlanTime).finalizer, FinalizerChange::kKeep);
+  EXPECT_EQ(decide(deleted_world({restarting}), {kNow + 5min, kWall + 5min}).deletion.debts.size(),
+            1U);
+}
+
 TEST(PlanModel, GivesUpAfterFiveMinutesAndLeavesADebt) {
   const auto hung = worker("w-0").lists("x").with(
       [](auto& w) { w.contact = Failure{EndpointReason::kTimeout, "t"}; });

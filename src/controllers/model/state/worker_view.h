@@ -58,6 +58,8 @@ struct WorkerView : WorkerIdentity, WorkerContact {
   bool is_in_service = false;  // an EndpointSlice of its base model names it, and it stays
   bool pod_ready = false;
   bool has_agent_container = false;
+  // An agent has served it, and the pod has not ended. Its copies outlive the agent's container.
+  bool has_started_agent = false;
   bool is_prefill = false;
   std::string pod_message;  // why it is not ready
   // For a vLLM prefill worker, this names the group whose members can serve an adapter in its

@@ -122,8 +122,8 @@ WorkerIdentity identify(const kube::Pod& pod, PortOverride fixed) {
     identity.address =
         Url{.scheme = "http", .host = pod.status.pod_ip, .port = port, .target = "/"};
   }
-  const bool ended = pod.status.phase == "Succeeded" || pod.status.phase == "Failed";
-  identity.callable = !identity.address.host.empty() && kube::containers_ready(pod) && !ended;
+  identity.callable =
+      !identity.address.host.empty() && kube::containers_ready(pod) && !kube::ended(pod);
   identity.has_unready_agent = !identity.callable && !identity.address.host.empty() &&
                                pod.status.phase == "Running" && !pod.metadata.deleting() &&
                                has_agent_container(pod);
@@ -136,8 +136,11 @@ WorkerView describe_worker(const kube::Pod& pod, PortOverride fixed) {
   WorkerView worker;
   static_cast<WorkerIdentity&>(worker) = identify(pod, fixed);
   if (!worker.address.host.empty()) worker.origin = worker.address.origin();
-  const auto* status = status_of(pod, serving_container(pod, worker_port_of(pod, fixed)));
-  // Between two crashes the pod still tells the last one, which holds nothing any more.
+  const kube::Container* serving = serving_container(pod, worker_port_of(pod, fixed));
+  const auto* status = status_of(pod, serving);
+  worker.has_started_agent = status != nullptr && is_agent(*serving) && !kube::ended(pod) &&
+                             (!status->container_id.empty() || status->restart_count > 0);
+  // Between two crashes the pod still names the last container, which no longer runs.
   if (status != nullptr && !status->state.waiting && !status->state.terminated)
     worker.container_id = status->container_id;
   worker.pod_ready = kube::is_ready(pod);

@@ -55,6 +55,30 @@ Members join(const std::vector<kube::Pod>& pods, const std::vector<kube::Endpoin
   return join_members("qwen", shared_pods, shared_slices, kWorkerPort);
 }
 
+TEST(JoinMembers, KnowsWhetherAnAgentHasStarted) {
+  const struct {
+    const char* command;
+    const char* container_id;
+    const char* phase;
+    bool has_started;
+  } cases[] = {
+      {"dynamod agent", "crashed", "Running", true},
+      {"dynamod agent", "", "Pending", false},
+      {"dynamod agent", "evicted", "Failed", false},
+      {"python3 -m dynamo.vllm", "crashed", "Running", false},
+  };
+
+  for (const auto& one : cases) {
+    kube::Pod down = pod("w-0");
+    down.spec.containers[0].command = {"sh", "-c", one.command};
+    down.status.phase = one.phase;
+    down.status.container_statuses[0].container_id = one.container_id;
+    down.status.container_statuses[0].state.waiting.emplace();
+    EXPECT_EQ(join({down}, {}).all.at(0).has_started_agent, one.has_started)
+        << one.command << " " << one.phase;
+  }
+}
+
 TEST(JoinMembers, QuotesOnlyTheErrorOfACrashedContainer) {
   kube::Pod crashed = pod("w-0");
   crashed.status.conditions.clear();

@@ -200,7 +200,7 @@ struct FrontendPlanner {
     for (const WorkerId id : pool.ids_of(query.tried)) excluded.push_back(id);
     // Two trials in one request could not be told apart.
     const Caution caution = has_trial ? Caution::kAfterFailure : query.caution;
-    const Constraints constraints{
+    Constraints constraints{
         .excluded = std::move(excluded), .preferences = {.caution = caution}, .now = now};
     Wanted asked = wanted();
     // A prefill copy completes a change that the decode role has begun, or it would never catch up.
@@ -214,7 +214,9 @@ struct FrontendPlanner {
     if (const std::optional<WorkerId> id = route->background_copy)
       plan.extra_copies.push_back(base.unsent(pool, pool.fleet.open_copy(asked, *id, now), clock));
 
+    // A holder saves the wait for the load, but a request is not pinned to a failing one for that.
     asked.holders = Holders::kLoadedOnly;
+    if (pins != Pins::kNone) constraints.preferences.worst = Standing::kGood;
     if (const auto loaded =
             route->is_loading ? pool.balancer.route(asked, constraints) : std::nullopt) {
       if (route->adds_copy) {

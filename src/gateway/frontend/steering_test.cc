@@ -81,6 +81,23 @@ TEST_F(SteeringTest, ThePartnerOfASickPrefillWorkerStaysInUse) {
   EXPECT_THAT(scrape(), HasSubstr(R"(reason="none",worker="w1")"));
 }
 
+TEST_F(SteeringTest, ARequestWaitsForALoadIfItsOnlyHolderFails) {
+  add_prefill_worker();
+  add_prefill_worker();
+  start_with_copies();
+  for (ScriptedAgent& agent : agents_) {
+    if (agent.state.instance.id == 4)
+      agent.usual = loaded(seconds(1));
+    else
+      agent.state.copies.push_back(copy_of("a"));
+  }
+  propagate();
+  expect_answers("a", 1);
+  router_.sick = "3";
+  expect_answers("a", 1);
+  EXPECT_EQ(router_.pinned["4"], 1);
+}
+
 TEST_F(SteeringTest, AWorkerWhoseHealthCheckFailsIsAvoidedBeforeItsPodIsUnready) {
   start_with_copies();
   agent_.state.is_ready = false;

@@ -125,7 +125,7 @@ EXCUSES = [
     Excuse(
         "requests.md",
         "Each gateway counts its own, so the counts begin again when it is replaced.",
-        lambda it: it.has(Rule.UNNAMED, Event.RESTART_GATEWAY) and it.meets_deletion,
+        lambda it: it.has(Rule.UNNAMED) and it.has_new_gateway,
     ),
     Excuse(
         "reference/agent-slots.md",

@@ -48,6 +48,7 @@ class Finding:
     meets_command: bool = False  # Likewise, a command changed a model.
     follows_crowd: bool = False  # This step or an earlier one had clients that give up.
     meets_handover: bool = False  # A pod had just become ready.
+    has_new_gateway: bool = False  # A gateway was replaced within the time that status has to name a model.
 
     @property
     def reply(self):
@@ -99,7 +100,11 @@ def _finding(record, rule, what, began, ended, seen=None):
     meets_command = any(one.began <= ended and began <= one.ended + WATCH_DELAY_SECONDS for one in record.commands)
     follows_crowd = any(one.began <= ended and one.step.clients != Clients.PATIENT for one in record.steps)
     meets_handover = any(time <= ended and began <= time + HANDOVER_SECONDS for time in record.starts.values())
-    circumstances = meets_deletion, meets_command, follows_crowd, meets_handover
+    has_new_gateway = any(
+        "-gateway-" in pod and began - NAMED_WITHIN_SECONDS <= time <= ended + 1
+        for pod, time in record.deletions.items()
+    )
+    circumstances = meets_deletion, meets_command, follows_crowd, meets_handover, has_new_gateway
     return Finding(rule, what, began, ended, record.shape, step, fault, seen, *circumstances)
 
 

@@ -65,3 +65,11 @@ def test_the_agent_makes_a_worker_of_a_plain_engine(machine):
     eventually(lambda: restarts(machine.pods(*WORKERS)[name]) == {"main": 0, "dynamod-agent": 1}, "the agent again")
     machine.kubectl("wait", "--for=condition=Ready", f"--timeout={START_SECONDS}s", f"pod/{name}")
     eventually(lambda: machine.get("dynamomodel", "my-lora")["status"]["readyEndpoints"] == 2, "ready again")
+
+    # After a second crash the restart is delayed. A model that is deleted meanwhile must still leave the engine.
+    address = pods[name]["status"]["podIP"]
+    os.kill(agent_at(address), signal.SIGKILL)
+    eventually(lambda: machine.get("dynamomodel", "my-lora")["status"]["readyEndpoints"] == 1, "the agent is down")
+    machine.kubectl("delete", "dynamomodel", "my-lora", f"--timeout={START_SECONDS}s")
+    with urllib.request.urlopen(f"http://{address}:8000/v1/models", timeout=60) as answer:
+        assert "my-custom-lora" not in answer.read().decode()

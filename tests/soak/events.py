@@ -17,8 +17,17 @@ from versions import uri_of
 BLIP_SECONDS = 4
 SHORT_OUTAGE_SECONDS = 10
 LONG_OUTAGE_SECONDS = NAMED_WITHIN_SECONDS + 8
-# Replaces a directory with a copy of it on a file system without room.
-_FILL = """cd "$1"; mount -t tmpfs -o size=8m full "$1"; cp -a . "$1" || true; ! cat /dev/zero >"$1/.filler" """
+# Replaces a directory with a copy of it on a file system without room. Engines read its files meanwhile, so the copy
+# is made first.
+_FILL = """
+copy=$(mktemp -d)
+mount -t tmpfs -o size=8m full "$copy"
+cp -a "$1/." "$copy" || true
+mount --bind "$copy" "$1"
+umount "$copy"
+rmdir "$copy"
+! cat /dev/zero >"$1/.filler"
+"""
 
 
 class Events:

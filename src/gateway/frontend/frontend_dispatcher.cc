@@ -219,7 +219,7 @@ std::string FrontendDispatcher::name_at_frontend(const FrontendPlan& plan) const
   const Target& target = exchange_.target;
   if (target.model) return placement::versioned_name(target.name(), plan.digest);
   const std::vector<std::string> names = base_names();
-  return names[misses_ % names.size()];
+  return names[name_index_ % names.size()];
 }
 
 // The likeliest name comes first.
@@ -271,7 +271,7 @@ Task<Attempt> FrontendDispatcher::send(FrontendPlan plan) {
 
   const FrontendAnswer seen = describe(*answer, plan, services_.clock.now() - began);
   const FrontendVerdict verdict = read_frontend_answer(seen);
-  if (seen.status == 404 || seen.says_not_ready) ++misses_;
+  if (seen.status == 404 || seen.says_not_ready) ++name_index_;
   if (verdict == FrontendVerdict::kUnready) co_return hold();
   if (verdict == FrontendVerdict::kRedraw) {
     ++redraws_;
@@ -394,19 +394,30 @@ Task<std::optional<Attempt>> FrontendDispatcher::wait_for_frontend(FrontendAnswe
   // A frontend is ready before it has fetched the tokenizer, and answers 404 to everything then.
   const bool is_starting = co_await lacks_base_model();
   if (is_starting) co_return hold();
+  // The list is newer than the 404, so the frontend may have finished its start in between.
+  if ((was_held_ || (!model && has_api)) && !std::exchange(has_seen_base_, true)) {
+    if (model) lag_start_.reset();
+    co_return try_again(answer.status);
+  }
   if (!model || !has_api) co_return std::nullopt;
   if (exchange_.target.choice == VersionChoice::kCanary) co_return try_again(answer.status);
   co_return final_error(unknown_to_frontend(model->name));  // SDKs do not retry a 404
 }
 
+// If the frontend lists one of the base model's names, the next attempt uses that one.
 Task<bool> FrontendDispatcher::lacks_base_model() {
   const Url frontend = *services_.shared.options.frontend;
   http::Request request{.method = "GET", .target = std::string(worker::kServedModelsPath)};
   const Result<Answer> answer =
       co_await services_.upstream.call(frontend, std::move(request), nullptr);
   const auto served = answer ? worker::parse_served_names(answer->start) : std::nullopt;
-  co_return served&& std::ranges::none_of(
-      base_names(), [&](const std::string& name) { return served->contains(name); });
+  if (!served) co_return false;
+  const std::vector<std::string> names = base_names();
+  const auto listed =
+      std::ranges::find_if(names, [&](const std::string& name) { return served->contains(name); });
+  if (listed == names.end()) co_return true;
+  name_index_ = static_cast<std::size_t>(listed - names.begin());
+  co_return false;
 }
 
 Attempt FrontendDispatcher::hold() {

@@ -64,8 +64,9 @@ class FrontendDispatcher final : public Dispatcher {
   unsigned breaks_ = 0;
   unsigned discards_ = 0;  // Counts answers that may have come from the base model.
   std::size_t redraws_ = 0;
-  std::size_t misses_ = 0;  // This counts the answers that the name is unknown or not ready.
+  std::size_t name_index_ = 0;  // Chooses among base_names(), and advances with each miss.
   bool was_held_ = false;
+  bool has_seen_base_ = false;  // The frontend has listed the base model after a 404.
   std::optional<SteadyTime> lag_start_;
   std::vector<Assignment> unjudged_;  // of the pinned attempts that failed
 };

@@ -63,6 +63,19 @@ TEST_F(FrontendPathTest, A404IsFinalOnlyIfTheFrontendListsTheBaseModel) {
   EXPECT_EQ(send(post(R"({"model":"base"})", "/v1/embeddings")).status, 404);
 }
 
+TEST_F(FrontendPathTest, A404FromBeforeTheFrontendListedTheBaseModelIsNotFinal) {
+  agent_.state.models = placement::EngineModels{.served_names = {"chat"}};
+  start();
+  Reply late = status(404);
+  late.delay = kFrontendLagLimit;
+  frontend_.replies = {status(404), status(404), late, reply(200, R"({"data":[{"id":"chat"}]})")};
+  EXPECT_EQ(send(post(R"({"model":"chat"})")).status, 200);
+  EXPECT_EQ(parsed(frontend_.seen.back().body), parsed(R"({"model":"chat"})"));
+
+  frontend_.usual = status(404);
+  EXPECT_EQ(send(post(R"({"model":"chat"})")).status, 404);
+}
+
 TEST_F(FrontendPathTest, TheFrontendGetsTheServedNameAndTheClientItsOwn) {
   agent_.state.models = placement::EngineModels{.served_names = {"chat"}};
   frontend_.usual = reply(200, R"({"model":"chat"})");

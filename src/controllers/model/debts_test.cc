@@ -18,6 +18,16 @@ TEST(PlanDebts, UnloadsWhatIsThereAndForgetsWhatIsGone) {
   EXPECT_THAT(plan.unpaid, ElementsAre("there"));
 }
 
+TEST(PlanDebts, UnloadsWhatAnAgentIsAboutToRestore) {
+  const auto restarted = worker("w-0").with([](auto& w) {
+    w.adapters["lost"].told.emplace().source = source_hash("s3://b/x");
+    w.adapters["failed"].told.emplace().uri = "s3://b/x";
+  });
+  const auto plan = plan_debts({"lost", "failed"}, restarted.get(), {}, kNow);
+  EXPECT_THAT(plan.unload, ElementsAre("lost"));
+  EXPECT_THAT(plan.unpaid, ElementsAre("lost"));
+}
+
 TEST(PlanDebts, WaitsForAWorkerThatDoesNotAnswer) {
   const auto hung = worker("w-0").with(
       [](auto& w) { w.contact = Failure{lora::EndpointReason::kTimeout, "no answer"}; });

@@ -18,9 +18,15 @@ bool has_failed_unload(const AdapterView& adapter) {
   return adapter.failed && !adapter.failed->operation.loads();
 }
 
+// After its engine's restart, an agent reports a copy's source but does not list it, until it has
+// loaded the copy again by itself.
+bool is_held(const AdapterView& adapter) {
+  return adapter.listed || (adapter.told && !adapter.told->source.empty());
+}
+
 // A load in flight is followed by the unload in the worker's own queue.
 bool is_present(const AdapterView& adapter) {
-  return adapter.listed || adapter.running || (adapter.told && adapter.told->is_busy);
+  return is_held(adapter) || adapter.running || (adapter.told && adapter.told->is_busy);
 }
 
 bool needs_unload(const WorkerView& worker, const AdapterView& adapter) {
@@ -48,7 +54,7 @@ bool surely_absent(const WorkerView& worker, const AdapterView& adapter) {
   if (!worker.callable && worker.container_id.empty() && !worker.has_started_agent)
     return !adapter.running && !adapter.load.may_run();
   if (worker.lacks_lora()) return !adapter.running;
-  return worker.answers() && !adapter.listed && !adapter.running && !adapter.load.may_run();
+  return worker.answers() && !is_held(adapter) && !adapter.running && !adapter.load.may_run();
 }
 
 void pace_unload(CopyPlan& copy, SteadyTime now) {

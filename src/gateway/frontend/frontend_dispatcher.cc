@@ -392,8 +392,8 @@ Task<std::optional<Attempt>> FrontendDispatcher::wait_for_frontend(FrontendAnswe
   if (now - *lag_start_ < limit) co_return try_again(answer.status);
   if (answer.status != 404) co_return std::nullopt;
   // A frontend is ready before it has fetched the tokenizer, and answers 404 to everything then.
-  const bool is_starting = co_await lacks_base_model();
-  if (is_starting) co_return hold();
+  const bool has_name = co_await choose_listed_name();
+  if (!has_name) co_return hold();
   // The list is newer than the 404, so the frontend may have finished its start in between.
   if ((was_held_ || (!model && has_api)) && !std::exchange(has_seen_base_, true)) {
     if (model) lag_start_.reset();
@@ -404,20 +404,19 @@ Task<std::optional<Attempt>> FrontendDispatcher::wait_for_frontend(FrontendAnswe
   co_return final_error(unknown_to_frontend(model->name));  // SDKs do not retry a 404
 }
 
-// If the frontend lists one of the base model's names, the next attempt uses that one.
-Task<bool> FrontendDispatcher::lacks_base_model() {
+Task<bool> FrontendDispatcher::choose_listed_name() {
   const Url frontend = *services_.shared.options.frontend;
   http::Request request{.method = "GET", .target = std::string(worker::kServedModelsPath)};
   const Result<Answer> answer =
       co_await services_.upstream.call(frontend, std::move(request), nullptr);
   const auto served = answer ? worker::parse_served_names(answer->start) : std::nullopt;
-  if (!served) co_return false;
+  if (!served) co_return true;
   const std::vector<std::string> names = base_names();
   const auto listed =
       std::ranges::find_if(names, [&](const std::string& name) { return served->contains(name); });
-  if (listed == names.end()) co_return true;
+  if (listed == names.end()) co_return false;
   name_index_ = static_cast<std::size_t>(listed - names.begin());
-  co_return false;
+  co_return true;
 }
 
 Attempt FrontendDispatcher::hold() {

@@ -47,8 +47,9 @@ class FrontendDispatcher final : public Dispatcher {
   [[nodiscard]] Attempt accept(Answer answer, FrontendPlan plan);
   // Returns nothing if the frontend's answer goes to the client.
   Task<std::optional<Attempt>> wait_for_frontend(FrontendAnswer answer);
-  // Returns true if the frontend lists its models, and the base model is not among them.
-  Task<bool> lacks_base_model();
+  // Makes the next attempt use a name of the base model that the frontend lists. Returns false if
+  // its list has none. Without a readable list, the name stays and the result is true.
+  Task<bool> choose_listed_name();
   [[nodiscard]] Attempt hold();
   [[nodiscard]] Attempt try_again(int status);
   [[nodiscard]] Attempt lost_call(WorkerPtr worker, const Error& error) const;

@@ -76,6 +76,17 @@ TEST_F(FrontendPathTest, A404FromBeforeTheFrontendListedTheBaseModelIsNotFinal) 
   EXPECT_EQ(send(post(R"({"model":"chat"})")).status, 404);
 }
 
+TEST_F(FrontendPathTest, AHeldAdapterGetsTimeToAppearAfterItsBaseModel) {
+  start_with_holders({1});
+  Reply late = status(404);
+  late.delay = kFrontendLagLimit;
+  const Reply empty = reply(200, R"({"data":[]})");
+  const Reply listed = reply(200, R"({"data":[{"id":"base"}]})");
+  frontend_.replies = {status(404), late, empty, status(404), late, listed, status(404)};
+  EXPECT_EQ(send(chat("k")).status, 200);
+  EXPECT_EQ(frontend_.seen.size(), 8);
+}
+
 TEST_F(FrontendPathTest, TheFrontendGetsTheServedNameAndTheClientItsOwn) {
   agent_.state.models = placement::EngineModels{.served_names = {"chat"}};
   frontend_.usual = reply(200, R"({"model":"chat"})");

@@ -69,8 +69,9 @@ FleetSummary summarize_fleet(const Occupancy& occupancy,
   for (const WorkerView& one : fleet.workers()) {
     if (!one.graph.empty()) graphs.insert(one.graph);
     // The stored statuses may depend on the earlier answers of an agent.
+    const bool may_regain_gateway = one.predates_process && one.awaits_gateway && !has_gateway;
     const bool may_help = one.is_awaited() ? one.is_unknown_agent() || !summary.has_answer
-                                           : one.answers() && one.awaits_gateway && !has_gateway;
+                                           : one.answers() && may_regain_gateway;
     summary.is_provisional |= summary.on_demand_obstacle && may_help;
   }
   if (!summary.has_answer) return summary;

@@ -1,5 +1,7 @@
 #include <algorithm>
+#include <functional>
 #include <set>
+#include <string_view>
 #include <utility>
 
 #include "controllers/model/planning/plan_parts.h"
@@ -26,11 +28,30 @@ bool lacks_gateway(const ModelWorld& world) {
          find_worker(world, [](auto& one) { return one.traits.has_gateway; }) == nullptr;
 }
 
-std::optional<CanaryResult> rejection_by_workers(const ModelWorld& world, bool needs_gateway) {
+// Returns the reason of the stored condition, or "" if that describes an earlier spec.
+std::string_view stored_reason(const ModelWorld& world) {
+  const kube::Condition* stored =
+      kube::find_condition(world.status().conditions, kinds::kCanaryReadyCondition);
+  if (stored == nullptr || stored->observed_generation != world.model->metadata.generation)
+    return {};
+  return stored->reason;
+}
+
+// A gateway connects only after a pod is ready, so the first lists of an agent may not show it.
+// A reported rejection stays, or each restart of a worker or the operator would change the status.
+CanaryState state_without_gateway(const ModelWorld& world) {
+  const bool is_expected = find_worker(world, std::mem_fn(&WorkerView::awaits_gateway)) != nullptr;
+  return is_expected && stored_reason(world) != kinds::Reason::kGatewayRequired
+             ? CanaryState::kWaiting
+             : CanaryState::kRejected;
+}
+
+std::optional<CanaryResult> obstacle_in_workers(const ModelWorld& world, bool needs_gateway) {
   constexpr CanaryState kRejected = CanaryState::kRejected;
   if (const auto* found = find_worker(world, [](auto& one) { return one.is_routed_by_name(); }))
     return {{kRejected, CanaryCause::kOneVersionPerName, found->pod_name}};
-  if (needs_gateway && lacks_gateway(world)) return {{kRejected, CanaryCause::kNoGateway}};
+  if (needs_gateway && lacks_gateway(world))
+    return {{state_without_gateway(world), CanaryCause::kNoGateway}};
   if (const auto* found = find_worker(world, [](auto& one) { return !one.traits.holds_versions; }))
     return {{kRejected, CanaryCause::kOneVersionPerName, found->pod_name}};
   const auto* outdated = find_worker(
@@ -67,10 +88,7 @@ CanaryResult active_result(const ModelWorld& world, const ModelPlan& plan,
   }
   if (tally.asked == 0) return {CanaryState::kWaiting, CanaryCause::kNoWorker};
   if (canary.resolution.failure || tally.none_can_load()) return {CanaryState::kFailed};
-  const kube::Condition* stored =
-      kube::find_condition(world.status().conditions, kinds::kCanaryReadyCondition);
-  if (tally.unknown > 0 && stored != nullptr && lora::is_load_failure(stored->reason) &&
-      stored->observed_generation == world.model->metadata.generation)
+  if (tally.unknown > 0 && lora::is_load_failure(stored_reason(world)))
     return {CanaryState::kFailed, CanaryCause::kStoredFailure};
   return {CanaryState::kLoading};
 }
@@ -134,10 +152,10 @@ CanaryResult plan_canary(const ModelWorld& world, const ModelPlan& plan, SteadyT
   const SteadyTime seen_at =
       earlier != world.trials.end() && lacks_gateway(world) ? earlier->second.gateway_seen_at : now;
   wake_at(agenda.recheck_at, now + kCanaryRoundPeriod);
-  if (auto rejected =
-          rejection_by_workers(world, !canary.stored || now >= seen_at + kGatewayAbsenceLimit)) {
+  if (auto obstacle =
+          obstacle_in_workers(world, !canary.stored || now >= seen_at + kGatewayAbsenceLimit)) {
     round.finish(agenda, nullptr).gateway_seen_at = seen_at;
-    return *std::move(rejected);
+    return *std::move(obstacle);
   }
 
   std::set<Text> holders;

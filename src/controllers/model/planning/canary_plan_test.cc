@@ -150,6 +150,18 @@ TEST(PlanCanary, CallsNoWorkerWhileSomethingForbidsIt) {
        kRejected, "CanaryUnsupported 0% 0/0"},
       {"no gateway", [](S& s) { for (auto& one : s.workers) one.traits = {}; },
        kRejected, "GatewayRequired 0% 0/0"},
+      {"the gateway is about to connect",
+       [](S& s) { for (auto& one : s.workers) { one.traits.has_gateway = false; one.awaits_gateway = true; } },
+       kWaiting, "Waiting 0% 0/0"},
+      {"still no gateway after a restart",
+       [](S& s) {
+         for (auto& one : s.workers) { one.traits.has_gateway = false; one.awaits_gateway = true; }
+         kube::Condition& stored = s.model.status.conditions.emplace_back();
+         stored.type = kinds::kCanaryReadyCondition;
+         stored.reason = "GatewayRequired";
+         stored.observed_generation = s.model.metadata.generation;
+       },
+       kRejected, "GatewayRequired 0% 0/0"},
       {"old agent",
        [](S& s) { s.model.spec.canary->source.secret_ref = {{"s"}}; s.workers[1].traits.enforces = lora::Enforcement::kNone; },
        kRejected, "AgentRequired 0% 0/0"},

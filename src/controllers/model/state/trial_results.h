@@ -52,7 +52,7 @@ struct CheckResult {
 enum class CanaryState : std::uint8_t {
   kNone,
   kRejected,  // the spec, the policy or the workers do not allow it; waiting does not help
-  kWaiting,   // for the stable version, a worker, or the end of a suspension
+  kWaiting,   // for the stable version, a worker, a gateway, or the end of a suspension
   kLoading,   // its source is resolved first
   kFailed,
   kServing,

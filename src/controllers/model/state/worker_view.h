@@ -39,7 +39,7 @@ struct WorkerContact {
   bool has_answered = false;            // in any incarnation
   bool is_dynamo = false;  // such a worker confuses names with one discovery slug or one lora_id
   bool predates_process = true;  // an earlier process may have called it
-  bool awaits_gateway = false;   // it is set up for a gateway, which may be starting like us
+  bool awaits_gateway = false;   // it is set up for a gateway, which may be about to connect
   std::optional<SteadyTime> terminating_since = {};
 
   // Its frontend sends a name's requests to whichever weights have that name.

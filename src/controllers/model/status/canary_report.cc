@@ -44,6 +44,10 @@ Obstacle canary_condition(const ModelWorld& world, const CanaryResult& canary) {
     case CanaryCause::kSpec:
       return *world.canary.rejection;
     case CanaryCause::kNoGateway:
+      if (canary.state == CanaryState::kWaiting) {
+        return {word_of(kinds::Reason::kWaiting),
+                "The canary waits for a gateway to connect to the workers"};
+      }
       return {word_of(kinds::Reason::kGatewayRequired),
               fmt::format("A canary needs a gateway, and none is connected to the workers: add the "
                           "annotation {}: \"true\" to the graph, or run `dynamod gateway` in front "

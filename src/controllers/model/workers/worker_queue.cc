@@ -214,7 +214,7 @@ bool WorkerQueue::described(std::uint64_t epoch, const worker::WorkerTraits& tra
   const WorkerContact before = contact();
   state_.traits = traits;
   state_.is_dynamo = is_dynamo;
-  awaits_gateway_ = inherited_ && expects_gateway();
+  awaits_gateway_ = expects_gateway();
   return contact() != before;
 }
 

@@ -1,6 +1,6 @@
 """Where a benchmark runs: a fresh control plane, a farm of workers with their pods, and one actor at a time.
 
-An actor is who makes models ready: the operator, or the bare client that makes the same calls.
+An actor is who makes models ready: the operator, or the bare client that sends calls without any logic.
 """
 
 import json

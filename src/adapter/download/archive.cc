@@ -48,7 +48,7 @@ struct Unpacking {
   std::string piece = std::string(kReadStep, '\0');
 };
 
-// Of the entry that the archive is at; "" at its end.
+// Returns the next piece of the current entry, or "" at its end.
 Result<std::string_view> next_piece(Unpacking& from) {
   const auto got = archive_read_data(from.reader.get(), from.piece.data(), from.piece.size());
   if (got < 0) return damaged(from.reader);

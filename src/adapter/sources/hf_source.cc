@@ -29,7 +29,7 @@ std::string without_quotes(std::string text) {
   return text;
 }
 
-// Of a large file the hub tells the SHA-256 as it sends us to its storage; else "".
+// Returns the SHA-256 that the hub states when it redirects a large file to its storage, or "".
 std::string linked_sha256(const http::Headers& redirect) {
   const std::string digest = from_hex(without_quotes(redirect.get("X-Linked-ETag")));
   return digest.size() == digest_bytes(OfferedDigest::Kind::kSha256) ? digest : "";
@@ -113,8 +113,8 @@ Result<> check_listing(const std::string& what, const HubListing& listing) {
   return checked;
 }
 
-// Of `<https://huggingface.co/api/...?cursor=...>; rel="next"`, which mirrors pass on as it is;
-// "" after the last page.
+// Reads `<https://huggingface.co/api/...?cursor=...>; rel="next"`, which mirrors pass on unchanged.
+// The result is "" after the last page.
 std::string next_query(const std::string& link) {
   const auto end = link.find(">; rel=\"next\"");
   if (end == std::string::npos) return "";

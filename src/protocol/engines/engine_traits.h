@@ -40,7 +40,7 @@ enum class Behavior : std::uint8_t {
   kTakesShortEmbedding,
   kIgnoresPreClassifier,
   kSkipsUnknownWeights,
-  // Of Dynamo.
+  // The following traits describe Dynamo.
   kRoutesToHolders,  // with DYN_LORA_ENABLED, a frontend skips the workers that lack an adapter
   kPassesSalt,       // a frontend hands nvext.cache_salt to the worker; older ones drop it
   kSglangTakesSalt,  // dynamo.sglang hands it to its engine

@@ -34,7 +34,7 @@ struct MetricRule {
   Evidence evidence = Evidence::kExecuted;
 };
 
-// Of all engines and versions, because a page shows itself which ones it has.
+// Returns the rules of all engines and versions, because a page shows which metrics it has.
 [[nodiscard]] std::span<const MetricRule> metric_rules();
 // Null for a metric that the table lacks.
 [[nodiscard]] const MetricRule* find_metric(std::string_view name);

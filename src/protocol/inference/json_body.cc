@@ -305,7 +305,7 @@ class JsonScanner {
     }
   }
 
-  // Of the escape or multi-byte character at at_; 0 for anything else.
+  // Returns the size of the escape or multi-byte character at at_, or 0 for anything else.
   [[nodiscard]] std::size_t special_size() const {
     const std::string_view rest = text_.substr(at_);
     if (is_non_ascii(peek())) return first_code_point(rest).length;

@@ -15,7 +15,7 @@ constexpr auto kServerPieces = std::to_array<std::string_view>(
      "event: message_start", "event: response.created", "event: response.in_progress",
      "event: response.failed"});
 
-// Of the JSON in one `data:` line.
+// `data` is the JSON of one `data:` line.
 int status_of_event(std::string_view data) {
   const Result<json::value> event = decode_json(data, {}, JsonMemory::kShortLived);
   if (!event || !event->is_object()) return 200;

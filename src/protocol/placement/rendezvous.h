@@ -8,7 +8,7 @@
 
 namespace dynamod::placement {
 
-// Of an adapter's name or a pod's UID.
+// Hashes an adapter's name or a pod's UID.
 [[nodiscard]] std::uint64_t rendezvous_key(std::string_view text);
 
 // The worker with the highest score comes first. This is SplitMix64's finalizer.

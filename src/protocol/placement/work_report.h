@@ -15,7 +15,7 @@ inline constexpr std::size_t kCachedFilesMax = 1024;
 // In one update.
 inline constexpr std::size_t kReportedSessionsMax = 1024;
 
-// Of a set. No key is in both lists. In a snapshot, `added` is the whole set.
+// Describes how a set changed. No key is in both lists. In a snapshot, `added` is the whole set.
 struct KeyChanges {
   std::vector<std::uint64_t> added = {};
   std::vector<std::uint64_t> removed = {};

@@ -53,16 +53,16 @@ inline constexpr Duration kQueueDelay = std::chrono::seconds(2);
 inline constexpr Duration kStandingTime = std::chrono::seconds(20);
 
 enum class Measure : std::uint8_t {
-  // Of the window.
+  // These cover the window.
   kArrived,
   kLoaded,  // answered after a load
   kCanaryEnded,
   kCanaryFailed,
-  // Of the window, and of the requests that still wait.
+  // These cover the window and the requests that still wait.
   kWaitedLong,
   kWaits,  // the requests that kWaitMilliseconds adds up
   kWaitMilliseconds,
-  // Of the open requests.
+  // These count the open requests.
   kHeld,    // for a worker or a load
   kQueued,  // in a fair queue
   kRunning,

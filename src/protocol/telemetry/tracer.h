@@ -49,7 +49,7 @@ class Tracer {
 // A span of a sampled request. It ends when it is destroyed.
 class OpenSpan {
  public:
-  // Of one thread. All outlive the span.
+  // These services belong to one thread, and all of them outlive the span.
   struct Services {
     Tracer& tracer;
     const Clock& clock;

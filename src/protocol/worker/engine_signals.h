@@ -58,7 +58,7 @@ struct EngineSignals {
 // Whether a line or a name is of the metric that grows without end.
 [[nodiscard]] bool is_adapter_history(std::string_view line);
 
-// Of a whole page.
+// Reads a whole page of metrics at once.
 [[nodiscard]] EngineSignals read_engine_signals(std::string_view metrics);
 
 // One of several ranks that runs requests, and whose counters are the same in both readings. If

@@ -90,7 +90,7 @@ struct LoraAnswer {
   std::optional<std::uint64_t> lora_id;
   std::string reason;  // of an error of our agent: a word of protocol/lora/endpoint_reason.h
   std::string cause = {};  // This is a word of lora::Cause, or empty.
-  // Of a list: the names, sorted, each once. Stock workers send an object of name to id; arrays of
+  // A list's names are sorted and unique. Stock workers send an object of name to id; arrays of
   // names, or of objects with "name" or "lora_name", are taken too. Nothing when there is no list
   // of one of these forms.
   std::optional<std::vector<std::string>> names;
@@ -114,7 +114,7 @@ struct Health {
   bool ready = false;  // `status`; a worker answers 503 with the same body while it is not
   std::optional<Duration> uptime;  // a smaller one than before shows a restart
   std::set<std::string> endpoints_ready;
-  // Of the agent, while its engine denies it: a word of protocol/lora/endpoint_reason.h, and why.
+  // An agent sets these while its engine denies it. The reason is one of lora/endpoint_reason.h.
   std::string reason = {};
   std::string message = {};
 

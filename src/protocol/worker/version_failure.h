@@ -32,7 +32,7 @@ struct VersionFailure {
 };
 
 [[nodiscard]] json::array encode_failures(const std::vector<VersionFailure>& failures);
-// Of the answer's whole object, in its order. An entry without a UID is left out.
+// Reads the failures from a whole answer, in their order. An entry without a UID is left out.
 [[nodiscard]] std::vector<VersionFailure> read_failures(const json::object& answer);
 
 }  // namespace dynamod::worker

@@ -22,7 +22,7 @@ struct RegistryChallenge {
   friend bool operator==(const RegistryChallenge&, const RegistryChallenge&) = default;
 };
 
-// Of all WWW-Authenticate headers, Bearer if it is offered, else Basic, else nothing.
+// Reads all WWW-Authenticate headers, and prefers Bearer to Basic. Other schemes are ignored.
 [[nodiscard]] std::optional<RegistryChallenge> parse_registry_challenge(
     const http::Headers& headers);
 

@@ -7,7 +7,7 @@
 
 namespace dynamod::controllers::graph {
 
-// Of a rendered Deployment. Error kInvalid names the first problem.
+// Checks the pod template of a rendered Deployment. The error kInvalid names the first problem.
 [[nodiscard]] Result<> check_pod_rules(const json::value& pod_template);
 // The same of a component, with what it inherits from its graph.
 [[nodiscard]] Result<> check_component_template(const json::value& pod_template);

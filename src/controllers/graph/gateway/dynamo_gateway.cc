@@ -48,7 +48,7 @@ std::string obstacle_to_versioned_names(kinds::Component component) {
   return fmt::format("has {}=false: remove that variable", engines::kDynamoLoraVariable);
 }
 
-// Of the frontends and workers; nothing unless each states its version.
+// Returns the oldest version among the frontends and workers, or nothing unless each states one.
 std::optional<engines::EngineVersion> oldest_dynamo(std::span<const GraphMember> members) {
   std::optional<engines::EngineVersion> oldest;
   for (const GraphMember& member : members) {

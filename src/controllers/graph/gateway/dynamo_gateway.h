@@ -9,7 +9,7 @@
 
 namespace dynamod::controllers::graph {
 
-// Of a component that has inherited from its graph.
+// The component must already have inherited the settings of its graph.
 [[nodiscard]] bool has_versioned_names(const kinds::Component& component);
 
 // Error kInvalid if the graph asks for versioned names and cannot have them.

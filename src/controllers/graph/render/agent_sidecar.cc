@@ -162,7 +162,7 @@ json::array agent_args(const kinds::Component& component, const json::object& ma
   return args;
 }
 
-// Of the agent itself: it goes on while the engine starts or is gone, and says so at /health.
+// Probes the agent itself, which runs while the engine starts or is gone, and says so at /health.
 json::object agent_probe(std::string_view path, std::int64_t period_s = 10) {
   return {{"httpGet", json::object{{"path", path}, {"port", "system"}, {"scheme", "HTTP"}}},
           {"periodSeconds", period_s},

@@ -36,7 +36,7 @@ struct GraphContext {
   // All graphs of the namespace that have a planner, this one among them if it has.
   std::vector<kube::OwnerReference> planners = {};
   std::vector<kube::OwnerReference> pickers = {};  // the same for endpoint pickers
-  // Of the scaling adapters. They count, whatever a client has written into the graph meanwhile.
+  // The counts of the scaling adapters override what a client has written into the graph.
   kinds::ReplicaCounts scaled = {};
   Generation generation = {};
 };

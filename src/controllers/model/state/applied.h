@@ -21,8 +21,8 @@ struct Applied {
   // Set while a change of the source is rolled out: listed adapters may still be of this older
   // source.
   std::optional<std::string> from = {};
-  // Of the names: those that a load may still bring where the status does not tell of it
-  // (witness.h).
+  // A load may still bring these names to a worker although the status does not show it. See
+  // witness.h.
   std::vector<std::string> unsure = {};
   // No worker was asked to load any of the names, and none has listed one. It is cleared before the
   // first load is sent.

@@ -83,7 +83,7 @@ class WorkerQueue {
   // Returns true if models must be told.
   bool diagnosed(std::uint64_t epoch, std::optional<Failure> denial);
 
-  // Of this incarnation. It stays empty for an agent, which resets the cache itself.
+  // The ledger covers this incarnation. It stays empty for an agent, which resets the cache itself.
   [[nodiscard]] worker::PrefixCacheLedger& prefix_cache() { return state_.prefix_cache; }
 
   [[nodiscard]] WorkerContact contact() const;

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "adapter/cache/disk.h"
-#include "adapter/verify/formats/python_json.h"
+#include "adapter/verify/python_json.h"
 #include "base/document/json_fields.h"
 #include "base/text/ascii.h"
 

@@ -10,11 +10,11 @@
 
 #include "adapter/verify/adapter_config.h"
 #include "adapter/verify/judge.h"
-#include "adapter/verify/slots/slot_use.h"
+#include "adapter/verify/slot_use.h"
 #include "base/context.h"
 #include "base/text/size.h"
 #include "protocol/engines/engine_version.h"
-#include "protocol/engines/memory/slot_memory.h"
+#include "protocol/engines/slot_memory.h"
 
 namespace dynamod::agent {
 

@@ -8,7 +8,7 @@
 #include "adapter/verify/judge.h"
 #include "base/context.h"
 #include "protocol/engines/engine_version.h"
-#include "protocol/engines/memory/slot_memory.h"
+#include "protocol/engines/slot_memory.h"
 
 namespace dynamod::agent {
 

@@ -9,7 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "adapter/verify/adapter_config.h"
-#include "adapter/verify/slots/slot_fixture.h"
+#include "adapter/verify/slot_fixture.h"
 #include "base/log.h"
 #include "base/metrics.h"
 #include "testing/sim_loop.h"

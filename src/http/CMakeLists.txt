@@ -10,11 +10,11 @@ dynamod_layer(http
     streams/byte_queue.cc streams/spdy_frames.cc streams/spdy_session.cc streams/web_socket.cc
     buffered_body.cc pool/pooled_connection.cc client/pooled_transport.cc pool/request_head.cc
     client/resolving_dialer.cc pool/response_reader.cc server/shared_listener.cc
-    address/curl_address.cc body/body_reader.cc body/memory_budget.cc body/memory_limits.cc body/upload_pace.cc
+    client/curl_address.cc body/body_reader.cc body/memory_budget.cc body/memory_limits.cc body/upload_pace.cc
     server/outbox.cc multiplex/multiplexed_server.cc multiplex/multiplexed_transport.cc multiplex/session.cc
     multiplex/stream_body.cc pool/read_gatherer.cc
   TESTS
-    address/curl_address_test.cc body/memory_budget_test.cc multiplex/multiplexed_test.cc server/relay_test.cc
+    client/curl_address_test.cc body/memory_budget_test.cc multiplex/multiplexed_test.cc server/relay_test.cc
     pool/read_gatherer_test.cc
     certificate_test.cc message_test.cc client/curl_limits_test.cc client/curl_network_test.cc
     client/curl_transport_test.cc client/handler_transport_test.cc client/parsed_answer_test.cc

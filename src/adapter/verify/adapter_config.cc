@@ -9,7 +9,7 @@
 
 #include "adapter/verify/findings.h"
 #include "adapter/verify/lora_options.h"
-#include "adapter/verify/formats/python_json.h"
+#include "adapter/verify/python_json.h"
 #include "base/document/json_fields.h"
 #include "base/text/ascii.h"
 

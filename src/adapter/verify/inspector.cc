@@ -6,8 +6,8 @@
 
 #include "adapter/cache/disk.h"
 #include "adapter/verify/findings.h"
-#include "adapter/verify/formats/python_json.h"
 #include "adapter/verify/inspect.h"
+#include "adapter/verify/python_json.h"
 #include "adapter/verify/weight_scan.h"
 #include "base/memory/allocator.h"
 #include "protocol/lora/worker_text.h"

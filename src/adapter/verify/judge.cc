@@ -12,7 +12,7 @@
 #include "adapter/verify/lora_options.h"
 #include "adapter/verify/module_rules.h"
 #include "adapter/verify/module_support.h"
-#include "adapter/verify/slots/slot_use.h"
+#include "adapter/verify/slot_use.h"
 #include "adapter/verify/weight_scan.h"
 #include "protocol/engines/base_models.h"
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "adapter/verify/adapter_config.h"
-#include "adapter/verify/formats/safetensors.h"
+#include "adapter/verify/safetensors.h"
 #include "protocol/engines/engine_traits.h"
 #include "protocol/engines/slot_settings.h"
 #include "protocol/lora/endpoint_reason.h"

@@ -5,7 +5,7 @@
 #include <array>
 #include <cmath>
 
-#include "adapter/verify/formats/python_json.h"
+#include "adapter/verify/python_json.h"
 #include "base/document/json_fields.h"
 
 namespace dynamod::adapter {

@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <string_view>
 
-#include "adapter/verify/formats/safetensors.h"
+#include "adapter/verify/safetensors.h"
 
 namespace dynamod::adapter {
 

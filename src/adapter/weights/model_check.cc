@@ -6,8 +6,8 @@
 
 #include <fmt/format.h>
 
-#include "adapter/verify/formats/python_json.h"
-#include "adapter/verify/formats/safetensors.h"
+#include "adapter/verify/python_json.h"
+#include "adapter/verify/safetensors.h"
 #include "adapter/weights/file_choice.h"
 #include "base/document/json_fields.h"
 #include "base/task_scope.h"

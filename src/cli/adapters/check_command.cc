@@ -9,14 +9,14 @@
 #include <unistd.h>
 
 #include "adapter/chat_template.h"
-#include "adapter/verify/slots/slot_use.h"
+#include "adapter/verify/slot_use.h"
 #include "base/system/process_doors.h"
 #include "cli/adapters/adapter_argument.h"
 #include "cli/adapters/adapter_world.h"
 #include "cli/adapters/check_model.h"
 #include "cli/framework/flags.h"
-#include "protocol/engines/engine_traits.h"
 #include "protocol/engines/engine_slots.h"
+#include "protocol/engines/engine_traits.h"
 #include "protocol/lora/trust_bundle.h"
 #include "ui/check_report.h"
 #include "ui/console.h"

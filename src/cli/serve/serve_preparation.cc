@@ -8,8 +8,8 @@
 
 #include <fmt/format.h>
 
-#include "adapter/verify/slots/slot_model.h"
-#include "adapter/verify/slots/slot_use.h"
+#include "adapter/verify/slot_model.h"
+#include "adapter/verify/slot_use.h"
 #include "cli/adapters/adapter_world.h"
 #include "cli/adapters/check_command.h"
 #include "cli/serve/between_saves.h"

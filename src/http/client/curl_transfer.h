@@ -12,7 +12,7 @@
 #include <curl/curl.h>
 
 #include "base/notifier.h"
-#include "http/address/curl_address.h"
+#include "http/client/curl_address.h"
 #include "http/client/curl_request.h"
 #include "http/server/pour.h"
 #include "http/transport.h"

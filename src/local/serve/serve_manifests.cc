@@ -11,7 +11,7 @@
 #include "kinds/model/dynamo_model_validation.h"
 #include "kinds/names.h"
 #include "kube/validation.h"
-#include "protocol/engines/memory/slot_rules.h"
+#include "protocol/engines/slot_rules.h"
 #include "ui/plugin/new_model.h"
 
 namespace dynamod::serve {

@@ -11,8 +11,8 @@
 
 #include "base/text/ascii.h"
 #include "base/text/size.h"
-#include "protocol/engines/memory/slot_memory.h"
-#include "protocol/engines/memory/slot_rules.h"
+#include "protocol/engines/slot_memory.h"
+#include "protocol/engines/slot_rules.h"
 #include "protocol/engines/slot_settings.h"
 
 namespace dynamod::serve {

@@ -11,11 +11,11 @@
 #include <gtest/gtest.h>
 
 #include "adapter/verify/adapter_config.h"
-#include "adapter/verify/slots/slot_fixture.h"
-#include "adapter/verify/slots/slot_model.h"
+#include "adapter/verify/slot_fixture.h"
+#include "adapter/verify/slot_model.h"
 #include "protocol/engines/engine_traits.h"
-#include "protocol/engines/memory/slot_memory.h"
-#include "protocol/engines/memory/slot_rules.h"
+#include "protocol/engines/slot_memory.h"
+#include "protocol/engines/slot_rules.h"
 #include "protocol/engines/slot_settings.h"
 
 namespace dynamod::serve {

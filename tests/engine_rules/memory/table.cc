@@ -5,7 +5,7 @@
 #include "print_table.h"
 #include "protocol/engines/engine_traits.h"
 #include "protocol/engines/engine_version.h"
-#include "protocol/engines/memory/slot_rules.h"
+#include "protocol/engines/slot_rules.h"
 
 namespace dynamod::engines {
 namespace {

@@ -13,7 +13,7 @@
 #include "controllers/graph/render/env.h"
 #include "protocol/engines/command_edit.h"
 #include "protocol/engines/engine_slots.h"
-#include "protocol/engines/memory/slot_rules.h"
+#include "protocol/engines/slot_rules.h"
 #include "protocol/engines/slot_settings.h"
 
 namespace dynamod::controllers::graph {

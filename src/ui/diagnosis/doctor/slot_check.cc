@@ -11,7 +11,7 @@
 
 #include "base/text/size.h"
 #include "kinds/names.h"
-#include "protocol/engines/memory/slot_memory.h"
+#include "protocol/engines/slot_memory.h"
 #include "ui/diagnosis/report.h"
 #include "ui/shell_command.h"
 #include "ui/view/metrics_text.h"

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "kube/metadata.h"
-#include "protocol/engines/memory/slot_memory.h"
+#include "protocol/engines/slot_memory.h"
 #include "ui/diagnosis/report.h"
 #include "ui/shell_command.h"
 

@@ -9,7 +9,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "protocol/engines/memory/slot_memory.h"
+#include "protocol/engines/slot_memory.h"
 #include "ui/diagnosis/report.h"
 
 namespace dynamod::diagnosis {

@@ -1,6 +1,6 @@
 // A slot has lora_A (rank x input) and lora_B (output x rank) for each selected module. The sums
 // are doubles, because a config's sizes can be arbitrarily large.
-#include "protocol/engines/memory/slot_memory.h"
+#include "protocol/engines/slot_memory.h"
 
 #include <algorithm>
 #include <cmath>
@@ -11,7 +11,7 @@
 #include <fmt/format.h>
 
 #include "base/text/size.h"
-#include "protocol/engines/memory/slot_rules.h"
+#include "protocol/engines/slot_rules.h"
 #include "protocol/engines/slot_settings.h"
 
 namespace dynamod::engines {

@@ -8,8 +8,8 @@
 #include "adapter/verify/findings.h"
 #include "adapter/verify/judge.h"
 #include "adapter/verify/tensor_names.h"
-#include "protocol/engines/memory/slot_memory.h"
-#include "protocol/engines/memory/slot_rules.h"
+#include "protocol/engines/slot_memory.h"
+#include "protocol/engines/slot_rules.h"
 
 namespace dynamod::adapter {
 

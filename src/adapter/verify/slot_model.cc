@@ -1,6 +1,6 @@
 // An Architecture lists every name that an adapter may use. This picks the modules that the model
 // really has, and counts the layers of each.
-#include "adapter/verify/slots/slot_model.h"
+#include "adapter/verify/slot_model.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -13,8 +13,8 @@
 #include "adapter/verify/adapter_config.h"
 #include "adapter/verify/architectures.h"
 #include "adapter/verify/tensor_names.h"
-#include "protocol/engines/memory/slot_memory.h"
-#include "protocol/engines/memory/slot_rules.h"
+#include "protocol/engines/slot_memory.h"
+#include "protocol/engines/slot_rules.h"
 
 namespace dynamod::adapter {
 

@@ -1,5 +1,5 @@
 // libcurl goes on to a name's next address when the socket for one is refused.
-#include "http/address/curl_address.h"
+#include "http/client/curl_address.h"
 
 #include <array>
 #include <charconv>

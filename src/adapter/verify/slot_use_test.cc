@@ -1,5 +1,5 @@
 // What slots cost for published models, and what happens to modules that have none.
-#include "adapter/verify/slots/slot_use.h"
+#include "adapter/verify/slot_use.h"
 
 #include <cstdint>
 #include <optional>
@@ -12,11 +12,11 @@
 #include <gtest/gtest.h>
 
 #include "adapter/verify/adapter_config.h"
-#include "adapter/verify/formats/safetensors.h"
 #include "adapter/verify/judge.h"
-#include "adapter/verify/slots/slot_fixture.h"
+#include "adapter/verify/safetensors.h"
+#include "adapter/verify/slot_fixture.h"
 #include "base/text/size.h"
-#include "protocol/engines/memory/slot_memory.h"
+#include "protocol/engines/slot_memory.h"
 #include "protocol/engines/slot_settings.h"
 
 namespace dynamod::adapter {

@@ -1,5 +1,5 @@
 // Rewrites Python's extensions as standard JSON in one pass, then uses the strict decoder.
-#include "adapter/verify/formats/python_json.h"
+#include "adapter/verify/python_json.h"
 
 #include <algorithm>
 #include <charconv>

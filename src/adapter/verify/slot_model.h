@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "adapter/verify/adapter_config.h"
-#include "protocol/engines/memory/slot_memory.h"
+#include "protocol/engines/slot_memory.h"
 
 namespace dynamod::adapter {
 

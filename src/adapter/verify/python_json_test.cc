@@ -1,5 +1,5 @@
 // What Python's json module reads beyond standard JSON, and what it refuses too.
-#include "adapter/verify/formats/python_json.h"
+#include "adapter/verify/python_json.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // Headers that are right, and each way in which one can be wrong.
-#include "adapter/verify/formats/safetensors.h"
+#include "adapter/verify/safetensors.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

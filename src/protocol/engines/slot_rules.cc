@@ -1,5 +1,5 @@
 // The table, and the engines' ways to match --lora-target-modules.
-#include "protocol/engines/memory/slot_rules.h"
+#include "protocol/engines/slot_rules.h"
 
 #include <algorithm>
 #include <array>

@@ -1,5 +1,5 @@
 // Reading and checking the header.
-#include "adapter/verify/formats/safetensors.h"
+#include "adapter/verify/safetensors.h"
 
 #include <algorithm>
 #include <array>

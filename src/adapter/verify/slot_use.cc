@@ -1,5 +1,5 @@
 // A batch slot depends on the base model alone, and a host slot on the adapter's tensors.
-#include "adapter/verify/slots/slot_use.h"
+#include "adapter/verify/slot_use.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -14,13 +14,13 @@
 #include "adapter/verify/adapter_config.h"
 #include "adapter/verify/architectures.h"
 #include "adapter/verify/findings.h"
-#include "adapter/verify/formats/safetensors.h"
 #include "adapter/verify/judge.h"
 #include "adapter/verify/module_match.h"
-#include "adapter/verify/slots/slot_model.h"
+#include "adapter/verify/safetensors.h"
+#include "adapter/verify/slot_model.h"
 #include "adapter/verify/tensor_names.h"
-#include "protocol/engines/memory/slot_memory.h"
-#include "protocol/engines/memory/slot_rules.h"
+#include "protocol/engines/slot_memory.h"
+#include "protocol/engines/slot_rules.h"
 #include "protocol/engines/slot_settings.h"
 
 namespace dynamod::adapter {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "protocol/engines/memory/slot_rules.h"
+#include "protocol/engines/slot_rules.h"
 #include "protocol/engines/slot_settings.h"
 
 namespace dynamod::engines {

@@ -43,8 +43,10 @@ struct EppConfig {
     field("config", &EppConfig::config, kube::kOptional, "The configuration, given inline.",
           {.more_json = R"({"type":"object","required":["plugins","schedulingProfiles"],
              "properties":{
-               "plugins":{"x-kubernetes-preserve-unknown-fields":true},
-               "schedulingProfiles":{"x-kubernetes-preserve-unknown-fields":true}}})"});
+               "plugins":{"description":"The plugins that the endpoint picker loads.",
+                 "x-kubernetes-preserve-unknown-fields":true},
+               "schedulingProfiles":{"description":"The sets of plugins that choose an endpoint.",
+                 "x-kubernetes-preserve-unknown-fields":true}}})"});
   }
 
   friend bool operator==(const EppConfig&, const EppConfig&) = default;

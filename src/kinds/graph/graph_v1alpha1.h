@@ -60,7 +60,7 @@ constexpr void Component::fields(auto&& field) {
   field("componentType", &Component::component_type, kube::kOptional,
         "`frontend`, `worker`, `planner`, or any other text, which has no defaults.");
   field("subComponentType", &Component::sub_component_type, kube::kOptional,
-        "`prefill` or `decode`, of a worker.");
+        "The worker's role: `prefill` or `decode`.");
   field("serviceName", &Component::service_name, kube::kOptional,
         "The component's name in a DynamoComponentDeployment. In a graph, its key in services is "
         "used instead.");

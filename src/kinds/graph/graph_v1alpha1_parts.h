@@ -235,7 +235,7 @@ struct Pvc {
     field("size", &Pvc::size, kube::kOptional, "The requested size of the claim.",
           {.holds = "Quantity"});
     field("volumeAccessMode", &Pvc::volume_access_mode, kube::kOptional,
-          "`ReadWriteOnce`, `ReadWriteMany`, ...");
+          "The claim's access mode, such as `ReadWriteOnce`.");
   }
 };
 

@@ -65,7 +65,7 @@ struct ModelSource {
           "The credentials for the source, instead of the worker's own. Needs the agent.");
     field(
         "uri", &ModelSource::uri, kube::kRequired,
-        "Where the adapter is: s3://bucket/path/to/model, hf://org/model@revision_sha, or "
+        "Where the files are: s3://bucket/path/to/model, hf://org/model@revision_sha, or "
         "file:///path on the "
         "workers. With the agent on every worker also oci://, gs://, az://, http:// and https://.");
     field("verify", &ModelSource::verify, kube::kOptional,

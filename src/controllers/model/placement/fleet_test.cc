@@ -197,6 +197,9 @@ TEST(SummarizeFleet, GivesAGatewayTimeAfterARestartOfEverything) {
         summarize_fleet({Fleet({only}), ledger, {}}, std::vector<PodPtr>());
     EXPECT_EQ(summary.is_provisional, awaits);
   }
+  only.awaits_gateway = true;
+  only.predates_process = false;
+  EXPECT_FALSE(summarize_fleet({Fleet({only}), ledger, {}}, std::vector<PodPtr>()).is_provisional);
 }
 
 TEST(SummarizeFleet, NeedsAReadyAgentWithAFreeSlotForDemand) {

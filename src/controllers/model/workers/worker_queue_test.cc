@@ -173,6 +173,16 @@ TEST_F(WorkerQueueTest, LocalFilesAndAgentsTakeLoadsOfOneUriAtOnce) {
   for (const char* name : {"c", "d"}) EXPECT_TRUE(start(order(Operation::Kind::kLoad, name)));
 }
 
+TEST_F(WorkerQueueTest, ANewAgentAwaitsItsGatewayForALimitedNumberOfLists) {
+  ASSERT_FALSE(queue_.contact().predates_process);
+  for (int lists = 1; lists <= 16; ++lists) {
+    list({});
+    const bool has_changed = queue_.described(queue_.epoch(), {.holds_versions = true});
+    EXPECT_EQ(queue_.contact().awaits_gateway, lists < 15);
+    EXPECT_EQ(has_changed, lists == 1 || lists == 15);
+  }
+}
+
 TEST_F(WorkerQueueTest, OrdersOfOtherNamesOvertakeOneThatMustWait) {
   list({});
   queue_.submit(order(Operation::Kind::kLoad, "x"));

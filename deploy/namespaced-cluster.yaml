@@ -133,7 +133,7 @@ spec:
                     description: The credentials for the source, instead of the worker's own. Needs the agent.
                   uri:
                     type: string
-                    description: 'Where the adapter is: s3://bucket/path/to/model, hf://org/model@revision_sha, or file:///path on the workers. With the agent on every worker also oci://, gs://, az://, http:// and https://.'
+                    description: 'Where the files are: s3://bucket/path/to/model, hf://org/model@revision_sha, or file:///path on the workers. With the agent on every worker also oci://, gs://, az://, http:// and https://.'
                   verify:
                     type: object
                     properties:
@@ -218,7 +218,7 @@ spec:
                         description: The credentials for the source, instead of the worker's own. Needs the agent.
                       uri:
                         type: string
-                        description: 'Where the adapter is: s3://bucket/path/to/model, hf://org/model@revision_sha, or file:///path on the workers. With the agent on every worker also oci://, gs://, az://, http:// and https://.'
+                        description: 'Where the files are: s3://bucket/path/to/model, hf://org/model@revision_sha, or file:///path on the workers. With the agent on every worker also oci://, gs://, az://, http:// and https://.'
                       verify:
                         type: object
                         properties:

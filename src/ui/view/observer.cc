@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <deque>
 #include <map>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
@@ -30,6 +31,8 @@ constexpr Duration kViewIntervalPerModel = std::chrono::microseconds(100);
 constexpr Duration kRefreshInterval = std::chrono::seconds(4);  // a view also changes with time
 constexpr Duration kOperatorCheckInterval = std::chrono::seconds(10);
 constexpr Duration kOperatorCheckLimit = std::chrono::seconds(5);
+// A change that is already in the first list may be a moment old, so the operator gets this long.
+constexpr Duration kListedChangeGrace = std::chrono::seconds(5);
 constexpr Duration kHistoryLength = std::chrono::minutes(5);
 constexpr Duration kHistoryStep = std::chrono::milliseconds(1500);
 constexpr std::size_t kHistoryModelsMax = 1000;  // 20 kB each
@@ -186,7 +189,7 @@ class Observer::State {
   }
 
   Task<std::shared_ptr<const View>> complete_view() {
-    while (!is_complete()) co_await changed_.wait();
+    while (!is_complete() || awaits_operator()) co_await changed_.wait();
     co_return view();
   }
 
@@ -253,13 +256,27 @@ class Observer::State {
     const kube::ObjectKey key = (now != nullptr ? now : before)->metadata.key();
     if (now == nullptr || !has_unseen_change(*now, now->status)) {
       unseen_since_.erase(key);
+      in_grace_.erase(key);
     } else if (before == nullptr) {
       unseen_since_[key] = WallTime();
+      if (now->metadata.deleting()) return;
+      if (in_grace_.empty()) tasks_.spawn("wait for the operator", end_grace());
+      in_grace_.insert(key);
     } else if (!has_unseen_change(*before, before->status) ||
                before->status.observed_generation != now->status.observed_generation) {
       unseen_since_[key] = clock_.wall();
+      in_grace_.erase(key);
     }
   }
+
+  Async<> end_grace() {
+    co_await clock_.sleep_for(kListedChangeGrace);
+    in_grace_.clear();
+    mark_stale();
+    co_return Result<>();
+  }
+
+  [[nodiscard]] bool awaits_operator() const { return !in_grace_.empty() && !missing_operator_; }
 
   void on_model(const kinds::DynamoModel* model) {
     mark_stale();
@@ -313,6 +330,9 @@ class Observer::State {
       return observation;
     observation.models = models_.all();
     observation.unseen_since = unseen_since_;
+    if (awaits_operator()) {
+      for (const kube::ObjectKey& key : in_grace_) observation.unseen_since.erase(key);
+    }
     observation.missing_operator = missing_operator_;
     // Workers without the list of gateways would seem to have none.
     if (workers_.synced() && gateways_.synced() && (weights_pods_.synced() || !has_all_models()) &&
@@ -365,6 +385,7 @@ class Observer::State {
   std::optional<Attention> missing_operator_;
   std::optional<WallTime> data_from_;
   std::map<kube::ObjectKey, WallTime> unseen_since_;             // see Observation
+  std::set<kube::ObjectKey> in_grace_;                           // see kListedChangeGrace
   std::shared_ptr<const View> view_;                             // null while it is stale
   std::map<kube::ObjectKey, std::deque<TrafficPoint>> history_;  // by the clients' name
   WallTime recorded_at_;

@@ -138,7 +138,7 @@ TEST_F(Observing, ReportsAChangeThatNoOperatorSees) {
 
   Observer late{services, {.ns = "ns"}};  // as in `status`, which cannot know the change's age
   late.start();
-  EXPECT_EQ(loop.await(late.complete_view(), 1s)->attention_total, 1);
+  EXPECT_EQ(loop.await(late.complete_view(), 6s)->attention_total, 1);
   loop.await(late.stop());
 
   loop.run_for(10s);
@@ -146,6 +146,16 @@ TEST_F(Observing, ReportsAChangeThatNoOperatorSees) {
   EXPECT_EQ(observer.view()->attention_total, 1);
   report(2);
   EXPECT_TRUE(observer.view()->attention.empty());
+
+  // A change just before `status` raises no alarm, and the operator's report ends the wait.
+  api.patch("dynamomodels", "ns", "a", {{"spec", {{"modelName", "c"}}}});
+  Observer early{services, {.ns = "ns"}};
+  early.start();
+  loop.run_for(1s);
+  EXPECT_EQ(early.view()->models.at(0).reason, "Pending");
+  report(3);
+  EXPECT_EQ(loop.await(early.complete_view(), 1s)->attention_total, 0);
+  loop.await(early.stop());
 }
 
 TEST_F(Observing, NamesAMissingPermissionForModels) {

@@ -33,7 +33,9 @@ def assert_complete(prefix: Path) -> None:
     manual = run("man", "--warnings", "--local-file", page).stdout
     assert "operator" in manual
     assert "warning:" not in manual
-    assert "kubectl ask" in run("man", "--manpath", share / "man", "kubectl-dynamo").stdout
+    plugin_manual = run("man", "--manpath", share / "man", "kubectl-dynamo").stdout
+    assert "dynamod ask" in plugin_manual
+    assert "kubectl dynamo" in plugin_manual
     [zsh] = share.glob("zsh/*/_dynamod")
     bash, fish = share / "bash-completion/completions/dynamod", share / "fish/vendor_completions.d/dynamod.fish"
     for shell, script in (("bash", bash), ("zsh", zsh), ("fish", fish)):

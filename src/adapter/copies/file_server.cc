@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "adapter/sources/source.h"
 #include "base/count_guard.h"
 #include "base/text/number.h"
 

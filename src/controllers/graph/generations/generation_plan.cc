@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/document/json_fields.h"
 #include "controllers/graph/generations/compatibility.h"
 #include "controllers/graph/generations/pacing.h"
 #include "controllers/graph/generations/suffix.h"

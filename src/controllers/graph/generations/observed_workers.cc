@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/document/json_fields.h"
 #include "controllers/graph/generations/suffix.h"
 #include "controllers/graph/render/env.h"
 #include "controllers/graph/render/pod_parts.h"

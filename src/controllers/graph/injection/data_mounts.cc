@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "base/document/json_fields.h"
 #include "controllers/graph/injection/agent_access.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/pod_parts.h"

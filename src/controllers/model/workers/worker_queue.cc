@@ -57,9 +57,24 @@ void WorkerQueue::inherit(SteadyTime now, Duration load_limit) {
   inherited_until_ = now + load_limit;
 }
 
+// A call to the old container ends at once, with a broken connection. One that is still open and
+// younger than the delay of the pod's status is probably running in the new container. An agent
+// that lists its calls needs no such care, because it also joins or supersedes them.
+WorkerQueue::Incarnation WorkerQueue::next_incarnation(SteadyTime now) const {
+  Incarnation next;
+  if (state_.traits.supersedes) return next;
+  for (const auto& [name, record] : state_.records) {
+    if (!record.has_call() || now - record.since >= kPodStatusLag) continue;
+    const Operation& call = *record.current;
+    next.earlier_calls.emplace(name, call.call_id);
+    if (downloads_unlocked(call)) next.downloads.emplace(call.uri, call.call_id);
+  }
+  return next;
+}
+
 bool WorkerQueue::update(WorkerIdentity identity, SteadyTime now) {
-  const bool restarted =
-      identity.incarnation != identity_.incarnation || identity.address != identity_.address;
+  const bool has_moved = identity.address != identity_.address;
+  const bool restarted = has_moved || identity.incarnation != identity_.incarnation;
   identity_ = std::move(identity);
   if (identity_.terminating && !terminating_since_) terminating_since_ = now;
   if (!identity_.callable && !identity_.has_unready_agent) diagnosed(epoch_, std::nullopt);
@@ -68,7 +83,7 @@ bool WorkerQueue::update(WorkerIdentity identity, SteadyTime now) {
   ++epoch_;
   ListedNames* names = listed_names_;
   count_names_in(nullptr);
-  state_ = {};
+  state_ = has_moved ? Incarnation() : next_incarnation(now);
   count_names_in(names);
   return true;
 }
@@ -110,7 +125,7 @@ std::optional<Operation> WorkerQueue::start_next(SteadyTime now) {
     const bool is_cancelled = found == state_.records.end() || !found->second.queued;
     if (!is_cancelled && state_.traits.supersedes && found->second.is_overtaken())
       apply(found->second, event::Superseded{}, now, kSupersededLimit);
-    if (!is_cancelled && !found->second.has_call()) {
+    if (!is_cancelled && !found->second.has_call() && !state_.earlier_calls.contains(*first)) {
       if (!state_.downloads.contains(found->second.queued->uri)) break;
       if (++overtaken > kOvertakenLoadsMax) return std::nullopt;
     }
@@ -147,6 +162,9 @@ bool WorkerQueue::finish(const Operation& started, const worker::Outcome& outcom
   const auto download = state_.downloads.find(started.uri);
   if (download != state_.downloads.end() && download->second == started.call_id)
     state_.downloads.erase(download);
+  const auto earlier = state_.earlier_calls.find(started.name);
+  if (earlier != state_.earlier_calls.end() && earlier->second == started.call_id)
+    state_.earlier_calls.erase(earlier);
   AdapterRecord* record = find_call(started);
   if (record == nullptr) return false;
   state_.amended.erase(started.name);
@@ -265,6 +283,9 @@ void WorkerQueue::show(EndpointView& view, const std::vector<std::string>& names
     } else if (now < inherited_until_) {
       view.adapters[name] = view_of({}, now, inherited_until_);
     }
+    // A deletion must wait for a load that may be running in the new container.
+    if (state_.earlier_calls.contains(name))
+      view.adapters[name].load = PendingLoad::unanswered(now + kCallTransit);
   }
 }
 

@@ -36,6 +36,7 @@ class WorkerQueue {
   // The worker is older than this process, whose predecessor's loads may run for `load_limit`.
   void inherit(SteadyTime now, Duration load_limit);
   // Returns true for a new incarnation, which discards all records and the results still to come.
+  // A recent call may have reached the new container, so its name and URI wait until it returns.
   bool update(WorkerIdentity identity, SteadyTime now);
 
   // Queues the operation. It replaces a queued one for the same name, and keeps that one's turn.
@@ -135,6 +136,7 @@ class WorkerQueue {
     std::deque<Text> waiting;                            // queued or cancelled; may repeat
     std::array<std::size_t, kPhaseCount> by_phase = {};  // kIdle is not counted; see apply()
     std::map<Text, std::uint64_t> downloads;  // the ID of the call in flight, by URI
+    std::map<Text, std::uint64_t, std::less<>> earlier_calls;  // by name; see update()
     std::size_t resident = 0;
     std::optional<Failure> contact;  // why lists fail, once models have been told
     worker::PrefixCacheLedger prefix_cache;
@@ -153,6 +155,7 @@ class WorkerQueue {
 
   Transition apply(AdapterRecord& record, const RecordEvent& event, SteadyTime now = {},
                    Duration load_limit = {});
+  [[nodiscard]] Incarnation next_incarnation(SteadyTime now) const;
   [[nodiscard]] bool downloads_unlocked(const Operation& operation) const;
   [[nodiscard]] AdapterRecord* find_call(const Operation& started);
 

@@ -155,6 +155,7 @@ TEST_F(WorkerQueueTest, AStockWorkerDownloadsEachUriOnceAtATime) {
   ASSERT_TRUE(second);
   EXPECT_EQ(second->name, "b");
 
+  now_ += 1min;
   queue_.update(identity("c#1"), now_);
   list({});
   EXPECT_TRUE(start(order(Operation::Kind::kLoad, "a")));
@@ -235,6 +236,34 @@ TEST_F(WorkerQueueTest, ANewIncarnationHasForgottenEverythingAndIgnoresOldAnswer
   EXPECT_FALSE(view("y").running);
   EXPECT_FALSE(queue_.answers());
   EXPECT_EQ(queue_.slots_in_use(), 0);
+}
+
+TEST_F(WorkerQueueTest, ACallThatMayHaveReachedTheNewContainerIsNotRepeatedWhileItRuns) {
+  list({});
+  const auto first = start(order(Operation::Kind::kLoad));
+  queue_.update(identity("c#1"), now_ + 2s);
+  list({});
+  EXPECT_TRUE(view().load.may_run());
+  EXPECT_FALSE(start(order(Operation::Kind::kLoad, "x", "s2")));
+  EXPECT_FALSE(start(order(Operation::Kind::kLoad, "same-uri")));
+  EXPECT_TRUE(start(order(Operation::Kind::kLoad, "other", "s3")));
+  queue_.finish(*first, kLost, now_, 1h);
+  EXPECT_FALSE(view().failed);
+  EXPECT_FALSE(view().load.may_run());
+  EXPECT_EQ(queue_.start_next(now_).value().name, "x");
+  EXPECT_EQ(queue_.start_next(now_).value().name, "same-uri");
+}
+
+TEST_F(WorkerQueueTest, ACallToAnotherAddressOrFromLongBeforeARestartDelaysNothing) {
+  list({});
+  ASSERT_TRUE(start(order(Operation::Kind::kLoad)));
+  now_ += 1min;
+  queue_.update(identity("c#1"), now_);
+  EXPECT_TRUE(start(order(Operation::Kind::kLoad)));
+  WorkerIdentity moved = identity("c#2");
+  moved.address.host = "10.0.0.2";
+  queue_.update(moved, now_);
+  EXPECT_TRUE(start(order(Operation::Kind::kLoad)));
 }
 
 TEST_F(WorkerQueueTest, LoadsOfAnEarlierProcessMayRunUnseenUntilSomethingTellsTheirEnd) {

@@ -144,7 +144,8 @@ constexpr void Component::fields(auto&& field) {
   field("modelRef", &Component::model_ref, kube::kOptional,
         "The base model that this component serves, which links it to DynamoModels.");
   field("scalingAdapter", &Component::scaling_adapter, kube::kOptional,
-        "`{}` makes a DynamoGraphDeploymentScalingAdapter, which alone sets the replicas then.");
+        "Set it to `{}` to create a DynamoGraphDeploymentScalingAdapter, which then sets the "
+        "replicas.");
   field("frontendSidecar", &Component::frontend_sidecar, kube::kOptional,
         "The container of podTemplate that is a frontend beside the component.");
   field("compilationCache", &Component::compilation_cache, kube::kOptional,

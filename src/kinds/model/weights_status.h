@@ -32,7 +32,7 @@ struct WeightsWorker {
           "How much its agent has copied from other workers.");
     field("podName", &WeightsWorker::pod_name, kube::kRequired, "The worker's pod.");
     field("reason", &WeightsWorker::reason, kube::kRequired,
-          "Its step or its failure, in one word.");
+          "The current step of the worker, or the reason for its failure.");
     field("sourceBytes", &WeightsWorker::source_bytes, kube::kOptional,
           "How much its agent has read from the source.");
   }

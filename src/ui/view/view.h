@@ -160,7 +160,7 @@ struct Base {
 struct RefusedTenant {
   std::string ns = {};
   std::string name = {};
-  std::string last_model = {};  // the clients' name; "" if none of its requests was let in
+  std::string last_model = {};  // the clients' name; "" if none of its requests succeeded
   Symptom symptom = {};
 };
 

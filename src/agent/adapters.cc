@@ -31,6 +31,7 @@ json::array spares_as_json(const ResidentTable& table) {
     json::object entry{{"name", spare->name}};
     if (!spare->versions.empty()) {
       entry["uid"] = spare->versions.back().uid;
+      entry["source"] = spare->versions.back().source;
       entry["revision"] = spare->versions.back().revision;
     }
     if (!spare->weights.digest.empty()) entry["digest"] = "sha256:" + spare->weights.digest;

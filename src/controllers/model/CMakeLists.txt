@@ -6,7 +6,7 @@ dynamod_layer(controllers/model
     workers/adapter_record.cc workers/batch_slots.cc workers/demand_reports.cc workers/members.cc workers/worker_pool.cc
     workers/worker_queue.cc
     watch/caches.cc watch/policy_watch.cc
-    planning/accepted.cc planning/annotation.cc planning/canary_plan.cc planning/check.cc planning/copy_rules.cc
+    planning/accepted.cc planning/accepted_copies.cc planning/annotation.cc planning/canary_plan.cc planning/check.cc planning/copy_rules.cc
     planning/desire.cc planning/diff.cc planning/handover.cc planning/inspect.cc planning/model_plan.cc planning/pace.cc
     planning/peers.cc planning/source_plan.cc planning/tracking.cc planning/trial_round.cc
     status/canary_report.cc status/degraded.cc status/endpoint_status.cc status/events.cc status/model_gauges.cc

@@ -88,8 +88,11 @@ bool answers_requests(const DynamoModel& model, const DynamoModelStatus& status,
   if (failed_check(status) != nullptr || is_outage(found.reason)) return false;
   // Its requests pass a gateway, which uses only copies of an accepted version.
   if (!status.accepted && model.spec.policy() == PlacementPolicy::kOnDemand) return false;
-  return status.ready_endpoints + status.outdated_endpoints > 0 ||
-         (availability == Availability::kOnDemand && loads_for_requests(model, status, found));
+  if (status.ready_endpoints + status.outdated_endpoints > 0) return true;
+  if (availability == Availability::kOnDemand) return loads_for_requests(model, status, found);
+  // The kept copies are lost, but the operator has found other copies that answer.
+  const kube::Condition* degraded = true_condition(status, kDegradedCondition);
+  return degraded != nullptr && degraded->reason == Reason::kSomeLoadsFailing;
 }
 
 Health broken_health(const Assessment& found) {

@@ -106,7 +106,8 @@ std::vector<ResidentCopy> resident_of(const json::object& object) {
   for (const json::value& copy : array_in(object, "resident")) {
     std::string uid = string_at(copy, "uid");
     if (uid.empty()) continue;
-    copies.push_back({std::move(uid), string_at(copy, "revision"), string_at(copy, "digest")});
+    copies.push_back({std::move(uid), string_at(copy, "revision"), string_at(copy, "digest"),
+                      string_at(copy, "source")});
   }
   return copies;
 }

@@ -79,6 +79,7 @@ struct ResidentCopy {
   std::string uid = {};  // of its model
   std::string revision = {};
   std::string digest = {};
+  std::string source = {};  // This is the hash of the URI. Agents before 0.4.0 leave it out.
 };
 
 // The JSON object that every /v1/loras answer is. Fields that are absent or of another type are

@@ -118,6 +118,39 @@ TEST_P(ReadinessSim, AnOutageWritesOnceForEachChangeOfState) {
   EXPECT_EQ(api_writes, reported);
 }
 
+// A request loads the model on one worker. After a change of policy, another worker keeps it and is
+// lost. The placement may choose the first worker too, so the test tries several names.
+TEST_P(ReadinessSim, AModelServesForAsLongAsASpareAnswers) {
+  std::string name;
+  std::string weights;
+  std::vector<WorkerPod*> holders;
+  for (int i = 0; i < 20 && holders.size() != 2; ++i) {
+    if (i > 0) models.remove(name);
+    name = "m" + std::to_string(i);
+    weights = serve(name, kOnDemandOnly);
+    models.set_placement(name, replicas(1));
+    run_for(5s);
+    holders = kubelets.running();
+    std::erase_if(holders, [&](WorkerPod* pod) { return !pod->volume().holds.contains(weights); });
+  }
+  ASSERT_EQ(holders.size(), 2U);
+  if (models.get(name).status.endpoints.at(0).pod_name != holders[0]->name())
+    std::ranges::reverse(holders);
+  models.edit(name, [](kinds::DynamoModelSpec& spec) { spec.suspend = true; });
+  run_for(1s);
+  kubelets.lose_pod(*holders[0]);
+
+  run_for(10s);
+  const SteadyTime lost = now();
+  run_for(1min);
+  expect_served(name, lost, weights);
+  EXPECT_EQ(models.get(name).status.total_endpoints, 0);
+  EXPECT_TRUE(is_degraded(models.get(name)));
+  EXPECT_TRUE(kinds::assess(models.get(name)).serves);
+  kubelets.crash(*holders[1], Containers::kEngine);
+  EXPECT_TRUE(eventually([&] { return !kinds::assess(models.get(name)).serves; }, kReportLimit));
+}
+
 DYNAMOD_SIM_WORKLOAD(ReadinessSim);
 
 class RoleReadinessSim : public ReadinessSim {
@@ -136,6 +169,29 @@ TEST_P(RoleReadinessSim, DifferentFilesAreAnOutageOnlyIfNoVersionIsOnBothRoles) 
     run_for(20s);
   }
   expect_failure_then_recovery([&] { models.request_reconcile("m"); });
+}
+
+// One role loads the update, and the other has no room for it. Without requests, the first role's
+// spare of the accepted version expires.
+TEST_P(RoleReadinessSim, AnIdleModelStillServesAfterItsUpdateHasFailedInOneRole) {
+  const std::string weights = serve("m", kOnEveryWorker);
+  ASSERT_TRUE(eventually([&] { return is_ready_with("m", weights); }, 10s));
+  probes.is_paused = true;
+  models.set_placement("m", replicas(1));
+  run_for(30s);
+  for (WorkerPod* pod : kubelets.running())
+    pod->volume().is_full = pod->is_prefill == (GetParam() % 2 == 0);
+  models.update_source("m");
+  run_for(4min);
+  const SteadyTime asked = now();
+  probes.is_paused = false;
+  run_for(kReportLimit);
+  expect_served("m", asked, weights);
+  EXPECT_TRUE(is_degraded(models.get("m")));
+  EXPECT_TRUE(kinds::assess(models.get("m")).serves);
+  set_disks_full(false);
+  EXPECT_TRUE(eventually([&] { return is_ready_with("m", models.latest_digest("m")); }, 2min));
+  expect_served("m", asked);
 }
 
 DYNAMOD_SIM_WORKLOAD(RoleReadinessSim);

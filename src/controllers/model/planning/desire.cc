@@ -1,8 +1,11 @@
 #include <algorithm>
 #include <map>
+#include <set>
 
+#include "controllers/model/planning/accepted_copies.h"
 #include "controllers/model/planning/copy_rules.h"
 #include "controllers/model/planning/peers.h"
+#include "kinds/model/serving.h"
 
 namespace dynamod::controllers::model {
 
@@ -124,6 +127,40 @@ void desire_last_good(const ModelWorld& world, const Goal& goal, std::span<Endpo
   }
 }
 
+// An update is not accepted while one role or graph cannot load it. The others then have to answer
+// with the last good version too. If they have no copy of it left, for example because their spares
+// were idle, one worker in each goes back to it. pace() keeps it there while the update is paused.
+void desire_common_version(const ModelWorld& world, std::span<EndpointPlan> endpoints,
+                           SteadyTime now) {
+  const ModelVersion& good = *world.history.last_good;
+  const auto& accepted = world.status().accepted;
+  if (!accepted || accepted->model_name != world.name() || accepted->source_hash != good.source ||
+      kinds::is_served_on_demand(world.model->spec, accepted))
+    return;
+  std::set<std::uint64_t> failing;
+  std::set<std::uint64_t> updated;
+  std::set<std::uint64_t> answering;
+  for (const EndpointPlan& one : endpoints) {
+    if (!one.is_in_rollout() || !one.worker.traits.holds_versions) continue;
+    const bool is_restored = one.adapter.running && one.adapter.running->falls_back;
+    if (one.has_failed()) failing.insert(one.worker.group);
+    if (one.loaded == Loaded::kWanted) updated.insert(one.worker.group);
+    if (is_restored || may_answer(world, one, *accepted)) answering.insert(one.worker.group);
+  }
+  const auto is_stuck = [&](std::uint64_t group) {
+    return !updated.contains(group) && answering.contains(group);
+  };
+  if (std::ranges::none_of(failing, is_stuck)) return;
+  for (EndpointPlan& one : endpoints) {
+    const auto& failed = one.adapter.failed_fallback;
+    const bool backs_off =
+        failed && failed->operation.source == good.source && failed->retry_at > now;
+    if (one.is_in_rollout() && one.worker.traits.holds_versions && one.is_ready() && !backs_off &&
+        answering.insert(one.worker.group).second)
+      one.desired = Desired::kLastGood;
+  }
+}
+
 }  // namespace
 
 void desire(const ModelWorld& world, const Goal& goal, std::span<EndpointPlan> endpoints,
@@ -132,8 +169,9 @@ void desire(const ModelWorld& world, const Goal& goal, std::span<EndpointPlan> e
   for (const std::string& name : world.owned_names) {
     if (name != world.name()) desire_former_name(world, goal, name, endpoints);
   }
-  if (goal.mode == Mode::kActive && world.history.last_good)
-    desire_last_good(world, goal, endpoints, now);
+  if (goal.mode != Mode::kActive || !world.history.last_good) return;
+  desire_last_good(world, goal, endpoints, now);
+  desire_common_version(world, endpoints, now);
 }
 
 }  // namespace dynamod::controllers::model

@@ -73,6 +73,8 @@ class Pacer {
   void pace_removal_or_restore(CopyPlan& copy) const {
     if (copy.desired == Desired::kNothing) pace_unload(copy, now_.steady);
     if (copy.desired != Desired::kLastGood) return;
+    // Only an agent's copy is replaced while it is listed, and the agent reports its source itself.
+    if (copy.adapter.listed) return;
     // The status must first stop claiming the wanted source here: a restarted operator trusts it.
     const kinds::ModelEndpoint* seen = find_seen(world_.status(), copy.worker);
     const bool may_load = seen == nullptr

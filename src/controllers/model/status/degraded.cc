@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "controllers/model/planning/accepted_copies.h"
 #include "controllers/model/status/status_parts.h"
 #include "kinds/model/assessment.h"
 #include "kinds/model/serving.h"
@@ -134,44 +135,43 @@ std::optional<Obstacle> failed_update(const ModelWorld& world, const ModelPlan& 
   return holds ? stored : std::nullopt;
 }
 
-// Returns whether the worker may be able to answer for the accepted version. A gateway uses only
-// copies of that version, including one that an update has replaced, which the agent lists as a
-// spare. Spares are listed without their source. They count anyway, because one that gets no
-// requests is soon unloaded.
-bool may_answer(const ModelWorld& world, const EndpointPlan& one,
-                const kinds::AcceptedVersion& accepted) {
-  const AdapterView& adapter = one.view.adapter(accepted.model_name);
-  if (!one.worker.traits.has_gateway || one.worker.is_routed_by_name())
-    return adapter.listed || one.adapter.listed;
-  const bool is_kept =
-      adapter.listed && (!adapter.source || *adapter.source == accepted.source_hash) &&
-      (accepted.revision.empty() || !adapter.told || adapter.told->revision == accepted.revision);
-  return is_kept || std::ranges::any_of(world.demand, [&](const DemandReport& spare) {
-           return spare.pod_uid == one.worker.pod_uid && !spare.failure &&
-                  (accepted.revision.empty() || spare.revision == accepted.revision);
-         });
-}
-
-// Reports a model that once served, but has lost its last usable copy and cannot load another.
+// Reports a model that once served, but has lost its last usable kept copy and cannot load another.
+// Spares on other workers may still answer for it. That is no outage, but nothing replaces them.
 std::optional<Obstacle> lost_copies(const ModelWorld& world, const ModelPlan& plan,
                                     const kinds::DynamoModelStatus& status) {
   const auto& record = world.history.record;
-  const bool has_copy = status.ready_endpoints + status.outdated_endpoints > 0;
-  const auto has_copy_in_role = [&](bool prefills) {
-    return std::ranges::any_of(plan.endpoints, [&](const EndpointPlan& one) {
-      return one.worker.prefills() == prefills && may_answer(world, one, *plan.accepted);
-    });
-  };
   if (!record || !(record->served || record->last_good) ||
-      kinds::is_served_on_demand(world.model->spec, plan.accepted) ||
-      (has_copy && has_copy_in_role(false) &&
-       (std::ranges::none_of(*world.workers, &WorkerView::prefills) || has_copy_in_role(true))))
+      kinds::is_served_on_demand(world.model->spec, plan.accepted))
     return std::nullopt;
+  const bool has_copy = status.ready_endpoints + status.outdated_endpoints > 0;
+  const auto has_endpoint = [&](bool prefills) {
+    return has_copy && std::ranges::any_of(plan.endpoints, [&](const EndpointPlan& one) {
+             return one.worker.prefills() == prefills && may_answer(world, one, *plan.accepted);
+           });
+  };
+  const auto has_endpoint_or_spare = [&](bool prefills) {
+    return has_endpoint(prefills) ||
+           std::ranges::any_of(*world.workers, [&](const WorkerView& one) {
+             return one.prefills() == prefills && serves_from_spare(world, one, *plan.accepted);
+           });
+  };
+  const auto in_each_role = [&](const auto& has) {
+    return has(false) && (std::ranges::none_of(*world.workers, &WorkerView::prefills) || has(true));
+  };
+  if (in_each_role(has_endpoint)) return std::nullopt;
+
+  const bool has_spares =
+      !kinds::wants_no_copies(world.model->spec) && in_each_role(has_endpoint_or_spare);
   std::optional<Failure> failure = update_failure(world, plan);
-  if (has_copy && world.model->spec.suspend)
-    failure = {EndpointReason::kSuspended, "no worker holds the accepted version"};
+  if ((has_copy || has_spares) && world.model->spec.suspend) {
+    failure = {EndpointReason::kSuspended,
+               fmt::format("no worker {} the accepted version", has_spares ? "keeps" : "holds")};
+  }
   if (!failure) return std::nullopt;
-  return explain(to_string(kinds::Reason::kLoadsFailing), *failure, cure_for(failure->reason));
+  const std::string_view cure = cure_for(failure->reason);
+  if (!has_spares) return explain(to_string(kinds::Reason::kLoadsFailing), *failure, cure);
+  return explain(to_string(kinds::Reason::kSomeLoadsFailing), *failure,
+                 fmt::format("only copies that may be evicted still serve it; {}", cure));
 }
 
 // Reports that prefill and decode workers have no digest in common, which a request needs. After a
@@ -212,9 +212,10 @@ std::optional<Obstacle> degradation(const ModelWorld& world, const ModelPlan& pl
   if (!plan.accepted) return std::nullopt;
   std::optional<Obstacle> found = sick_holders(world, plan);
   if (!found) found = lost_copies(world, plan, status);
+  const bool has_lost_copies = found.has_value();
   if (!found) found = unpaired_roles(world, plan);
   if (!found) found = check_finding(world, plan.check);
-  if (!found || !kinds::is_outage(found->reason)) {
+  if (!found || !(has_lost_copies || kinds::is_outage(found->reason))) {
     if (auto update = failed_update(world, plan, status)) found = std::move(update);
   }
   const std::optional<Obstacle> stored = stored_cause(world, kinds::kDegradedCondition);

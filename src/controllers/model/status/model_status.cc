@@ -10,6 +10,7 @@
 #include "controllers/model/status/status_size.h"
 #include "kinds/model/assessment.h"
 #include "kinds/model/reasons.h"
+#include "kinds/model/serving.h"
 
 namespace dynamod::controllers::model {
 
@@ -220,9 +221,12 @@ ModelReport report_model(const ModelWorld& world, const ModelPlan& plan, PlanTim
         (plan.goal.mode != Mode::kDeleting && world.placement && world.placement->is_provisional);
   }
   if (!report.premature) announce(world, plan, ready, now, report);
-  // A spare copy may be all that pairs the roles, and its unload starts no reconcile.
-  if (!world.demand.empty() &&
-      kube::is_condition_true(status.conditions, kinds::kContentDiffersCondition))
+  // A spare copy may be all that answers or pairs the roles, and its unload starts no reconcile.
+  const bool may_depend_on_spares =
+      kube::is_condition_true(status.conditions, kinds::kContentDiffersCondition) ||
+      (kube::is_condition_true(status.conditions, kinds::kDegradedCondition) &&
+       !kinds::is_served_on_demand(world.model->spec, status.accepted));
+  if (!world.demand.empty() && may_depend_on_spares)
     wake_at(report.recheck_at, now.steady + kSpareCopyRecheck);
   // Messages are shortened last, so that events have the whole text. Those of an invalid spec are
   // never shortened, because the user must read all its problems.

@@ -30,7 +30,7 @@ std::vector<std::string> DemandReports::set(const Text& pod_uid, const worker::L
     for (const std::string& uid : before.mapped()) now[uid];
   }
   for (const worker::ResidentCopy& copy : list.resident)
-    now[copy.uid].push_back({.pod_uid = pod_uid, .revision = copy.revision, .digest = copy.digest});
+    now[copy.uid].push_back({pod_uid, copy.source, copy.revision, copy.digest});
   for (const worker::VersionFailure& failure : list.failures) {
     const auto& version = failure.version;
     const lora::EndpointReason reason =

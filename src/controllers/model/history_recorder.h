@@ -53,7 +53,7 @@ class HistoryRecorder {
 
   Services services_;
   std::map<kube::ObjectKey, Adoption> adoptions_;
-  std::map<kube::ObjectKey, unsigned> failures_;  // in a row
+  std::map<kube::ObjectKey, unsigned> failures_;  // Counts consecutive failed writes.
   SteadyTime last_adoption_ = SteadyTime::min();
 };
 

@@ -57,7 +57,7 @@ class Observer {
 
   Services services_;
   ObserveOptions options_;
-  std::map<std::string, std::shared_ptr<const ServedModels>> served_;  // by namespace
+  std::map<std::string, std::shared_ptr<const ServedModels>> served_;  // The key is the namespace.
 };
 
 }  // namespace dynamod::controllers::model

@@ -34,7 +34,7 @@ class AgentTokens {
  private:
   struct Entry {
     std::string token;
-    Error failure;  // of the last request that failed
+    Error failure;  // The last failed request returned this.
     SteadyTime requested_at = {};
     SteadyTime renew_at = {};
     SteadyTime usable_until = {};
@@ -48,7 +48,7 @@ class AgentTokens {
   base::ClockJumps jumps_{clock_};
   client::KubeClient& client_;
   kube::ObjectKey account_;
-  std::map<std::string, std::shared_ptr<Entry>> entries_;  // by namespace
+  std::map<std::string, std::shared_ptr<Entry>> entries_;  // The key is the namespace.
 };
 
 }  // namespace dynamod::cli

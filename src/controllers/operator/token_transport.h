@@ -37,7 +37,7 @@ class TokenTransport final : public http::Transport {
   Clock& clock_;
   http::Transport& next_;
   AgentTokens tokens_;
-  std::map<std::string, SteadyTime> challengers_;  // with the time of the last call
+  std::map<std::string, SteadyTime> challengers_;  // Maps each worker to the time of its last call.
   SteadyTime swept_at_;
 };
 

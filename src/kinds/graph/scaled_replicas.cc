@@ -35,7 +35,7 @@ ComponentFields components_by_name(json::object& graph) {
   return found;
 }
 
-// In v1alpha1 it must also be enabled.
+// In v1alpha1, a scaling adapter counts only if it is also enabled.
 bool has_scaling_adapter(const json::object& graph, const json::object& component) {
   if (value_in(component, "scalingAdapter") == nullptr) return false;
   return !text_in(graph, "apiVersion").ends_with("/v1alpha1") ||
@@ -58,7 +58,7 @@ ReplicaCounts annotated_counts(const json::object& graph, std::string_view annot
   return counts;
 }
 
-// For a graph from before that annotation, kubectl's own record has the manifest.
+// Reads the counts from kubectl's last applied manifest, for a graph that lacks our annotation.
 ReplicaCounts last_applied_counts(const json::object& graph) {
   auto manifest = decode_json(text_in(object_at(graph, "metadata.annotations"),
                                       "kubectl.kubernetes.io/last-applied-configuration"));

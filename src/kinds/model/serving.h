@@ -27,10 +27,10 @@ struct Serving {
   Availability availability = Availability::kNotAccepted;
   ServedVersion stable = {};
   ServedVersion canary = {};
-  std::uint32_t canary_weight = 0;  // in percent
+  std::uint32_t canary_weight = 0;  // The weight is a percentage.
 };
 
-// Of the status, it reads only `accepted`, `canary` and the counts of endpoints.
+// Reads only `accepted`, `canary` and the endpoint counts from the status.
 [[nodiscard]] Serving serving_of(const DynamoModelSpec& spec, const DynamoModelStatus& status);
 
 // Whether the policy is Replicas, and the number of replicas is 0.

@@ -17,7 +17,7 @@ inline constexpr std::size_t kSourceRevisionsMax = 5;
 
 struct PastSource {
   ModelSource source = {};
-  std::string digest = {};  // of the content that workers served, if an agent reported it
+  std::string digest = {};  // Identifies the content that workers served, if an agent reported it.
   bool served = false;      // false if its rollout never completed
 
   static constexpr void fields(auto&& field) {

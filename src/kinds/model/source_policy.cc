@@ -1,4 +1,4 @@
-// From the rules of a namespace to the terms of one source.
+// Derives the terms of one source from the rules of its namespace.
 #include "kinds/model/source_policy.h"
 
 #include <algorithm>

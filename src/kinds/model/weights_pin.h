@@ -27,7 +27,7 @@ struct PinnedSpec {
     field("verify", &PinnedSpec::verify);
   }
 
-  // For status.weights.sourceHash, so it must not change between releases.
+  // The hash is stored in status.weights.sourceHash, so it must not change between releases.
   [[nodiscard]] std::string hash() const;
 
   friend bool operator==(const PinnedSpec&, const PinnedSpec&) = default;

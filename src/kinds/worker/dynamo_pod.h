@@ -9,7 +9,8 @@
 
 namespace dynamod::kinds {
 
-// In the form that protocol/engines reads. A variable without a literal value is unknown there.
+// Converts the container to the form that protocol/engines reads. A variable without a literal
+// value is unknown there.
 [[nodiscard]] json::object container_fields(const kube::Container& container);
 
 [[nodiscard]] bool has_prefill_role(const kube::Pod& pod);

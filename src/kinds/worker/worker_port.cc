@@ -44,7 +44,7 @@ std::uint16_t port_in_env(const Container& container) {
   return declared_system_port(container).value_or(kWorkerPort);
 }
 
-// With native sidecars; `main` first.
+// Returns the containers, with `main` first, followed by the native sidecars.
 std::vector<const Container*> running_containers(const kube::Pod& pod) {
   std::vector<const Container*> all;
   for (const Container& container : pod.spec.containers)

@@ -9,7 +9,8 @@
 
 namespace dynamod::client {
 
-// Sorted. `path` is as KubeConfigChoice::path, and the errors are those of load_kube_config.
+// Returns the sorted names of the contexts. `path` works like KubeConfigChoice::path, and the
+// errors are those of load_kube_config.
 [[nodiscard]] Result<std::vector<std::string>> context_names(const Files& files, const Env& env,
                                                              const std::string& path);
 

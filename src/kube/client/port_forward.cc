@@ -71,7 +71,7 @@ class ForwardedPort final : public Stream {
   std::string name_;
   std::array<bool, 2> had_port_{};
   std::string message_;
-  std::size_t offset_ = 0;  // of the first unread byte of message_
+  std::size_t offset_ = 0;  // The first unread byte of message_ is at this offset.
 };
 
 }  // namespace

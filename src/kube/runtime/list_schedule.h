@@ -39,8 +39,8 @@ class ListSchedule {
   Rng& rng_;
   std::optional<SteadyTime> last_list_;
   SteadyTime earliest_;
-  Duration pause_ = Duration::zero();  // after the last list, without jitter
-  unsigned failures_ = 0;              // of watches, since the last progress or list
+  Duration pause_ = Duration::zero();  // The pause after the last list, without jitter.
+  unsigned failures_ = 0;              // Counts failed watches since the last progress or list.
   SteadyTime first_failure_;
 };
 

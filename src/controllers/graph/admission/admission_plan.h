@@ -16,11 +16,11 @@ namespace dynamod::controllers::graph {
 
 // An object that the request would create or change.
 struct PlannedObject {
-  std::string path = {};  // of the field that it is rendered from: "spec.components[0]"
+  std::string path = {};  // Names the field that it is rendered from, such as "spec.components[0]".
   Wanted object = {};
-  std::optional<Wanted> before = {};  // as the stored spec renders it
+  std::optional<Wanted> before = {};  // The stored spec renders this object.
   bool failed_before = false;         // the stored spec could not be rendered
-  std::string subject = {};           // in messages: "its Deployment g-w"
+  std::string subject = {};           // Messages show it, as in "its Deployment g-w".
 };
 
 struct AdmissionPlan {
@@ -30,7 +30,7 @@ struct AdmissionPlan {
   std::vector<PlannedObject> objects = {};
 };
 
-// For a request that kinds/graph/graph_admission.h has allowed. The plan is empty for deletions,
+// Plans a request that kinds/graph/graph_admission.h has allowed. The plan is empty for deletions,
 // for changes of replicas alone, and for components that a graph created.
 [[nodiscard]] AdmissionPlan plan_admission(const kube::AdmissionRequest& request,
                                            const RenderOptions& options);

@@ -13,13 +13,13 @@
 namespace dynamod::controllers::graph {
 
 struct GatewayPlan {
-  kube::ObjectKey key = {};  // of the Deployment
+  kube::ObjectKey key = {};  // Identifies the Deployment.
   std::string graph = {};
   std::vector<std::string> base_models = {};  // sorted
   std::string frontend_url = {};              // "" unless the workers are Dynamo's
   kube::Labels variables = {};       // likewise; unlike a flag, an older gateway ignores one
   bool has_generations = false;      // Its workers have a minted suffix.
-  bool has_versioned_names = false;  // on Dynamo's workers
+  bool has_versioned_names = false;  // Dynamo's workers use versioned names.
   json::array trace_variables = {};
   std::optional<std::int32_t> replicas = {};  // empty leaves them to an autoscaler
   std::string tls_secret = {};
@@ -28,7 +28,7 @@ struct GatewayPlan {
   std::vector<std::string> pull_secrets = {};  // those of the workers, which run the same image
   std::string restart_id = {};
   GatewayArgs args = {};
-  std::vector<std::string> secrets = {};  // for flags that name files; sorted
+  std::vector<std::string> secrets = {};  // Flags that name files need these. They are sorted.
   json::object scheduling = {};           // fields of the pod's spec, from the annotation
   // The graph's spec.labels and spec.annotations, and its workers' tolerations.
   kube::Labels labels = {};

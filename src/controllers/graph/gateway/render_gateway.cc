@@ -19,7 +19,8 @@ namespace dynamod::controllers::graph {
 namespace {
 
 constexpr std::int64_t kGatewayServicePort = 8000;
-constexpr Duration kGatewayExitTime = std::chrono::seconds(10);  // after the drain
+// The gateway gets this long to exit after the drain.
+constexpr Duration kGatewayExitTime = std::chrono::seconds(10);
 
 constexpr std::string_view kTlsDirectory = "/dynamod/tls";
 constexpr std::string_view kApiKeysDirectory = "/dynamod/api-keys";

@@ -27,7 +27,7 @@ bool is_within(std::string_view path, std::string_view directory) {
          (path.size() == directory.size() || path[directory.size()] == '/');
 }
 
-// Of several definitions the kubelet uses the last.
+// If a variable has several definitions, the kubelet uses the last.
 const json::object* last_definition(const json::object& container, std::string_view name) {
   const json::object* found = nullptr;
   for (const json::value& entry : array_in(container, "env")) {

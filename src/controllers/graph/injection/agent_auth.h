@@ -13,7 +13,7 @@ namespace dynamod::controllers::graph {
 // The ServiceAccount of the Helm chart's gateway.
 inline constexpr std::string_view kChartGatewayAccount = "dynamod-gateway";
 
-// Whose tokens an agent accepts.
+// Names the accounts whose tokens an agent accepts.
 struct AgentCallers {
   std::string operator_account = {};  // NAMESPACE/NAME
   std::string gateway_accounts = {};  // names in the agent's namespace, separated by commas

@@ -12,7 +12,8 @@ namespace dynamod::controllers::graph {
 
 namespace {
 
-// Without a gateway. Dynamo's images are named after their engines too, as in vllm-runtime.
+// Chooses the role for a worker that has no gateway. Dynamo's images are named after their engines
+// too, as in vllm-runtime.
 AgentRole role_for_weights(const json::object& main, bool says_inject) {
   if (is_agent_container(main)) return AgentRole::kNone;
   if (runs_dynamo(main)) return AgentRole::kDynamoLoader;

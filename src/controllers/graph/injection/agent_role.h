@@ -12,7 +12,7 @@ enum class AgentRole : std::uint8_t {
   kLoader,        // loads adapters into a plain engine, which clients call directly
   kDynamoLoader,  // beside Dynamo's worker, because that has managed weights
   // The others are behind a gateway.
-  kCarrier,       // also forwards all requests to the plain engine
+  kCarrier,       // It also forwards all requests to the plain engine.
   kBesideDynamo,  // loads adapters into Dynamo's worker, which the frontend calls
   kMain,          // the container `main` is the agent, as with --engine mock
 };

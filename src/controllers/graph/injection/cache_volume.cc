@@ -29,7 +29,8 @@ constexpr std::string_view kStorageLimitPath = "resources.limits.ephemeral-stora
 // The scheduler reserves the agent's storage, so its default must not make pods unschedulable.
 constexpr std::int64_t kDefaultStorageBytesMax = std::int64_t{10} << 30;
 constexpr std::int64_t kUnlimited = std::numeric_limits<std::int64_t>::max();
-// For the agent's log and the hub cache's links, if the cache's share does not include them.
+// This is reserved for the agent's log and the hub cache's links, if the cache's share does not
+// include them.
 constexpr std::int64_t kLogStorageBytes = std::int64_t{128} << 20;
 // What the agent itself needs of its memory limit.
 constexpr std::int64_t kAgentMemoryBytes = std::int64_t{512} << 20;
@@ -135,7 +136,7 @@ void share_host_volume(json::object& pod_spec, const json::object& agent,
     containers.insert(containers.begin(), share_container(container_name, agent, *mount));
 }
 
-// At most 1 EiB, so that a few can be added.
+// The result is capped at 1 EiB, so that adding a few cannot overflow.
 std::optional<std::int64_t> storage_at(const json::object& object, std::string_view path) {
   const auto bytes = positive_quantity(object, path);
   return bytes ? std::optional(std::min(*bytes, std::int64_t{1} << 60)) : std::nullopt;

@@ -38,7 +38,7 @@ void add_missing_variables(json::object& container, const engines::CommandLine& 
 [[nodiscard]] std::vector<std::string> flag_warnings(const engines::CommandLine& line,
                                                      AdapterServer server);
 
-// For an engine behind a gateway that loads adapters of its own; one sentence or none.
+// Returns one warning if an engine behind a gateway loads adapters of its own, and otherwise none.
 [[nodiscard]] std::vector<std::string> static_adapter_warnings(const engines::CommandLine& line);
 
 }  // namespace dynamod::controllers::graph

@@ -36,8 +36,9 @@ constexpr std::string_view kWriteKeys =
 struct EngineKey {
   engines::Option option;
   std::string_view flag;
-  std::string_view variable;        // read by the engine or by its users' scripts, and by the agent
-  std::string_view agent_variable;  // of the agent's flag; with _FILE, of the flag for a file
+  std::string_view variable;  // read by the engine or by its users' scripts, and by the agent
+  // It sets the agent's flag. With _FILE appended, it sets the flag for a file.
+  std::string_view agent_variable;
   std::string_view agent_flag;
   std::string_view file;
 };
@@ -59,9 +60,9 @@ std::span<const EngineKey> keys_of(engines::EngineKind kind) {
 struct KeySource {
   enum class Kind : std::uint8_t {
     kNone,
-    kGenerated,       // by kGenerateAdminKey
-    kSharedVariable,  // from a Secret or a ConfigMap
-    kSharedFile,      // on a volume
+    kGenerated,       // kGenerateAdminKey generates it.
+    kSharedVariable,  // It comes from a Secret or a ConfigMap.
+    kSharedFile,      // The file is on a volume.
     kUnlisted,        // it may come from a Secret in envFrom
     kLocalVariable,   // only the engine's container has its value
     kArgument,        // written out in command or args
@@ -69,7 +70,7 @@ struct KeySource {
   };
 
   Kind kind = Kind::kNone;
-  std::string name = {};  // of the variable or the file
+  std::string name = {};  // Names the variable or the file.
 
   // Containers read a Secret when they start, so after a rotation only the engine knows its key.
   [[nodiscard]] bool is_variable() const {

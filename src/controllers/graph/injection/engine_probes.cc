@@ -98,8 +98,8 @@ json::array python_command(const json::object& container, const std::string& scr
   return {is_python ? program : "python3", "-ISc", script};
 }
 
-// For an engine that the kubelet can reach. It gets no traffic while it starts, and the agent's own
-// readiness probe reports a stall.
+// Applies to an engine that the kubelet can reach. It gets no traffic while it starts, and the
+// agent's own readiness probe reports a stall.
 bool is_health_enough(std::string_view probe, engines::EngineKind engine) {
   return probe == "startupProbe" ||
          (probe == "readinessProbe" && !engines::traits_of(engine).health_fails_when_busy);

@@ -11,8 +11,8 @@ namespace dynamod::controllers::graph {
 // Makes a container of a pod with an agent wait for the agent's GET /v1/drain.
 void wait_for_agent_drain(json::object& pod_spec, json::object& container);
 
-// For a worker without that hook: sleeps for the pod's annotation dynamod.dev/drain-seconds, if it
-// has one. Error kInvalid if the value is no number in range.
+// Makes a worker without that hook sleep before it stops, for as long as the pod's annotation
+// dynamod.dev/drain-seconds says, if it has one. Error kInvalid if the value is no number in range.
 [[nodiscard]] Result<> wait_for_drain_seconds(json::object& pod_spec, json::object& container,
                                               const kube::Labels& annotations);
 

@@ -19,7 +19,7 @@ struct LaunchSettings {
 
 struct RankLaunch {
   std::vector<std::string> flags = {};
-  std::string script = {};  // for engines::wrap_engine(); "" for none
+  std::string script = {};  // It is passed to engines::wrap_engine(); "" means none.
 };
 
 struct LaunchPlan {

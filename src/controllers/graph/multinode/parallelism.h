@@ -22,9 +22,10 @@ enum class VllmExecutor : std::uint8_t { kMultiprocessing, kRay };
 
 // Each size is empty if the command line does not determine it.
 struct ParallelSizes {
-  std::optional<std::int64_t> model = {};  // as in engines::RankCounts
+  std::optional<std::int64_t> model = {};  // See engines::RankCounts.
   std::optional<std::int64_t> data = {};
-  std::int64_t gpus = 0;  // of one pod; 0 if it has none, or gets them from a resource claim
+  // Counts one pod's GPUs; 0 if it has none, or gets them from a resource claim.
+  std::int64_t gpus = 0;
 };
 
 [[nodiscard]] ParallelSizes parallel_sizes(const json::object& container,

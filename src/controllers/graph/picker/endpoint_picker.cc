@@ -14,7 +14,7 @@ namespace dynamod::controllers::graph {
 
 namespace {
 
-constexpr int kPickerGraceSeconds = 130;  // as with Dynamo's operator
+constexpr int kPickerGraceSeconds = 130;  // Dynamo's operator uses the same period.
 constexpr std::string_view kPickerConfigDirectory = "/etc/epp";
 constexpr std::string_view kPickerConfigFile = "epp-config-dynamo.yaml";
 constexpr std::string_view kPickerConfigAnnotation = "dynamod.dev/epp-config";

@@ -45,7 +45,7 @@ constexpr auto kRestartGains = std::to_array<RestartGain>(
      {"DYNAMOD_ENGINE_API_KEY_FILE", Cure::kAdded, "let the agent follow a rotated API key"},
      {"DYNAMOD_ENGINE_ADMIN_KEY_FILE", Cure::kAdded, "let the agent follow a rotated admin key"}});
 
-// In the first container that has it.
+// Returns the variable's literal value in the first container that has one.
 std::optional<std::string> value_in_pods(const Wanted& workload, std::string_view variable) {
   for (const std::string_view path : pod_template_paths(workload.type)) {
     for (const json::value& container :

@@ -18,8 +18,8 @@ namespace dynamod::controllers::graph {
 [[nodiscard]] Result<> add_weights_volumes(json::object& pod_spec,
                                            const kinds::ComponentDeploymentSpec& component);
 
-// After add_agent(): gives the agent its settings and its startup probe, and the container named
-// `engine` its offline cache, unless that is the agent itself. A second call changes nothing.
+// Gives the agent its settings and its startup probe, and the container named `engine` its offline
+// cache, unless that is the agent itself. Call it after add_agent(). A second call changes nothing.
 void connect_weights(json::object& pod_spec, std::string_view engine,
                      const kinds::ComponentDeploymentSpec& component);
 

@@ -13,8 +13,8 @@ namespace {
 constexpr std::string_view kSetSuffix = "-0";  // keeps its Service apart from the component's
 // A follower's label controller-revision-hash is "<set>-<group>-<up to 10 characters>", and a label
 // has at most 63. Kubernetes admits a set with a longer name, and then creates no followers.
-constexpr std::size_t kSetNameMax = 47;         // for 10,000 groups
-constexpr std::size_t kAdoptedSetNameMax = 51;  // for 10 groups, if the hash is short
+constexpr std::size_t kSetNameMax = 47;         // This allows for 10,000 groups.
+constexpr std::size_t kAdoptedSetNameMax = 51;  // This allows for 10 groups, if the hash is short.
 
 constexpr std::string_view kDeploymentTemplates[] = {"spec.template"};
 constexpr std::string_view kSetTemplates[] = {"spec.leaderWorkerTemplate.leaderTemplate",

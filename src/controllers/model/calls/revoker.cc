@@ -10,7 +10,8 @@ namespace {
 constexpr std::uint64_t kRevocationsPerCall = 500;  // 20 kB
 constexpr Duration kRevocationBatchPause = std::chrono::milliseconds(50);
 constexpr Duration kRevocationRetryMax = std::chrono::seconds(30);
-// For agents that were unreachable when the model was removed. An entry takes about 300 bytes.
+// Revocations are kept for agents that were unreachable when the model was removed. An entry takes
+// about 300 bytes.
 constexpr Duration kRevocationsKeptFor = std::chrono::hours(1);
 constexpr std::size_t kRevocationsKeptMax = 100'000;
 constexpr std::size_t kUnconfirmedNamesMax = 3;

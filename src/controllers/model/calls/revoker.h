@@ -59,8 +59,8 @@ class Revoker {
     std::deque<Revocation> log;
     std::uint64_t first = 0;                          // the position of log.front()
     std::uint64_t delivered = 0;                      // everything before it is confirmed by all
-    std::map<std::string, std::uint64_t> positions;   // by model UID
-    std::map<Text, std::shared_ptr<Cursor>> cursors;  // by pod name
+    std::map<std::string, std::uint64_t> positions;   // The key is the model's UID.
+    std::map<Text, std::shared_ptr<Cursor>> cursors;  // The key is the pod's name.
 
     [[nodiscard]] std::uint64_t end() const { return first + log.size(); }
   };

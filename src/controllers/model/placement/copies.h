@@ -31,9 +31,9 @@ struct SlotDemand {
 };
 
 struct SlotShares {
-  std::size_t all = 0;       // for All models, which are never refused
-  std::size_t reserved = 0;  // for copies that requests cause
-  std::size_t kept = 0;      // for the copies that the operator places
+  std::size_t all = 0;       // These slots are for All models, which are never refused.
+  std::size_t reserved = 0;  // These are for copies that requests load.
+  std::size_t kept = 0;      // These are for the copies that the operator places.
 
   friend bool operator==(const SlotShares&, const SlotShares&) = default;
 };

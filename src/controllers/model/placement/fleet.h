@@ -58,12 +58,12 @@ struct Occupancy {
 
 struct CopiesWanted {
   std::uint64_t model_key = 0;
-  std::size_t copies = 0;             // in each group
-  std::size_t spares = 0;             // in addition, where there is room
+  std::size_t copies = 0;             // Each group should have this many.
+  std::size_t spares = 0;             // These are added where there is room.
   std::vector<std::size_t> own = {};  // sorted indexes of workers where the model has a slot
   lora::Enforcement needs = lora::Enforcement::kNone;  // what a worker must be able to enforce
   std::set<Text> avoided = {};                // pods whose engines fail this model's requests
-  bool accepts_fewer = false;                 // in a group with too few workers
+  bool accepts_fewer = false;                 // A group with too few workers may have fewer copies.
   std::span<const std::size_t> offered = {};  // These workers count as usable already.
 };
 

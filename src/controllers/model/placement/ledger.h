@@ -54,7 +54,7 @@ class Ledger {
   };
 
   std::map<kube::ObjectKey, LedgerEntry> entries_;
-  std::map<Text, Usage> usage_;  // by pod UID
+  std::map<Text, Usage> usage_;  // The key is the pod's UID.
 };
 
 }  // namespace dynamod::controllers::model

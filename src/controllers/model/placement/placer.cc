@@ -176,7 +176,7 @@ std::vector<EndpointView> Placer::assign(ModelWorld& world, const std::vector<st
   world.placement = view_of(base, world);
 
   std::set<std::size_t> own = holders(base, names);
-  std::map<std::size_t, bool> assigned;  // by index of the worker
+  std::map<std::size_t, bool> assigned;  // The key is the worker's index.
   for (const std::size_t index : own) assigned.emplace(index, false);
   // Copies stay where they are while the spec or the workers are unreliable, or no load may start.
   const bool is_frozen = world.discovery_failure || !world.problems.empty() || is_halted(world);

@@ -113,7 +113,7 @@ class Placer {
 
   Services services_;
   Enqueue enqueue_;
-  std::map<std::string, PlacedBase> bases_;  // by id
+  std::map<std::string, PlacedBase> bases_;  // The key is the base's ID.
   std::set<std::string> scheduled_;          // ids
   std::optional<std::pair<SteadyTime, Clock::TimerId>> timer_;
   bool knows_frontends_ = false;

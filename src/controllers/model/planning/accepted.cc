@@ -38,7 +38,7 @@ bool new_version_serves(const ModelWorld& world, const ModelPlan& plan,
   std::size_t new_copies = 0;
   std::size_t old_copies = 0;
   std::size_t assigned = 0;
-  std::map<std::uint64_t, bool> is_in_group;  // of the groups that hold versions side by side
+  std::map<std::uint64_t, bool> is_in_group;  // Lists the groups that hold versions side by side.
   Pairs ready;
   for (const EndpointPlan& one : plan.endpoints) {
     // A worker without the agent will never hold the new version.
@@ -143,7 +143,8 @@ std::optional<kinds::AcceptedVersion> choose_version(const ModelWorld& world,
   } else if (versions.tracks_revision && has_same_source(*versions.accepted, versions.wanted)) {
     kept->revision = served_revision(model.status, versions.wanted.uri);  // it is the last good one
   } else if (is_on_demand(model) && last_good && has_same_source(*versions.accepted, *last_good)) {
-    kept->revision = served_revision(model.status, last_good->uri);  // for loads on demand
+    // Loads on demand need the revision.
+    kept->revision = served_revision(model.status, last_good->uri);
   }
   return kept;
 }

@@ -59,8 +59,9 @@ Applied record_rollout(const ModelWorld& world, const Goal& goal,
 std::optional<std::string> replaced_source(const ModelWorld& world, const Versions& versions) {
   const kube::ObjectMeta& metadata = world.model->metadata;
   if (!world.applied) {
-    // Of a model from another operator, only the first spec tells the source of its copies. One
-    // that no operator has touched has loaded nothing, so what has its name came from elsewhere.
+    // If another operator managed the model, the source of its copies is known only while the spec
+    // is at its first generation. One that no operator has touched has loaded nothing, so what has
+    // its name came from elsewhere.
     const bool is_unknown = metadata.has_finalizer(kinds::kFinalizer)
                                 ? metadata.generation != 1
                                 : world.is_listed(world.name());

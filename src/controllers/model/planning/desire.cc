@@ -90,7 +90,8 @@ void desire_last_good(const ModelWorld& world, const Goal& goal, std::span<Endpo
   const ModelVersion& good = *world.history.last_good;
   const bool is_paused = is_update_paused(world, goal, endpoints);
   const bool has_peer = !holders_of(world, good).agents.empty();
-  std::map<std::uint64_t, std::size_t> serving;  // by group; loaded, or on the way back
+  // Counts each group's copies that are loaded or on the way back.
+  std::map<std::uint64_t, std::size_t> serving;
   for (EndpointPlan& one : endpoints) {
     const CopyPlan& copy = copy_for_clients(world, one);
     const bool is_loaded =

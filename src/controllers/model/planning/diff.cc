@@ -10,7 +10,8 @@ std::vector<Operation> diff(const ModelWorld& world, const Goal& goal,
   std::vector<Operation> operations;
   const Text model = world.model->metadata.key().text();
   const bool probe = world.wants_proof();
-  std::optional<Holders> holders[2];  // of the wanted and of the last good version
+  // Caches the holders of the wanted and of the last good version.
+  std::optional<Holders> holders[2];
   const auto add = [&](const CopyPlan& copy) {
     const Step step = copy.due();
     if (step == Step::kNone) return;

@@ -10,7 +10,7 @@ namespace dynamod::controllers::model {
 
 namespace {
 
-// By then an agent has confirmed a deletion or failed to, and the status can name it.
+// After this long, an agent has confirmed a deletion or failed to, and the status can name it.
 constexpr Duration kRevocationRecheck = std::chrono::seconds(10);
 
 // The longest that the deletion of a published model waits for its unloads.

@@ -45,7 +45,7 @@ enum class Routing : std::uint8_t {
 };
 
 struct PlacementView {
-  std::size_t copies = 0;                  // to keep in each group
+  std::size_t copies = 0;                  // Each group should keep this many.
   std::vector<std::uint64_t> groups = {};  // those with workers; see WorkerView::group
   Routing routing = Routing::kUnknown;
   std::optional<Obstacle> obstacle = {};  // shared by the base model's models of this policy

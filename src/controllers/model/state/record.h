@@ -16,9 +16,10 @@ inline constexpr std::int32_t kHistoryFormat = 1;
 
 struct HistoryRecord {
   std::int32_t format = kHistoryFormat;
-  std::string uid = {};  // of the model, because a copied manifest brings its annotations along
+  // The record names its model, because a copied manifest brings its annotations along.
+  std::string uid = {};
   std::optional<kinds::ModelSource> source = {};  // absent while spec.source is invalid
-  std::int64_t generation = 0;                    // in which that source was first seen
+  std::int64_t generation = 0;                    // That source was first seen in this generation.
   // Its rollout has completed. For a source without `last_good`, this is stored only once the
   // status no longer shows it, so that a new model costs no write for it.
   bool served = false;

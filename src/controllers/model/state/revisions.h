@@ -10,7 +10,7 @@ namespace dynamod::controllers::model {
 
 struct RevisionChanges {
   std::vector<kinds::SourceRevision> create = {};
-  std::vector<kube::ObjectKey> remove = {};  // after the creation
+  std::vector<kube::ObjectKey> remove = {};  // These are removed after the creation.
 };
 
 // Makes `replaced` the latest revision, and the only one of its source. The latest that was served

@@ -8,7 +8,7 @@
 namespace dynamod::controllers::model {
 
 struct ServedModels {
-  std::set<std::string, std::less<>> base_models = {};  // of components and of labelled pods
+  std::set<std::string, std::less<>> base_models = {};  // Components or labelled pods serve these.
   std::set<std::string, std::less<>> without_ref = {};  // worker components that have no modelRef
 };
 

@@ -14,22 +14,22 @@ namespace dynamod::controllers::model {
 
 // This process's attempts to resolve a source in the spec, under its current terms.
 struct Resolution {
-  std::string revision = {};             // of the last success; "" if there was none
+  std::string revision = {};             // The last success returned it; "" if there was none.
   std::string digest = {};               // likewise, if the terms have a digest or trust
   std::optional<Failure> failure = {};   // it stays while the next attempt runs
-  std::optional<SteadyTime> since = {};  // of the first attempt
-  SteadyTime next_at = {};               // after a back-off, or after the interval
-  std::int64_t generation = 0;           // of the spec, at the last attempt
-  std::string asked_request = {};        // SourceView::request at the last attempt
-  std::string answered_request = {};     // the same, once a revision or a failure is known
-  bool is_running = false;               // an attempt is queued or in flight
+  std::optional<SteadyTime> since = {};  // The time of the first attempt.
+  SteadyTime next_at = {};      // The next attempt is due then, after a back-off or the interval.
+  std::int64_t generation = 0;  // The spec had this generation at the last attempt.
+  std::string asked_request = {};     // SourceView::request at the last attempt
+  std::string answered_request = {};  // the same, once a revision or a failure is known
+  bool is_running = false;            // an attempt is queued or in flight
 };
 
 // A request that an agent find the revision to which a source currently points.
 struct ResolveCall {
   Track track = Track::kWanted;
   ModelVersion version = {};
-  std::optional<Duration> interval = {};  // also the longest wait after a failure
+  std::optional<Duration> interval = {};  // It also limits the wait after a failure.
   std::string request = {};               // the SourceView::request that this call answers
   bool is_fresh = false;     // earlier results are discarded, and so is a call in flight
   bool takes_cache = false;  // an agent may answer from its cache
@@ -41,7 +41,7 @@ struct ResolveCall {
 
 // The model's spec.source after the source policy has been applied.
 struct SourceView {
-  ModelVersion version = {};               // of spec.source, without a revision
+  ModelVersion version = {};               // It describes spec.source, and has no revision.
   std::optional<std::string> denial = {};  // why the policy forbids the source
   std::optional<Duration> interval = {};
   // A hash of the annotation dynamod.dev/reconcile, until it has been acted on.
@@ -61,7 +61,7 @@ struct SourceView {
 };
 
 struct CanaryView {
-  ModelVersion version = {};  // of spec.canary.source, without a revision
+  ModelVersion version = {};  // It describes spec.canary.source, and has no revision.
   // Why spec.canary cannot be used: it is invalid or denied, or has the stable source.
   std::optional<Obstacle> rejection = {};
   Resolution resolution = {};

@@ -39,7 +39,7 @@ struct TrialCopy {
     kUnknown,  // no answer yet
     kLoading,
     kLoaded,    // it may have been evicted since, which must not change the status
-    kRefused,   // by this worker, for now
+    kRefused,   // This worker refuses it for now.
     kFailed,    // it cannot be loaded there
     kNoOutput,  // it is loaded, and the engine fails its requests
   };
@@ -63,7 +63,7 @@ struct TrialCopy {
 // What this process has learned in the trial of one version.
 struct TrialProgress {
   ModelVersion version = {};
-  std::map<Text, TrialCopy> copies = {};  // by pod UID
+  std::map<Text, TrialCopy> copies = {};  // The key is the pod's UID.
   std::optional<SteadyTime> since = {};   // empty before the first round
   std::size_t attempt = 0;                // see TrialPlan
   unsigned deaths = 0;                    // how often an engine died during that attempt's loads

@@ -31,7 +31,7 @@ struct UpdateTrial {
 // The check of the accepted version, after agents have listed failures of it.
 struct CheckResult {
   enum class State : std::uint8_t {
-    kPassing,           // or there is no reason for a check
+    kPassing,           // The check passes, or there is no reason for one.
     kUnknown,           // the stored conditions hold until workers have answered
     kSomeLoadsFailing,  // only workers that have the files can serve it
     kLoadsFailing,
@@ -52,7 +52,7 @@ struct CheckResult {
 enum class CanaryState : std::uint8_t {
   kNone,
   kRejected,  // the spec, the policy or the workers do not allow it; waiting does not help
-  kWaiting,   // for the stable version, a worker, a gateway, or the end of a suspension
+  kWaiting,   // It awaits the stable version, a worker, a gateway, or the end of a suspension.
   kLoading,   // its source is resolved first
   kFailed,
   kServing,

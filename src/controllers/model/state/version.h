@@ -28,7 +28,7 @@ struct ModelVersion {
   // These fields say how the content is read. None of them changes it.
   std::string uri = {};           // "" for a version from the status, which has only the hash
   TermsPtr terms = {};            // null if there are none
-  std::string signers_hash = {};  // of the policy's signers; "" if it has none
+  std::string signers_hash = {};  // It is "" if the policy has no signers.
   lora::Enforcement needs = lora::Enforcement::kNone;  // what a worker must be able to enforce
 
   // Restricts the version to workers whose agent enforces terms, even if the version has none.

@@ -23,7 +23,7 @@ struct WorkerIdentity {
   Url address;
   bool callable = false;           // its containers are ready
   bool has_unready_agent = false;  // it is not callable, but its agent may say why
-  bool runs_vllm = false;          // as a Dynamo worker
+  bool runs_vllm = false;          // It is a Dynamo worker that runs vLLM.
   bool terminating = false;
 
   [[nodiscard]] worker::WorkerAddress worker_address() const { return {address, name_space.str()}; }
@@ -36,7 +36,7 @@ struct WorkerContact {
   worker::WorkerTraits traits = {};
   std::optional<Failure> contact = {};  // why its last lists failed; empty while they work
   bool listed_once = false;             // it has answered a list in this incarnation
-  bool has_answered = false;            // in any incarnation
+  bool has_answered = false;            // It has answered in this or an earlier incarnation.
   bool is_dynamo = false;  // such a worker confuses names with one discovery slug or one lora_id
   bool predates_process = true;  // an earlier process may have called it
   bool awaits_gateway = false;   // it is set up for a gateway, which may be about to connect
@@ -53,8 +53,8 @@ struct WorkerContact {
 };
 
 struct WorkerView : WorkerIdentity, WorkerContact {
-  Text origin;                 // "http://10.0.1.5:9090"; "" without a pod IP
-  Text container_id;           // of the container that serves adapters; "" while it does not run
+  Text origin;        // "http://10.0.1.5:9090"; "" without a pod IP
+  Text container_id;  // Identifies the container that serves adapters; "" while it does not run.
   bool is_in_service = false;  // an EndpointSlice of its base model names it, and it stays
   bool pod_ready = false;
   bool has_agent_container = false;

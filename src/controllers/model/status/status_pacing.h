@@ -82,7 +82,7 @@ class StatusPacer {
   // Returns when `status` may be written. If that is after `now`, ask again then or on a change.
   [[nodiscard]] SteadyTime due(Ticket& ticket, const kinds::DynamoModelStatus& status,
                                SteadyTime now);
-  // As due(), for a change that changes_health().
+  // Works like due(), but for a change for which changes_health() is true.
   [[nodiscard]] SteadyTime health_due(Ticket& ticket, const kinds::DynamoModelStatus& status,
                                       SteadyTime now);
 

@@ -7,8 +7,8 @@
 
 namespace dynamod::controllers::model {
 
-inline constexpr std::size_t kOnDemandStatusBytesMax =
-    1999;  // as JSON, without endpoints and prefixes
+// This limits the status as JSON, without its endpoints and prefixes.
+inline constexpr std::size_t kOnDemandStatusBytesMax = 1999;
 
 // Shortens the conditions' messages as far as needed, that of Ready last.
 void fit_on_demand_status(kinds::DynamoModelStatus& status);

@@ -139,7 +139,7 @@ WeightsWorld WeightsReconciler::observe(const kube::ObjectKey& key, const ModelP
     kinds::put_pin(pin, world.stored);
     if (world.stored.warning.empty()) world.stored.warning = entry.written.warning;
   }
-  std::map<std::string, std::string> model_names;  // by object
+  std::map<std::string, std::string> model_names;  // Maps an object's name to its model name.
   for (const auto& [name, member] : entry.fleet->members()) {
     WeightsWorkerView& view = world.workers.emplace_back(member->view);
     view.is_awaited = member->address && !member->is_asked;

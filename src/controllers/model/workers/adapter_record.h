@@ -40,9 +40,9 @@ struct AdapterRecord {
   Rare<Operation> queued = {};   // starts after `current`
   Rare<FailedOperation> failed = {};
   Rare<FailedOperation> failed_fallback = {};  // see Operation::falls_back
-  Rare<worker::AdapterReport> report = {};     // from the agent
+  Rare<worker::AdapterReport> report = {};     // It comes from the agent.
   Text source = {};  // the source hash of the worker's copy; "" if it is unknown
-  // Never kInFlight, which the phase implies. The queue supplies the deadline of kUnobserved.
+  // It is never kInFlight, which the phase implies. The queue supplies the deadline of kUnobserved.
   PendingLoad load = PendingLoad::unobserved({});
   SteadyTime since{};  // when the call started, or when the adapter vanished
   // Lists are numbered by tickets. This is the last one that began before the call ended, so only a
@@ -123,7 +123,7 @@ using RecordEvent =
                  event::Reported, event::ContactLost, event::Cancelled, event::Superseded>;
 
 struct RetryTimes {
-  Duration failed = std::chrono::seconds(30);            // as Dynamo documents it
+  Duration failed = std::chrono::seconds(30);            // Dynamo documents this interval.
   Duration unreachable_first = std::chrono::seconds(1);  // then doubled, up to `failed`
   double spread = 0.1;  // jitter, so that workers that failed together do not retry together
 };

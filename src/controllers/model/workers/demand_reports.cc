@@ -25,7 +25,7 @@ auto failures_in(const std::vector<DemandReport>& reports) {
 }  // namespace
 
 std::vector<std::string> DemandReports::set(const Text& pod_uid, const worker::ListOutcome& list) {
-  std::map<std::string, std::vector<DemandReport>> now;  // by model UID
+  std::map<std::string, std::vector<DemandReport>> now;  // The key is the model's UID.
   if (const auto before = models_by_pod_.extract(pod_uid)) {
     for (const std::string& uid : before.mapped()) now[uid];
   }

@@ -20,7 +20,8 @@ class DemandReports {
   [[nodiscard]] std::vector<DemandReport> find(const std::string& model_uid) const;
 
  private:
-  std::map<std::pair<std::string, Text>, std::vector<DemandReport>> reports_;  // by model and pod
+  // The key is the model's UID and the pod's UID.
+  std::map<std::pair<std::string, Text>, std::vector<DemandReport>> reports_;
   std::map<Text, std::set<std::string>> models_by_pod_;
 };
 

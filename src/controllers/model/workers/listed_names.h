@@ -12,7 +12,7 @@ namespace dynamod::controllers::model {
 
 class ListedNames {
  public:
-  using Counts = std::map<Text, int, std::less<>>;  // of the workers that list each name
+  using Counts = std::map<Text, int, std::less<>>;  // Counts the workers that list each name.
 
   void add(const Text& name, int workers) {
     const auto names = by_id_.try_emplace(lora::lora_id(name)).first;

@@ -101,7 +101,7 @@ struct Change {
   Refusal refusal = {};  // set if the outcome is a failure
   Placement placement = {};
   Replacement replacement = Replacement::kInPlace;
-  std::string terms = {};  // as in Version
+  std::string terms = {};  // See Version::terms.
   std::string integrity = {};
   std::string pinned_digest = {};  // SourceTerms::digest
 };
@@ -137,7 +137,7 @@ struct AdapterRecord {
 namespace event {
 
 struct LoadRequested {
-  std::string uri;  // as it was sent
+  std::string uri;  // The URI is exactly as the caller sent it.
   bool probe = false;
   Placement placement = {};
   Replacement replacement = Replacement::kInPlace;
@@ -171,7 +171,7 @@ struct Probed {
 // What the engine lists under the name.
 struct EngineCopy {
   std::string folder = {};  // "" if the engine does not say
-  std::string digest = {};  // of that folder; "" outside the cache
+  std::string digest = {};  // It is "" if the directory is outside the cache.
 };
 
 // The engine's list has arrived. `copy` is empty if it lacks the name.
@@ -188,7 +188,8 @@ using RecordEvent = std::variant<event::LoadRequested, event::UnloadRequested, e
 // Files that the engine may still read, although the record no longer names them.
 struct Retention {
   std::string digest;
-  Duration at_least{};  // beyond what the engine needs after any unload
+  // The files stay at least this long, even if the engine needs less after an unload.
+  Duration at_least{};
 };
 
 struct Transition {

@@ -91,7 +91,7 @@ class BaseConfigFinder {
   engine::EngineHttp engine_;
   State state_ = State::kUnknown;
   bool has_had_load_ = false;
-  std::vector<BasePlace> places_;  // of the last search
+  std::vector<BasePlace> places_;  // The last search used these.
   SteadyTime search_started_{};
   SteadyTime next_search_{};
   Duration pause_ = kBaseSearchPause;

@@ -38,7 +38,7 @@ struct CarriedRequest {
   Duration hold = kHoldDefault;         // how long it may wait for a load
   lora::SourceTerms terms = {};         // their digest is that of `version`
   bool is_canary = false;               // `version` serves beside the model's stable one
-  std::vector<std::string> peers = {};  // as in worker::LoadRequest
+  std::vector<std::string> peers = {};  // See worker::LoadRequest.
   std::string known_digest = {};        // likewise
   bool is_check = false;                // see placement::kCheckHeader
   std::string tenant = {};              // "" without an API key

@@ -19,7 +19,7 @@ struct MockAnswer {
   std::string model = {};
   std::size_t input_tokens = 0;
   std::vector<std::string> words = {};  // the tokens; each but the first starts with its space
-  bool is_cut = false;                  // by the request's limit
+  bool is_cut = false;                  // The request's token limit has ended it.
 };
 
 [[nodiscard]] json::object whole_answer(const MockAnswer& answer);

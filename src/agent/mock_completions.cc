@@ -20,8 +20,8 @@ namespace {
 using Generation = engine::MockEngine::Generation;
 using inference::Operation;
 
-constexpr std::int64_t kTokensMax = 32'768;        // of an answer with ignore_eos
-constexpr std::size_t kEmbeddingInputsMax = 2048;  // as OpenAI's
+constexpr std::int64_t kTokensMax = 32'768;        // Limits an answer with ignore_eos.
+constexpr std::size_t kEmbeddingInputsMax = 2048;  // OpenAI has the same limit.
 constexpr std::array kLimitNames = {"max_completion_tokens", "max_output_tokens", "max_tokens"};
 
 std::vector<std::string> split_words(std::string_view text) {

@@ -23,7 +23,7 @@ enum class Route : std::uint8_t {
   kControl,          // load, unload, resolve, revoke, and orders for base weights
   kEnsure,           // a load on demand; the operator loads canaries with it
   kPlacement,        // holdings, shares, and inference with a gateway's headers
-  kDirectInference,  // without those headers
+  kDirectInference,  // This is inference without a gateway's headers.
   kFiles,            // cached files, for peers
   kOther,
 };

@@ -16,7 +16,7 @@
 namespace dynamod::agent {
 
 inline constexpr std::string_view kKeySetPath = "/openid/v1/jwks";
-// Between two fetches, whatever callers present.
+// Two fetches are at least this far apart, whatever tokens callers present.
 inline constexpr Duration kKeyFetchPause = std::chrono::seconds(5);
 // A key that the cluster has withdrawn is trusted for about this long.
 inline constexpr Duration kKeyRefreshPeriod = std::chrono::minutes(5);
@@ -62,7 +62,7 @@ class ClusterKeys {
 
   Services services_;
   std::string path_;
-  std::string text_;       // of `keys_`, as it is stored
+  std::string text_;       // Holds `keys_` in their stored form.
   json::value published_;  // the API server's key set; null without one
   json::value issued_;     // the issuer's
   jwt::KeySet keys_;

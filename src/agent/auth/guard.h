@@ -50,10 +50,10 @@ class Guard final : public http::Handler {
   TokenReviewer& reviewer_;
   http::Handler& next_;
   GuardOptions options_;
-  LruMap<std::string, Identity> cached_{kCachedTokensMax};  // by the token's SHA-256
+  LruMap<std::string, Identity> cached_{kCachedTokensMax};  // The key is the token's SHA-256.
   std::string last_token_;  // most requests repeat it, and need no hash
   std::string last_digest_;
-  std::uint64_t cached_generation_ = 0;  // of the keys
+  std::uint64_t cached_generation_ = 0;  // The cache is valid for this generation of the keys.
   std::array<SteadyTime, Denial::kWords.size()> quiet_until_ = {};
 };
 

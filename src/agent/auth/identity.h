@@ -34,13 +34,13 @@ struct Denial {
     kInvalidToken,
     kNoKeys,
     kUnknownKey,
-    kExpired,  // or not valid yet
+    kExpired,  // The token has expired or is not valid yet.
     kWrongAudience,
     kWrongAccount,
     kForbiddenRoute,
   };
 
-  // For metrics, logs and placement::kDeniedHeader, in the order of the causes.
+  // Names each Cause, in order, for metrics, logs and placement::kDeniedHeader.
   static constexpr auto kWords = std::to_array<std::string_view>(
       {"no_token", "invalid_token", "no_keys", "unknown_key", "expired", "wrong_audience",
        "wrong_account", "forbidden_route"});
@@ -53,7 +53,7 @@ struct Denial {
 
 struct Identity {
   Caller caller;
-  WallTime valid_until;  // with the leeway for clocks
+  WallTime valid_until;  // It includes the leeway for clock skew.
 };
 
 // Checks the signature, then the times, the audience and the subject.

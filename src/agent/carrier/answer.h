@@ -19,7 +19,7 @@ namespace dynamod::agent {
 
 struct AnswerOptions {
   inference::Route route = {};
-  std::string response_tag = {};  // for the IDs of responses; may be ""
+  std::string response_tag = {};  // It is added to the IDs of responses, and may be "".
   std::string client_name = {};   // "" if the engine was sent the client's name
   // A direct caller's stream ends with an error event if the engine's breaks. A
   // gateway gets the break itself, so that it knows of the failure.
@@ -30,7 +30,7 @@ struct AnswerOptions {
   std::unique_ptr<WorkTracker::Prefill> prefill = nullptr;  // it ends with the first bytes
   // The ticket ends with the lease, or earlier if the caller stops reading.
   std::shared_ptr<Admission::Ticket> ticket = nullptr;
-  http::Reservation memory = {};                        // for the open request
+  http::Reservation memory = {};                        // It accounts for the open request.
   std::shared_ptr<telemetry::OpenSpan> span = nullptr;  // the agent's; it lasts as long as the body
 };
 

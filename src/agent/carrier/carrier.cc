@@ -165,7 +165,7 @@ struct Carrier::Call {
   bool has_moved = false;
   placement::ClientId client = 0;
   Upload body;
-  http::Reservation memory;  // for the open request
+  http::Reservation memory;  // It accounts for the open request.
   StageReporter* stages = nullptr;
   WaitRecord* waits = nullptr;
   SteadyTime answer_end = {};

@@ -44,7 +44,8 @@ struct CarrierOptions {
   // their own, as they would without an agent. With kLeftToNext it is never added, because anyone
   // can send a gateway's headers, and such an agent was not set up for a gateway.
   std::function<std::string()> api_key = {};
-  std::function<std::optional<engines::EngineVersion>()> version = {};  // of the engine
+  // Returns the engine's version, if it is known.
+  std::function<std::optional<engines::EngineVersion>()> version = {};
   http::MemoryLimits limits = carrier_limits({http::kAgentMemoryBytes});
 };
 
@@ -67,8 +68,8 @@ class Carrier final : public http::Handler {
     LeaseSource& leases;
     // It must not add keys or buffer bodies, so it cannot be a KeyedTransport.
     http::Transport& engine;
-    http::Handler& next;             // for all other paths; must serve GET /v1/loras
-    Admission* admission = nullptr;  // without it, no request waits for its turn
+    http::Handler& next;             // It serves all other paths, and must serve GET /v1/loras.
+    Admission* admission = nullptr;  // If it is null, no request waits for its turn.
     engine::MetricsReader* engine_metrics = nullptr;  // null for the mock engine
     telemetry::Tracer* tracer = nullptr;
   };

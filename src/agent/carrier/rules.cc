@@ -70,7 +70,7 @@ std::string model_for_engine(engines::EngineKind kind, std::string_view engine_n
 http::Splice select_weights(const inference::Route& route, const inference::RequestFacts& facts,
                             std::string_view engine_model, std::string_view adapter) {
   if (!facts.model) {
-    DYN_ASSERT(adapter.empty());  // without a name, the lease is the base model's
+    DYN_ASSERT(adapter.empty());  // A request that names no model has leased the base model.
     return {};
   }
   const inference::BodyField& model = *facts.model;

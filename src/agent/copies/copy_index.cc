@@ -89,7 +89,7 @@ void CopyIndex::bind(const placement::Version& version, const ResidentPtr& resid
   unbind(CopyPtr(copies_.at(resident->versions[oldest])));
 }
 
-// Of two copies of one source, the kept one is current, or else the one that was bound last.
+// If two copies have the same source, the kept one is current, or else the one that was bound last.
 void CopyIndex::mark_overwritten(const CopyPtr& bound) {
   for (const CopyPtr& other : copies_of(bound->version.uid)) {
     if (other->version.source != bound->version.source || !other->resident ||

@@ -22,7 +22,7 @@ struct CopyEntry {
   std::string name = {};
   ResidentPtr resident = {};
   std::uint32_t loads = 0;     // Counts the loads in progress.
-  std::uint32_t requests = 0;  // in flight, or waiting for a load
+  std::uint32_t requests = 0;  // Counts the requests that are in flight or wait for a load.
   bool is_unreported = false;  // take_changes() has not yet returned its last change
   bool is_canary = false;      // it was loaded as one, and has not become the stable version
   // The agent has had newer weights from the same source. The copy then serves only requests for
@@ -41,7 +41,7 @@ enum class Urgency : std::uint8_t { kCounts, kHoldings };
 
 // How a request finds its copy.
 enum class RequestPath : std::uint8_t {
-  kByVersion,  // through the agent, or through a frontend by a versioned name
+  kByVersion,  // The request comes through the agent, or through a frontend by a versioned name.
   // A frontend routes by the clients' name to whatever is in the engine. So that gateways know
   // which weights that is, a resident is reported under exactly one version, for as long as it may
   // be loaded.

@@ -46,7 +46,8 @@ class DemandNames {
   const Clock& clock_;
   Storage& storage_;
   VersionsByName names_;
-  std::map<std::string, SteadyTime> late_loads_;  // with the time until which each may arrive
+  // Maps a name to the time until which its load may arrive.
+  std::map<std::string, SteadyTime> late_loads_;
   std::uint64_t changes_ = 0;
   std::uint64_t written_changes_ = 0;
   AsyncMutex writing_;

@@ -182,7 +182,7 @@ class EngineSlots {
   ChangeBudget budget_;
   ProbeGate probe_gate_;
 
-  LoadTurns turns_;  // of the calls of place()
+  LoadTurns turns_;  // Orders the calls of place().
   Broadcast turn_ended_;
   bool wants_slot_ = false;  // the call whose turn it is waits for one
   CurrentLoad current_;

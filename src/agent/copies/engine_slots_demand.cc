@@ -131,7 +131,8 @@ Task<EngineSlots::Step> EngineSlots::wait_for_name(Resident wanted, LoadWaitersP
   co_return step;
 }
 
-// Also dismisses idle spare rivals. That cannot be undone, so a busy one is only closed.
+// Decides the next step, and also dismisses idle spare rivals. That cannot be undone, so a busy one
+// is only closed.
 EngineSlots::Step EngineSlots::next_step(const Resident& wanted) {
   if (reusable(wanted)) return Step::kReuse;
   if (naming_ == Naming::kUnchanged && table_.find_kept(wanted.name) != nullptr) {

@@ -51,7 +51,8 @@ std::optional<Duration> recheck_after(std::span<const Resident* const> spares,
   return after;
 }
 
-// For each spare, how many copies its tenant has in recent use; 0 if it is not one of them.
+// `of_spare` says for each spare how many copies its tenant has in recent use. It is 0 for a spare
+// that is not in recent use itself.
 struct TenantShares {
   std::vector<std::size_t> of_spare;
   std::size_t of_waiting = 0;

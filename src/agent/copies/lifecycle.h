@@ -13,9 +13,9 @@ enum class ResidentState : std::uint8_t { kLoading, kLoaded, kUnloading, kUnknow
 
 // Why a resident is in the engine. One that is not kept is called a spare, and can be evicted.
 enum class Role : std::uint8_t {
-  kKept,        // the operator wants it; it is never evicted
-  kDemand,      // requests loaded it; it stays until its slot is needed
-  kOutdated,    // as kDemand, but a newer version is here, or the agent's last run loaded it
+  kKept,      // the operator wants it; it is never evicted
+  kDemand,    // requests loaded it; it stays until its slot is needed
+  kOutdated,  // It is like kDemand, but a newer version is here, or the agent's last run loaded it.
   kSuperseded,  // the version that was kept before an update; gateways may have no other
   kReleased,    // the operator no longer keeps it; it serves gateways that do not know yet
   kUnwanted,    // it serves no new request

@@ -58,8 +58,9 @@ class LoadTurns {
 
  private:
   std::optional<Turn> current_;
-  std::map<Turn, std::string> waiting_;               // with their tenants
-  std::map<std::string, std::uint64_t> last_rounds_;  // by tenant, if later than round_
+  std::map<Turn, std::string> waiting_;  // Maps each turn to its tenant.
+  // Maps a tenant to its last round, if that is later than round_.
+  std::map<std::string, std::uint64_t> last_rounds_;
   std::uint64_t round_ = 0;
   std::uint64_t arrivals_ = 0;
 };

@@ -10,7 +10,7 @@
 namespace dynamod::agent {
 
 struct LoadWaiters {
-  std::size_t requests = 0;  // of clients
+  std::size_t requests = 0;  // Counts the requests of clients.
   std::size_t trials = 0;    // calls with x-dynamod-trial
   SteadyTime last_left_at = {};
 

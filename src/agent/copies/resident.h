@@ -38,7 +38,7 @@ struct Resident : Lifecycle {
   SteadyTime reserved_until{};  // It counts as busy until then, for requests that bypass the agent.
   SteadyTime last_used{};
   std::uint64_t use_order = 0;  // the highest was used last
-  std::string tenant = {};      // whose request used it last; "" without an API key
+  std::string tenant = {};      // This tenant used it last; "" without an API key.
 
   std::vector<placement::Version> versions = {};  // those that it answers for, oldest first
   std::optional<placement::Version> kept_version = {};

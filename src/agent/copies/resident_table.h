@@ -18,7 +18,7 @@ namespace dynamod::agent {
 // What the AdapterRecord of a kept name holds or is loading; see claim_of().
 struct Claim {
   std::optional<Weights> held = {};
-  placement::Version version = {};   // of `held`; its UID may be ""
+  placement::Version version = {};   // It describes `held`. Its UID may be "".
   bool moves = false;                // the operator releases it when the pod terminates
   std::optional<Weights> next = {};  // the weights that are to replace `held`
   std::optional<placement::Version> incoming = {};  // the version that is being loaded
@@ -39,7 +39,7 @@ struct KeptName {
 
 class ResidentTable {
  public:
-  using Residents = std::map<std::string, ResidentPtr>;  // by the engine's name
+  using Residents = std::map<std::string, ResidentPtr>;  // The key is the name in the engine.
 
   // `clock` outlives the table, and the table its leases.
   ResidentTable(const Clock& clock, RequestPath path) : clock_(clock), copies_(path) {}

@@ -75,7 +75,7 @@ class WorkTracker {
   Storage& storage_;
   const CopyIndex& copies_;
   placement::WorkMeter meter_;
-  std::map<std::uint64_t, std::string> digests_;  // by placement::files_key()
+  std::map<std::uint64_t, std::string> digests_;  // The key is from placement::files_key().
 };
 
 }  // namespace dynamod::agent

@@ -96,7 +96,7 @@ class Leases final : public LeaseSource {
   std::size_t held_ = 0;
   std::multiset<std::string> held_tenants_;
   GaugeMetric held_metric_;
-  std::array<CounterMetric, 3> request_metrics_;  // by LoadKind
+  std::array<CounterMetric, 3> request_metrics_;  // The index is a LoadKind.
   DemandLoader loader_;
 };
 

@@ -20,7 +20,7 @@ class PlacementServer final : public http::Handler {
     Leases& leases;
     Drain& drain;
     HoldingsFeed& feed;
-    http::Handler& next;  // for all other paths
+    http::Handler& next;  // It serves all other paths.
   };
 
   explicit PlacementServer(Services services) : services_(services) {}

@@ -13,7 +13,7 @@ namespace dynamod::engine {
 
 namespace {
 
-// For its first answer, vLLM lists the installed packages.
+// The limit is long because vLLM lists the installed packages for its first answer.
 constexpr Duration kSettingsLimit = std::chrono::minutes(1);
 
 }  // namespace

@@ -27,7 +27,7 @@ class PrefixCacheGuard final : public EngineWrapper {
 
   [[nodiscard]] Async<> load(std::string name, std::string folder) override;
   [[nodiscard]] Async<> unload(std::string name) override;
-  // Also retries a pending reset.
+  // Returns the engine's list, and also retries a pending reset.
   [[nodiscard]] Async<std::vector<HeldAdapter>> list() override;
   [[nodiscard]] Async<NextToken> next_token(std::string adapter) override;
   [[nodiscard]] Task<EngineHealth> health() override;
@@ -43,7 +43,7 @@ class PrefixCacheGuard final : public EngineWrapper {
   const Clock& clock_;
   Folders& folders_;
   std::string directory_;
-  worker::PrefixCacheLedger ledger_;           // by the SHA-256 of names
+  worker::PrefixCacheLedger ledger_;           // It knows each name by its SHA-256.
   std::map<std::string, std::string> loaded_;  // name to directory; "" if the engine does not say
   std::optional<bool> caches_by_name_;
   SteadyTime preempt_at_{};

@@ -86,7 +86,7 @@ class Fetcher {
   void supersede_models(const std::function<bool(const std::string&)>& is_deleted);
 
  private:
-  using Fetches = std::multimap<std::string, Fetch*>;  // by name
+  using Fetches = std::multimap<std::string, Fetch*>;  // The key is the adapter's name.
   using Filter = std::function<bool(const FetchRequest&)>;
 
   static void supersede(Fetches::iterator first, Fetches::iterator last, const Filter& matches);

@@ -47,8 +47,8 @@ class FileHolds {
   const Clock& clock_;
   Storage& storage_;
   std::function<Digests()> in_use_;
-  std::map<std::string, SteadyTime> retained_;  // until when
-  std::size_t changes_ = 1;                     // since the last update; the first one is due
+  std::map<std::string, SteadyTime> retained_;  // Maps a digest to the end of its retention.
+  std::size_t changes_ = 1;  // Counts changes since the last update; 1 makes the first one due.
   std::uint64_t finished_updates_ = 0;
   AsyncMutex updating_;
 };

@@ -47,7 +47,7 @@ class GroupFollower final : public http::Handler {
   // A plan may be older than a load that has overtaken it. These count the applied plans.
   std::uint64_t applied_ = 0;
   std::uint64_t pruned_at_ = 0;
-  std::map<std::string, std::uint64_t> needed_at_;  // by digest or link
+  std::map<std::string, std::uint64_t> needed_at_;  // The key is a digest or a link.
   AsyncMutex applying_;
   std::size_t copying_ = 0;
   Broadcast turn_ended_;

@@ -44,7 +44,7 @@ struct TicketExpiry {
 struct GroupLeader::Round {
   SyncPlan plan;
   std::size_t running = 0;
-  std::multimap<std::string, std::string> failures;  // by the follower's name
+  std::multimap<std::string, std::string> failures;  // The key is the follower's name.
   Broadcast ended;
 };
 

@@ -82,7 +82,7 @@ class GroupLeader final : public http::Handler {
   std::vector<Url> followers_;
   http::Handler* next_ = nullptr;
   std::unique_ptr<adapter::FileServer> files_;
-  std::map<std::string, std::shared_ptr<Grant>> grants_;  // by the ticket's SHA-256
+  std::map<std::string, std::shared_ptr<Grant>> grants_;  // The key is the ticket's SHA-256.
   // What the engine may read. The cache also holds content that was refused, or only resolved.
   std::set<std::string> replicated_;
   std::vector<std::weak_ptr<const std::string>> reserved_links_;

@@ -20,8 +20,8 @@ struct GroupSettings {
   std::string followers = {};  // the same, with "{rank}"; "" for a LeaderWorkerSet's names
 };
 
-// By rank; empty if the size is 1, and only the leader for a follower. `port` applies to hosts
-// without one. Errors name the flag.
+// Returns the members' URLs in the order of their ranks: none if the size is 1, and only the
+// leader's for a follower. `port` applies to hosts without one. Errors name the flag.
 [[nodiscard]] Result<std::vector<Url>> group_members(const GroupSettings& settings,
                                                      std::uint16_t port);
 

@@ -40,7 +40,7 @@ struct SyncPlan {
 
 struct FollowerFailure {
   std::string summary;  // names the followers; all that clients see
-  std::string cause;    // of the first one, with paths and addresses
+  std::string cause;    // Describes the first follower's failure, with paths and addresses.
 
   [[nodiscard]] std::string message() const { return summary + ": " + cause; }
 };

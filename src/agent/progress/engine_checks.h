@@ -17,7 +17,7 @@ enum class ProbeResult : std::uint8_t { kAnswered, kUnanswered, kRefused };
 
 enum class PauseReport : std::uint8_t {
   kNoAnswer,
-  kRunning,  // also if it has no route that would say otherwise
+  kRunning,  // This is also assumed if the engine has no route that reports a pause.
   kPaused,
   kPausedOrUnhealthy,  // SGLang says the same after a health check has timed out
 };

@@ -42,7 +42,7 @@ enum class CounterTrend : std::uint8_t {
 
 enum class ProbeState : std::uint8_t {
   kNone,
-  kUnanswered,  // for kProbeGrace or longer, also if it cannot be sent yet
+  kUnanswered,  // A probe has waited for kProbeGrace or longer, even if it cannot be sent yet.
   kRefused,     // it has just ended with an error, which a frozen engine can also send
 };
 
@@ -55,7 +55,8 @@ struct ProgressEvidence {
   CounterTrend counters = CounterTrend::kUnknown;
   ProbeState probe = ProbeState::kNone;
   std::optional<SteadyTime> counted_at = {};  // the last reading, with kStill; by default, now
-  Duration longest_prefill = {};              // as expected, of the prompts that the engine has
+  // The longest expected prefill among the prompts that the engine has.
+  Duration longest_prefill = {};
 };
 
 struct Judgement {

@@ -24,8 +24,8 @@ class ProgressMonitor {
   // All outlive the monitor. Both transports lead to the engine, and may be the same.
   struct Services : Context {
     Agent& agent;
-    http::Transport& carried;  // for the carrier's requests
-    http::Transport& keyed;    // for the monitor's own; it adds the engine's key
+    http::Transport& carried;  // It sends the carrier's requests.
+    http::Transport& keyed;    // It sends the monitor's own requests, and adds the engine's key.
     engine::MetricsReader& engine_metrics;
   };
 
@@ -36,7 +36,7 @@ class ProgressMonitor {
 
   Task<> stop() { return tasks_.stop(); }
 
-  // For the carrier, in place of Services::carried.
+  // Returns the transport that the carrier must use in place of Services::carried.
   [[nodiscard]] http::Transport& transport() { return watched_; }
 
  private:
@@ -61,7 +61,7 @@ class ProgressMonitor {
   WatchedTransport watched_;
   EngineChecks checks_;
   Judgement judgement_;
-  ProgressEvidence found_;               // by probe() and sample(), for the next judgement
+  ProgressEvidence found_;               // probe() and sample() collect it for the next judgement.
   engine::MetricsReader::Reading seen_;  // the last that was compared
   std::optional<worker::EngineCounters> counters_;  // the last since the last output
   worker::Rank stuck_rank_;                         // while there is one, only its progress counts

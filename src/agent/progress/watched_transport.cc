@@ -99,7 +99,7 @@ class WatchedTransport::Exchange final : public http::PouringBody {
   bool may_be_queued_;
   bool is_unbatchable_ = false;
   ProbeGate::Pass pass_;
-  bool is_waiting_ = true;                // for the engine
+  bool is_waiting_ = true;                // The exchange is waiting for the engine.
   std::unique_ptr<http::Body> upstream_;  // null after its end
   std::optional<std::string> first_;
 };

@@ -34,7 +34,7 @@ class WatchedTransport final : public http::Transport {
   // POSTs whose answers have not ended.
   [[nodiscard]] std::size_t running() const { return running_; }
 
-  // Since the last call.
+  // Returns the activity since the last call.
   [[nodiscard]] Activity take_activity() { return std::exchange(activity_, {}); }
 
   // Closes each POST whose send() has not returned; that call fails with kTimeout.

@@ -81,7 +81,7 @@ class Admission {
     Details details_;
     std::optional<CountGuard<std::size_t>> stream_;  // These two count an admitted stream.
     std::optional<CountGuard<std::size_t>> silent_stream_;
-    double charged_ = 0;  // by note_output()
+    double charged_ = 0;  // note_output() has charged this much so far.
     std::function<bool()> must_leave_;
     Broadcast changed_;
   };
@@ -120,16 +120,16 @@ class Admission {
   std::size_t queued_max_;
   FairQueue queue_;
   placement::AdmissionWindow window_;
-  std::map<std::uint64_t, Ticket*> waiting_;  // by the entry's ID
+  std::map<std::uint64_t, Ticket*> waiting_;  // The key is the entry's ID.
   std::map<std::string, Ticket*, std::less<>> movable_;
   worker::EngineMovement movement_;
   // This is set when a client leaves the engine while the window is a guess, until the next sample.
   std::optional<SteadyTime> doubted_at_;
-  SteadyTime sampled_at_{};  // or when the sampling began
-  std::size_t streams_ = 0;  // in the engine
+  SteadyTime sampled_at_{};  // The time of the last sample, or of the start of sampling.
+  std::size_t streams_ = 0;  // Counts the streams in the engine.
   std::size_t silent_streams_ = 0;
   bool is_growing_ = true;   // the engine ran all that it had
-  bool has_output_ = false;  // since the last sample
+  bool has_output_ = false;  // The engine has sent output since the last sample.
   bool is_reviewing_ = false;
   bool is_sampling_ = false;
   Broadcast backlog_began_;

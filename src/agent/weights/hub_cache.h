@@ -17,7 +17,7 @@ namespace dynamod::agent {
 // source.
 struct HubEntry {
   std::string model_name;
-  std::string digest;  // in hexadecimal
+  std::string digest;  // It is hexadecimal.
   std::string revision;
   std::string source;      // a hash of the URI and the include patterns
   std::string branch;      // the hub revision in the source's URI; "" if there is none

@@ -22,7 +22,7 @@ struct MetricsReading {
   SteadyTime time = {};  // when it was requested
   Result<int> status = 404;
   worker::EngineSignals signals = {};  // empty unless the status is 200
-  Result<std::string> page = {};       // for scrapers
+  Result<std::string> page = {};       // Scrapers are served this text.
 
   [[nodiscard]] bool has_page() const { return status && *status == 200; }
 };

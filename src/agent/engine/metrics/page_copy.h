@@ -25,11 +25,11 @@ class PageCopy {
   [[nodiscard]] Result<std::string> text() &&;
 
  private:
-  std::string text_;  // without the history
+  std::string text_;  // It excludes the history.
   std::size_t text_bytes_ = 0;
   std::string history_;
   std::size_t history_bytes_ = 0;
-  std::size_t history_offset_ = 0;  // in text_
+  std::size_t history_offset_ = 0;  // The history belongs at this offset in text_.
 };
 
 // Returns the sample names that the TYPE lines of `page` imply, except that of the adapter history.

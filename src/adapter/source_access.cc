@@ -187,7 +187,7 @@ Async<> SourceAccess::check_outside_cache(std::vector<std::string> paths) {
 }
 
 Async<> SourceAccess::check_readable(SourceJob job, Snapshot snapshot) {
-  // Of a base model's many files, one of the weights stands for all.
+  // A base model has many files, so only the largest is checked.
   if (job.list_model) snapshot.files = {std::ranges::max(snapshot.files, {}, &SourceFile::size)};
   for (const SourceFile& file : snapshot.files) {
     if (file.size == 0) continue;

@@ -12,7 +12,7 @@ namespace dynamod::adapter {
 namespace {
 
 constexpr const char* kPrivateMark = "/private-1";
-// Not the root itself: it may be a directory that also has the user's files.
+// The root itself is not listed, because it may be a directory that also has the user's files.
 constexpr std::array kContentDirectories{"/adapters", "/partial", "/trash"};
 
 // Directories are compared by device and inode, so a second mount of the cache is recognised too.

@@ -23,9 +23,9 @@ enum class SourceState : std::uint8_t {
 
 struct CopyCase {
   SourceState state = SourceState::kAnswers;
-  bool is_pinned = false;  // by a revision or a digest
+  bool is_pinned = false;  // A revision or a digest pins the content.
   bool has_secret = false;
-  // With kAnswers: the source's revision, or "" if that does not identify its content.
+  // In state kAnswers, this is the source's revision, or "" if that does not identify its content.
   std::string current_revision = {};
 };
 

@@ -26,7 +26,7 @@ class FileServer final : public http::Handler {
     const Cache& cache;
     Offload& offload;
     Metrics& metrics;
-    http::Handler& next;  // for all other paths, and queries for another kind of content
+    http::Handler& next;  // It serves all other paths, and queries for another kind of content.
     ContentKind kind = ContentKind::kAdapter;
   };
 

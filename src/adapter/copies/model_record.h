@@ -21,7 +21,7 @@ inline constexpr std::size_t kReadMemberBytesMax = 128;
 // uses the same type as a search pattern; see matches().
 struct ContentRead {
   std::string source = {};    // SHA-256 of the URI, which may hold a secret
-  std::string digest = {};    // in hexadecimal
+  std::string digest = {};    // It is hexadecimal.
   std::string revision = {};  // "" if it is unknown
   std::string trust = {};     // a hash of the signers that it has met; "" for none
   std::string bounds = {};    // a hash of the allow-lists that bound its redirects; "" for none
@@ -45,7 +45,8 @@ struct ModelRecord {
 [[nodiscard]] std::optional<ContentRead> find_read(const ModelRecord& record,
                                                    const ContentRead& like);
 
-// At the limit it drops the oldest read that a served version does not depend on.
+// Records `read` as the newest. At the limit, it drops the oldest read that no served version
+// depends on.
 void add_read(ModelRecord& record, const ContentRead& read);
 void add_served(ModelRecord& record, const std::string& digest);
 

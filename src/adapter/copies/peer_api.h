@@ -37,7 +37,7 @@ enum class ContentKind : std::uint8_t { kAdapter, kBaseModel };
 struct FileQuery {
   std::string uid = {};
   std::string uri = {};
-  ContentRead like = {};  // as in matches(); its source is the hash of `uri`
+  ContentRead like = {};  // It is a pattern for matches(). Its source is the hash of `uri`.
   ContentKind kind = ContentKind::kAdapter;
   // For a base model, this selects a single file, which the peer may have before the others.
   std::string file = {};
@@ -46,7 +46,7 @@ struct FileQuery {
 };
 
 struct FileOffer {
-  ContentRead read = {};               // from the holder's record
+  ContentRead read = {};               // It comes from the holder's record.
   std::vector<FileDigest> files = {};  // their content_digest() is that of `read`
   // The bytes received so far, while the peer is still downloading the content itself. `read` and
   // `files` are then empty.

@@ -49,7 +49,7 @@ class PeerSource final : public Source {
   [[nodiscard]] Async<OpenRange> open(lora::SourceUri uri, SourceFile file,
                                       ByteRange range) override;
 
-  // After look(): the peer's record of the content. It matches the query.
+  // Returns the peer's record of the content, once look() has succeeded. It matches the query.
   [[nodiscard]] const ContentRead& read() const { return query_.like; }
 
  private:

@@ -15,7 +15,7 @@ namespace dynamod::adapter {
 
 // A regular file of an archive that has the name of an adapter's file.
 struct ArchiveEntry {
-  std::size_t index = 0;       // among all entries of the archive
+  std::size_t index = 0;       // The index counts all entries of the archive.
   std::string directory = {};  // "" or "a/b/", without "." and empty segments
   std::string name = {};
   std::uint64_t size_bytes = 0;

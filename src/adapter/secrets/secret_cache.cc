@@ -55,7 +55,7 @@ Async<SecretPtr> SecretCache::read(std::string name) {
   if (!object) {
     Error error = std::move(object).error();
     if (error.kind == Error::Kind::kForbidden) co_return std::unexpected(std::move(error));
-    // To the callers of a source, other kinds blame the adapter or the cache.
+    // The callers of a source would take other error kinds for a fault of the adapter or the cache.
     if (!is_worth_a_try(error)) error.kind = Error::Kind::kUnauthorized;
     co_return std::unexpected(std::move(error).within("read Secret " + name));
   }

@@ -44,7 +44,7 @@ class SecretCache {
  private:
   struct Entry {
     Result<SecretPtr> value = nullptr;
-    SteadyTime read_at{};  // of `value`
+    SteadyTime read_at{};
     SteadyTime fresh_until{};
     AsyncMutex reading = {};
   };

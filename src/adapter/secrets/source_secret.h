@@ -17,9 +17,10 @@ inline constexpr std::string_view kSecretPrefixesAnnotation = "dynamod.dev/allow
 
 struct SourceSecret {
   std::string name = {};
-  Env env = {};                            // the supported keys, except for the CA bundle
-  std::string ca_bundle = {};              // PEM; "" for the agent's
-  std::vector<std::string> prefixes = {};  // of the URIs that may use it; empty: any
+  Env env = {};                // the supported keys, except for the CA bundle
+  std::string ca_bundle = {};  // PEM; "" for the agent's
+  // Only URIs under these may use it; if it is empty, any may.
+  std::vector<std::string> prefixes = {};
   // Identifies the object and its endpoints, and survives a rotation of the credentials. Cached
   // content is shared only within one scope, because an endpoint can claim to have any content.
   std::string scope = {};

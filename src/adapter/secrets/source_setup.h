@@ -14,7 +14,7 @@ namespace dynamod::adapter {
 
 // The process's own access to sources. All of it outlives the sources.
 struct OwnAccess {
-  AwsIdentity& aws;  // with the clock, the environment, files and the transport to S3
+  AwsIdentity& aws;  // It also has the clock, the environment, files and the transport to S3.
   Offload& offload;
   http::Transport& web;
   http::Transport& hub;
@@ -26,9 +26,9 @@ struct OwnAccess {
 // With a Secret, both transports trust the Secret's CA bundle.
 struct SourceSetup {
   Credentials credentials;
-  http::Transport& web;  // for hosts that a model's URI names
-  http::Transport& hub;  // for hosts that the credentials or a store's defaults name
-  AwsIdentity& aws;      // of these credentials
+  http::Transport& web;  // It reaches the hosts that a model's URI names.
+  http::Transport& hub;  // It reaches the hosts that the credentials or a store's defaults name.
+  AwsIdentity& aws;      // It belongs to these credentials.
 };
 
 // Returns the sources for s3://, hf://, http(s):// and, without a Secret, file://, together with

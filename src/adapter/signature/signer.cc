@@ -104,7 +104,8 @@ OpenSslPtr<STACK_OF(X509)> certificate_stack(const std::vector<std::string>& cer
   return stack;
 }
 
-// As model-signing decides it. OpenSSL reports every usage for an extension that is absent.
+// Applies the same rule as model-signing. OpenSSL reports every usage for an extension that is
+// absent.
 bool may_sign(X509* certificate) {
   const std::uint32_t extensions = X509_get_extension_flags(certificate);
   return ((extensions & EXFLAG_KUSAGE) != 0 &&

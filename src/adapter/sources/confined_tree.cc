@@ -22,14 +22,14 @@ namespace dynamod::adapter {
 
 // A directory on a resolved path, or the path's end.
 struct PathEntry {
-  std::string path;  // without links; "" for the root directory
+  std::string path;  // It contains no links, and is "" for the root directory.
   UniqueFd handle;   // O_PATH
   struct stat status = {};
 };
 
 namespace {
 
-constexpr int kLinksMax = 40;             // as in Linux
+constexpr int kLinksMax = 40;             // Linux has the same limit.
 constexpr std::size_t kEntriesMax = 128;  // each holds a descriptor
 constexpr std::string_view kFileScheme = "file://";
 

@@ -22,7 +22,7 @@ class ConfinedTree {
   // Resolves the prefixes, which may be links themselves. Without a list, nothing is confined.
   explicit ConfinedTree(const SourceGuard& guard);
 
-  // As stat(), DiskFile::open() and list_folder().
+  // These work like stat(), DiskFile::open() and list_folder().
   [[nodiscard]] Result<struct stat> status(const std::string& path) const;
   [[nodiscard]] Result<DiskFile> open(const std::string& path) const;
   [[nodiscard]] Result<std::vector<std::string>> list(const std::string& path) const;

@@ -12,12 +12,12 @@ namespace dynamod::adapter {
 struct HubAccess {
   std::string endpoint = "https://huggingface.co";
   std::string token = {};        // a secret; "" for anonymous requests
-  std::string token_place = {};  // for messages: "HF_TOKEN"
+  std::string token_place = {};  // Messages name the token's origin with it, as in "HF_TOKEN".
   std::string cache = {};        // ~/.cache/huggingface/hub
   enum class Reach : std::uint8_t { kOnline, kOffline } reach = Reach::kOnline;
-  // For messages: the variable that switched offline mode on.
+  // Messages name this as the variable that switched offline mode on.
   std::string offline_variable = "HF_HUB_OFFLINE";
-  // For messages: what to do when the hub wants a token and none was sent.
+  // Messages give this advice when the hub wants a token and none was sent.
   std::string token_advice = "set HF_TOKEN";
   // Names a setting that forbids requests to the hub because we cannot honour it; else "".
   std::string unsupported = {};

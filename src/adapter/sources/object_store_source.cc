@@ -14,7 +14,7 @@ namespace dynamod::adapter {
 
 namespace {
 
-constexpr int kObjectPagesMax = 200;  // of 1,000 objects; an adapter's directory has ten
+constexpr int kObjectPagesMax = 200;  // A page has 1,000 objects; an adapter's directory has ten.
 constexpr std::size_t kObjectNamesKept = 100;
 // The stores allow 1,024 characters. A server that a Secret names could fill each page with one.
 constexpr std::size_t kObjectNameBytesMax = 4096;
@@ -36,7 +36,7 @@ void add_to_snapshot(Snapshot& snapshot, SourceFile file) {
 
 struct ObjectStoreSource::Listing {
   Snapshot snapshot;
-  std::vector<std::string> names;  // of the first entries, for messages
+  std::vector<std::string> names;  // Messages show these names of the first entries.
 };
 
 std::string object_name(const std::string& key) {

@@ -15,7 +15,7 @@
 namespace dynamod::adapter {
 
 struct StoredObject {
-  std::string key;  // as a URI's path names it
+  std::string key;  // It is spelled as in a URI's path.
   SourceFile file;
 };
 
@@ -70,7 +70,7 @@ class ObjectStoreSource : public Source {
   // The object at `uri` itself. Error kNotFound if its first bytes are not those of an archive.
   Async<Snapshot> look_at_unnamed_archive(lora::SourceUri uri);
   Async<Listing> list(std::string bucket, std::string prefix, int pages_max);
-  // For the error of an empty prefix: what its parent directory has.
+  // Describes what the parent directory holds, for the error about an empty prefix.
   Task<std::string> neighbours(std::string bucket, std::string prefix);
 
   lora::SourceScheme scheme_;

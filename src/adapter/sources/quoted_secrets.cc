@@ -105,7 +105,8 @@ std::size_t unescape_first(std::string_view text, std::string& plain) {
 
 struct UnescapedText {
   std::string plain;
-  std::vector<std::size_t> offsets;  // in the original: of each byte of `plain`, then of the end
+  // Holds the offset in the original text of each byte of `plain`, and then that of the end.
+  std::vector<std::size_t> offsets;
 
   explicit UnescapedText(std::string_view text) {
     for (std::size_t at = 0; at < text.size();) {

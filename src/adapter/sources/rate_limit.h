@@ -7,8 +7,9 @@
 
 namespace dynamod::adapter {
 
-// For `"api";r=0;t=55, "pages";r=9;t=80`: the longest time `t` until a policy without remaining
-// requests `r` resets, at most a day. Nothing if no policy is exhausted. Pure.
+// Reads a header such as `"api";r=0;t=55, "pages";r=9;t=80`. Returns the longest time `t` until a
+// policy without remaining requests `r` resets, at most a day, or nothing if no policy is
+// exhausted.
 [[nodiscard]] std::optional<std::chrono::seconds> rate_limit_reset(std::string_view header);
 
 }  // namespace dynamod::adapter

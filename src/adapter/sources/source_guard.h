@@ -59,7 +59,8 @@ class SourceGuard {
   bool has_secret_ = false;
   bool restricts_addresses_ = false;
   std::vector<AddressRange> allowed_addresses_;
-  std::vector<std::string> named_servers_;  // of the prefixes that can lift the address rule
+  // Lists the servers of the prefixes that can lift the address rule.
+  std::vector<std::string> named_servers_;
 };
 
 }  // namespace dynamod::adapter

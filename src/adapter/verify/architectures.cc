@@ -14,7 +14,7 @@ namespace {
 enum class Attention : std::uint8_t {
   kSplit,   // q_proj, k_proj, v_proj, o_proj
   kFused,   // qkv_proj, o_proj
-  kDense,   // as kSplit, with dense for o_proj
+  kDense,   // It is like kSplit, with dense in place of o_proj.
   kHybrid,  // q_proj also computes a gate, and other layers have linear attention
   kLatent,  // DeepSeek's
   kPerLayer,

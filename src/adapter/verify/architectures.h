@@ -24,18 +24,18 @@ enum class VocabularySupport : std::uint8_t { kUnknown, kNone, kEmbedding, kBoth
 enum class ExpertLayout : std::uint8_t { kNone, kPerExpert, kFused };
 
 struct Architecture {
-  BaseModel base;  // with the defaults of its type
+  BaseModel base;  // It includes the defaults of its type.
   // What may precede "layers.N" and "embed_tokens", such as "model.". Empty if not known.
   std::vector<std::string_view> prefixes = {};
-  std::vector<std::string_view> head_paths = {};  // of lm_head
-  // By the path within a layer, such as "self_attn.q_proj". Routed experts are not listed.
+  std::vector<std::string_view> head_paths = {};  // Lists the possible paths of lm_head.
+  // The key is the path within a layer, such as "self_attn.q_proj". Routed experts are not listed.
   std::map<std::string, Widths, std::less<>> modules = {};
   bool is_complete = false;  // a layer has no other module that takes a LoRA
   bool is_multimodal = false;
   bool is_pooling = false;  // it embeds or classifies
   VocabularySupport vocabulary = VocabularySupport::kUnknown;
   ExpertLayout expert_layout = ExpertLayout::kNone;
-  std::string_view expert_path = {};  // within a layer: "mlp.experts"
+  std::string_view expert_path = {};  // It is relative to a layer, as in "mlp.experts".
   std::uint64_t experts = 0;
   std::uint64_t expert_width = 0;  // the intermediate size of one expert
 };

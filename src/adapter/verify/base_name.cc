@@ -39,7 +39,7 @@ constexpr auto kTuningWords =
     std::to_array<std::string_view>({"base", "chat", "instruct", "it", "pt", "thinking"});
 
 struct ModelName {
-  std::string text;  // without the owner or the parent directories
+  std::string text;  // It omits the owner and the parent directories.
   bool is_repository = false;
   std::string family;  // its words in lower case, joined
   std::string tuning;  // those of kTuningWords

@@ -64,7 +64,7 @@ class Inspector {
   std::mutex large_header_mutex_;
   std::mutex mutex_;  // guards the members below
   Expected expected_;
-  std::map<std::string, std::vector<Values>> scans_;  // by the SHA-256 of the weights
+  std::map<std::string, std::vector<Values>> scans_;  // The key is the SHA-256 of the weights.
   std::size_t scans_bytes_ = 0;
 };
 

@@ -11,7 +11,7 @@ namespace dynamod::adapter {
 
 struct ModuleMatch {
   enum class Fate : std::uint8_t {
-    kApplied,      // also when too little is known to say otherwise
+    kApplied,      // This is also assumed when too little is known to say otherwise.
     kUnmatched,    // the engine loads it, and no module has this path
     kPoolingOnly,  // it lacks "model.", which vLLM tolerates only for a pooling model
     kTower,        // it belongs to a vision or audio encoder, or to its projector

@@ -325,7 +325,7 @@ class ModuleRules {
   PathCount unmatched_;
   PathCount unstacked_;
   PathCount towers_;
-  PathCount embeddings_;  // on vLLM
+  PathCount embeddings_;  // Only vLLM's rules count these.
   PathCount pooling_only_;
   PathCount uncompared_;
 };

@@ -22,7 +22,8 @@ namespace {
 
 using engines::SlotModule;
 
-constexpr std::uint64_t kUsualAttentionInterval = 4;  // of a hybrid model's full attention
+// A hybrid model usually has full attention in every fourth layer.
+constexpr std::uint64_t kUsualAttentionInterval = 4;
 
 std::uint64_t config_size(const BaseModel& base, std::string_view key, std::uint64_t fallback = 0) {
   const auto found = base.sizes.find(key);

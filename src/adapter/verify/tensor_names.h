@@ -21,9 +21,10 @@ struct LoraPair {
 
 // Points into the tensors that it was made from.
 struct SortedTensors {
-  std::map<std::string, LoraPair> modules;  // by path: "model.layers.0.self_attn.q_proj"
-  std::vector<const Tensor*> head;          // weight and bias of a whole classification head
-  std::vector<const Tensor*> biases;        // of lora_B
+  // The key is a path such as "model.layers.0.self_attn.q_proj".
+  std::map<std::string, LoraPair> modules;
+  std::vector<const Tensor*> head;    // weight and bias of a whole classification head
+  std::vector<const Tensor*> biases;  // These are the biases of lora_B.
   std::vector<const Tensor*> others;
 };
 

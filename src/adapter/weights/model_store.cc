@@ -78,7 +78,7 @@ struct ModelStore::ModelJob {
   ContentRead like = {};    // the reads that may stand in for the source
 
   std::vector<SourceFile> files = {};  // the source's, else those of a holder or of a damaged copy
-  weights::Pin found = {};             // at the source
+  weights::Pin found = {};             // Describes what was found at the source.
   std::string listed_as = {};          // the fingerprint of the source's list
   std::optional<Error> source_error = {};
   ModelListing listing = {};

@@ -113,7 +113,7 @@ class ModelTransfer {
     FileState state = FileState::kMissing;
     std::string sha256 = {};  // the list's, else that of a peer's copy or of our own
     std::string stamp = {};
-    std::string peer = {};                     // from which it is to be copied
+    std::string peer = {};                     // The file is to be copied from this peer.
     std::shared_ptr<Source> peer_source = {};  // it must outlive the download's streams
     std::shared_ptr<Progress> progress = {};
     std::uint64_t seen_bytes = 0;
@@ -153,7 +153,8 @@ class ModelTransfer {
   std::optional<Error> source_error_;  // once it is set, this attempt only copies from peers
   std::optional<Error> disk_error_;    // ends this attempt
   std::optional<std::pair<std::size_t, Error>> failed_file_;
-  std::map<std::pair<std::string, int>, SteadyTime> bad_peers_;  // until when
+  // Maps a peer and a file to the time until which the peer is avoided.
+  std::map<std::pair<std::string, int>, SteadyTime> bad_peers_;
   std::size_t reads_at_once_ = weights::kFilesAtOnceMin;
   std::uint64_t source_bytes_ = 0;
   std::uint64_t peer_bytes_ = 0;

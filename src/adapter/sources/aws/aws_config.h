@@ -19,7 +19,7 @@ struct AwsFiles {
   std::string credentials = {};          // AWS_SHARED_CREDENTIALS_FILE or ~/.aws/credentials
   std::string ec2_credentials = {};      // AWS_CREDENTIAL_FILE
   std::vector<std::string> boto = {};    // BOTO_CONFIG, or /etc/boto.cfg and ~/.boto
-  std::vector<std::string> errors = {};  // of files that exist and cannot be read
+  std::vector<std::string> errors = {};  // Describes the files that exist but cannot be read.
 };
 
 [[nodiscard]] AwsFiles read_aws_files(const Env& env, const Files& files);
@@ -39,7 +39,7 @@ struct AwsProfile {
 
 struct AwsSetting {
   std::string value = {};  // "" if it is not set
-  std::string name = {};   // for messages: "AWS_REGION", "region of profile ci"
+  std::string name = {};   // Messages show it, as in "AWS_REGION" or "region of profile ci".
 
   // Only "true", in any letter case, is true to botocore.
   [[nodiscard]] bool is_true() const;

@@ -56,7 +56,7 @@ class ConfigReader {
 
   ConfigFile& file_;
   ConfigSection* section_ = nullptr;
-  ConfigValue* value_ = nullptr;  // of the last key
+  ConfigValue* value_ = nullptr;  // Points to the value of the last key.
   std::size_t key_indent_ = 0;
 };
 

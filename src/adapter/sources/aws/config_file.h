@@ -24,7 +24,7 @@ struct ConfigValue {
 using ConfigSection = std::map<std::string, ConfigValue, std::less<>>;
 
 struct ConfigFile {
-  // By the text between the brackets.
+  // The key is the text between the brackets.
   std::map<std::string, ConfigSection, std::less<>> sections = {};
   // The first line that botocore would refuse, counted from 1; 0 if there is none.
   std::size_t first_bad_line = 0;

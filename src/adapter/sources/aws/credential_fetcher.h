@@ -19,7 +19,7 @@ struct AwsServices {
   const Env& env;
   const Files& files;
   http::Transport& transport;
-  http::Transport& direct;  // without a proxy, for the metadata of this machine
+  http::Transport& direct;  // It bypasses the proxy, to reach this machine's metadata service.
   Processes& processes;
   std::function<void(const std::string& warning)> warn;
   // The name of the Secret whose keys are in `env`; then nothing but `env` is used.

@@ -22,7 +22,7 @@ namespace {
 constexpr const char* kConnectionVariable = "AZURE_STORAGE_CONNECTION_STRING";
 constexpr const char* kSasVariable = "AZURE_STORAGE_SAS_TOKEN";
 
-using ConnectionFields = std::map<std::string, std::string>;  // by lower-case name
+using ConnectionFields = std::map<std::string, std::string>;  // The keys are in lower case.
 
 std::unexpected<Error> bad_azure_setting(std::string_view variable, std::string_view problem) {
   return fail(Error::Kind::kUnauthorized, fmt::format("{} {}", variable, problem));

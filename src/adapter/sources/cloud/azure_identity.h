@@ -44,7 +44,7 @@ class AzureIdentity {
   CloudServices services_;
   TokenClient client_;
   TokenClient direct_;
-  std::map<std::string, TokenCache> caches_;  // by scope
+  std::map<std::string, TokenCache> caches_;  // The key is the scope.
 };
 
 // Returns a variable's trimmed value, or "" if it is not set. Secrets often end with a newline.

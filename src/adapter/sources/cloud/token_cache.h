@@ -11,9 +11,10 @@
 namespace dynamod::adapter {
 
 struct AccessToken {
-  std::string value;     // a secret; valid in a header
-  std::string identity;  // for messages: "the service account a@b of the metadata server"
-  Duration lifetime{};   // from when it was requested
+  std::string value;  // a secret; valid in a header
+  // Messages show it, as in "the service account a@b of the metadata server".
+  std::string identity;
+  Duration lifetime{};  // It counts from the time of the request.
 };
 
 class TokenCache {

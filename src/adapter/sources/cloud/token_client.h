@@ -22,8 +22,9 @@ struct CloudServices {
   Credentials credentials;
   const Files& files;
   http::Transport& transport;
-  http::Transport& direct;  // without a proxy, for metadata services; unused with a Secret
-  http::Transport* azure_proxy = nullptr;  // with the TLS settings of AKS's token proxy
+  // It bypasses the proxy, to reach metadata services. It is unused with a Secret.
+  http::Transport& direct;
+  http::Transport* azure_proxy = nullptr;  // It has the TLS settings of AKS's token proxy.
 };
 
 using FormFields = std::vector<std::pair<std::string, std::string>>;

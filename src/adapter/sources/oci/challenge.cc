@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::size_t kChallengeBytesMax = std::size_t{8} << 10;  // it is kept for each repository
 constexpr std::size_t kRegistryTokenBytesMax = std::size_t{32} << 10;
-constexpr std::int64_t kTokenSecondsDefault = 60;  // by the token specification
+constexpr std::int64_t kTokenSecondsDefault = 60;  // The token specification sets this default.
 constexpr std::int64_t kTokenSecondsMax = 3600;
 
 void skip_any_of(std::string_view& text, std::string_view characters) {

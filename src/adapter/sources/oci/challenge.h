@@ -15,7 +15,7 @@ struct RegistryChallenge {
   enum class Scheme : std::uint8_t { kBasic, kBearer };
 
   Scheme scheme = Scheme::kBasic;
-  std::string realm = {};  // for kBearer, the token server's URL
+  std::string realm = {};  // With kBearer, this is the token server's URL.
   std::string service = {};
   std::string scope = {};
 

@@ -21,7 +21,7 @@ constexpr std::size_t kLoginsMax = 8;  // each costs two requests when it is ref
 
 struct DockerConfigKey {
   std::string host;
-  std::string path;  // without a leading slash
+  std::string path;  // It has no leading slash.
 };
 
 DockerConfigKey split_config_key(std::string_view key) {

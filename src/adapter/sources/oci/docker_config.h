@@ -16,7 +16,7 @@ struct RegistryLogin {
   std::string password = {};
   std::string identity_token = {};  // an OAuth refresh token for the token server
   std::string registry_token = {};  // a bearer token for the registry itself
-  std::string origin = {};          // for messages: "the credentials in Secret team-a"
+  std::string origin = {};          // Messages show it, as in "the credentials in Secret team-a".
 
   [[nodiscard]] bool is_anonymous() const {
     return user.empty() && password.empty() && identity_token.empty() && registry_token.empty();
@@ -37,9 +37,9 @@ struct DockerConfigMatch {
 [[nodiscard]] Result<DockerConfigMatch> match_docker_config(std::string_view text,
                                                             const OciRepository& repository);
 
-// From base64 of "user:password".
+// Decodes the base64 form of "user:password". Returns nothing if it is malformed.
 [[nodiscard]] std::optional<RegistryLogin> decode_basic_login(std::string_view encoded);
-// From what `docker-credential-<helper> get` prints.
+// Parses the output of `docker-credential-<helper> get`. Returns nothing if it has no secret.
 [[nodiscard]] std::optional<RegistryLogin> parse_helper_login(std::string_view text);
 
 }  // namespace dynamod::adapter

@@ -108,10 +108,10 @@ void add_layer(Snapshot& snapshot, const OciLayer& layer, const std::string& nam
 }
 
 struct SortedLayers {
-  std::vector<ArchiveEntry> named;  // by an adapter's file
+  std::vector<ArchiveEntry> named;  // These layers have the name of an adapter's file.
   std::vector<ArchiveEntry> signatures;
   std::vector<std::size_t> other_archives;
-  std::vector<std::string> names;  // of all
+  std::vector<std::string> names;  // Lists every layer that has a name.
 };
 
 SortedLayers sort_layers(const std::vector<OciLayer>& layers) {
@@ -200,7 +200,7 @@ void name_kit_layers(std::vector<OciLayer>& layers, std::string_view kitfile) {
   // `kit init` takes JSON files that it does not know for code or documents.
   for (const char* list : {"code", "docs"})
     std::ranges::copy(array_in(kit, list), std::back_inserter(parts));
-  std::map<std::string, std::string> paths;  // by digest
+  std::map<std::string, std::string> paths;  // The key is the layer's digest.
   int configs = 0;
   for (const json::value& part : parts) {
     const std::string path = string_at(part, "path");

@@ -21,15 +21,16 @@ struct OciLayer {
 
   std::string sha256;  // hexadecimal
   std::uint64_t size_bytes = 0;
-  std::string path = {};  // of the file or directory in it; "" if the layer does not say
+  std::string path = {};  // Names the file or directory in the layer; "" if the layer does not say.
   Packing packing = Packing::kFile;
 };
 
 struct OciManifest {
-  std::string child_digest = {};      // of an index: its one artifact
-  std::vector<OciLayer> layers = {};  // of an artifact or an image
+  std::string child_digest = {};      // In an index, it identifies the one artifact.
+  std::vector<OciLayer> layers = {};  // Only an artifact or an image has layers.
   bool is_image = false;
-  std::string kitfile_digest = {};  // of a ModelKit: its config, which has the layers' paths
+  // In a ModelKit, it identifies the config, which has the layers' paths.
+  std::string kitfile_digest = {};
 };
 
 // Error kInvalid: malformed, or an index of several artifacts. The message

@@ -19,7 +19,7 @@ namespace {
 
 // How long a password is used before the docker config is read again.
 constexpr Duration kPasswordLifetime = std::chrono::minutes(5);
-// Without progress. A registry may copy a whole blob before it answers.
+// An upload may make no progress for this long. A registry may copy a whole blob before it answers.
 constexpr Duration kUploadStallLimit = std::chrono::minutes(5);
 
 std::string session_key(const OciRepository& repository) {

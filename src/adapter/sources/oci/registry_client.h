@@ -20,7 +20,7 @@ struct RegistryRequest {
   OciRepository repository;
   std::string subject;  // starts the message of an error
   std::string method = "GET";
-  std::string path = {};             // after "/v2/<repository>/"
+  std::string path = {};             // It is relative to "/v2/<repository>/".
   std::optional<Url> location = {};  // instead of `path`: an upload URL that the registry returned
   http::Headers headers = {};
   // Called for each attempt. A request with a body follows no redirect.
@@ -68,9 +68,10 @@ class RegistryClient {
   Access access_;
   RegistryLogins logins_;
   Web web_{services_.registry};
-  base::LruMap<std::string, Session> sessions_{kSessionsMax};  // by host and repository
-  base::LruSet<std::string> plain_loopback_{kSessionsMax};     // loopback registries without TLS
-  // By host and repository, so that the streams of a download share one login.
+  // The key is the host and the repository.
+  base::LruMap<std::string, Session> sessions_{kSessionsMax};
+  base::LruSet<std::string> plain_loopback_{kSessionsMax};  // loopback registries without TLS
+  // There is one for each host and repository, so that the streams of a download share one login.
   base::LruMap<std::string, std::shared_ptr<AsyncMutex>> login_mutexes_{kSessionsMax};
 };
 

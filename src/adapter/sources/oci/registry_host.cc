@@ -16,7 +16,7 @@ namespace {
 constexpr std::size_t kAwsAccountDigits = 12;
 
 struct EcrForm {
-  std::string_view service;  // between the account and the region
+  std::string_view service;  // It stands between the account and the region.
   std::string_view domain;
   std::string_view api_service;
   std::string_view api_domain;

@@ -38,7 +38,8 @@ struct EcrApi {
   std::string host;
 };
 
-// For <account>.dkr.ecr.<region>.amazonaws.com, and its FIPS, China and dual-stack forms.
+// Recognises <account>.dkr.ecr.<region>.amazonaws.com, and its FIPS, China and dual-stack forms.
+// Returns nothing for other hosts.
 [[nodiscard]] std::optional<EcrApi> ecr_api(std::string_view host);
 
 }  // namespace dynamod::adapter

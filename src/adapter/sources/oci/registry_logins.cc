@@ -14,8 +14,8 @@ namespace {
 constexpr Duration kHelperLimit = std::chrono::minutes(1);  // it may ask a server of its own
 constexpr int kCommandNotFound = 127;
 
-// In the order of podman, which reads docker's file last. ".dockerconfigjson" is the name that a
-// mounted Secret gives it.
+// Returns the paths in the order of podman, which reads docker's file last. ".dockerconfigjson" is
+// the name that a mounted Secret gives it.
 std::vector<std::string> docker_config_paths(const Env& env) {
   std::vector<std::string> paths;
   const auto add = [&](const char* variable, const char* rest) {

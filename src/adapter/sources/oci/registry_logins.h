@@ -16,7 +16,7 @@ namespace dynamod::adapter {
 // Everything that it refers to outlives its user.
 struct RegistryServices {
   CloudServices cloud;
-  http::Transport& registry;  // for hosts that a URI or a registry names
+  http::Transport& registry;  // It reaches the hosts that a URI or a registry names.
   Processes& processes;
   AwsIdentity& aws;
   http::Transport& aws_transport;
@@ -29,8 +29,8 @@ class RegistryLogins {
   explicit RegistryLogins(const RegistryServices& services)
       : services_(services), google_(services.cloud), azure_(services.cloud) {}
 
-  // In the order in which to try them; empty if there are none. Files are read at each call.
-  // Errors: kUnauthorized, or one that is worth another try.
+  // Returns the logins in the order in which to try them, possibly none. Files are read at each
+  // call. Errors: kUnauthorized, or one that is worth another try.
   [[nodiscard]] Async<std::vector<RegistryLogin>> find(OciRepository repository);
 
   // Call it when `host` has refused a login. Returns whether find() will now ask Google or Azure

@@ -18,7 +18,7 @@ namespace dynamod::gateway {
 // The services must outlive the gateway.
 struct GatewayServices : Context {
   client::KubeClient& client;
-  http::Transport& workers;  // for the holdings streams
+  http::Transport& workers;  // It carries the holdings streams.
 };
 
 // As a Handler it serves the paths of http/server/observability.h, and its activity. It is ready

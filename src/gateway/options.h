@@ -29,20 +29,21 @@ enum class RouterMode : std::uint8_t { kOther, kRoundRobin, kKv };
 struct GatewayOptions {
   std::string name_space = {};
   std::vector<std::string> base_models = {};  // empty: all of the namespace
-  // With it, requests go to Dynamo's frontend instead of to the agents.
+  // If it is set, requests go to Dynamo's frontend instead of to the agents.
   std::optional<Url> frontend = std::nullopt;
   // How long a request waits for its adapter, a worker or memory.
   Duration hold_limit = std::chrono::seconds(30);
   std::size_t body_memory_bytes = std::size_t{256} << 20;
   bool access_log = false;
   bool awaits_models = false;  // see Router::startup()
-  // For the start of an answer, and between its pieces. Agents end the requests of a stalled engine
-  // much earlier.
+  // Limits the wait for the start of an answer, and for each further piece. Agents end the requests
+  // of a stalled engine much earlier.
   Duration answer_limit = std::chrono::minutes(30);
-  Duration idle_limit = std::chrono::minutes(2);  // of a client's connection
+  // Limits how long a client's connection may be idle.
+  Duration idle_limit = std::chrono::minutes(2);
   std::size_t body_bytes_max = inference::kRequestBytesMax;
-  std::vector<std::string> cors_origins = {};     // from parse_origin()
-  std::vector<std::string> forward_headers = {};  // from parse_forward_header()
+  std::vector<std::string> cors_origins = {};     // Each comes from parse_origin().
+  std::vector<std::string> forward_headers = {};  // Each comes from parse_forward_header().
   bool keeps_stream_options = false;              // no engine is asked for a stream's usage
   std::string graph = {};                         // if set, only its pods are workers
   // These three matter only with `frontend`.
@@ -52,7 +53,8 @@ struct GatewayOptions {
   // Zero turns it off. Unless it is set, it is kStreamKeepAlive, and does not apply to a held
   // request.
   std::optional<Duration> stream_keep_alive = std::nullopt;
-  http::ProcessLimits process = {};  // without a memory limit, that of a graph's gateway applies
+  // If it has no memory limit, that of a graph's gateway applies.
+  http::ProcessLimits process = {};
   std::size_t request_bytes = http::kRequestBytes;
   telemetry::TraceSettings traces = {};
   PublishOptions publish = {};

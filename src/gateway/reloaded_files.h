@@ -35,8 +35,8 @@ class ReloadedFiles {
   Offload& pool_;
   std::vector<std::string> paths_;
   Apply apply_;
-  std::vector<std::string> contents_;  // as last read
-  Result<> outcome_;                   // of applying them
+  std::vector<std::string> contents_;  // Holds what was last read.
+  Result<> outcome_;                   // Holds the result of applying contents_.
 };
 
 }  // namespace dynamod::gateway

@@ -24,7 +24,7 @@ using BasePtr = std::shared_ptr<BaseWorkers>;
 struct Target {
   ModelPtr model;  // null for the base model
   BasePtr base;
-  // For any other choice than kStable, `model` describes the canary.
+  // Unless the choice is kStable, `model` describes the canary.
   VersionChoice choice = VersionChoice::kStable;
   std::string alias = {};  // an engine's name for the base model, if the request uses one
 

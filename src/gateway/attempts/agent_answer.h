@@ -14,7 +14,7 @@ namespace dynamod::gateway {
 struct AgentAnswer {
   int status = 200;
   const http::Headers& headers;
-  std::string_view body = {};  // as far as it has arrived
+  std::string_view body = {};  // Holds the part that has arrived so far.
   bool is_for_adapter = false;
   bool reports_faults = true;  // false for an agent that never sets placement::kFaultHeader
   // The error came well after the hold had ended. An agent refuses a held request by then, so this

@@ -77,8 +77,9 @@ class Attempts {
   // These failed attempts count against their workers only if another worker answers the request.
   std::vector<Assignment> unjudged_;
   std::optional<Answer> error_;
-  AttemptResult error_result_ = AttemptResult::kUnsent;  // of error_
-  std::string cause_;                                    // It describes the last failure.
+  // error_ came from an attempt with this result.
+  AttemptResult error_result_ = AttemptResult::kUnsent;
+  std::string cause_;  // It describes the last failure.
 };
 
 }  // namespace dynamod::gateway

@@ -6,8 +6,8 @@ namespace dynamod::gateway {
 
 namespace {
 
-// In the order of AttemptResult. A worker that is busy or refuses can probably serve soon, which is
-// better than a sick one.
+// The rows are in the order of AttemptResult. A worker that is busy or refuses can probably serve
+// soon, which is better than a sick one.
 constexpr std::array<ResultRule, kFailedResults> kResultRules = {{
     {"unsent", "is unreachable", ErrorRank::kNone, Standing::kExcluded},
     {"refused", "cannot take it now", ErrorRank::kNone, Standing::kExcluded},

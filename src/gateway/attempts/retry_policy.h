@@ -74,7 +74,7 @@ class RetryPolicy {
 
   std::array<unsigned, kFailedResults> counts_ = {};
   Standing worst_ = Standing::kSuspect;
-  bool was_refused_ = false;  // since the last pause
+  bool was_refused_ = false;  // An attempt was unsent or refused since the last pause.
   Charge charge_ = Charge::kNewRequest;
 };
 

@@ -49,7 +49,7 @@ Async<> read_stages(Answer* answer, CallObserver* observer) {
   co_return fail(Error::Kind::kMayHaveArrived, "the agent's staged answer ended before its head");
 }
 
-// For an error after the head, when the peer certainly has the request.
+// Converts an error that came after the response head, when the peer certainly has the request.
 std::unexpected<Error> broken_answer(Error error) {
   if (error.kind != Error::Kind::kTimeout) error.kind = Error::Kind::kMayHaveArrived;
   return std::unexpected(std::move(error));

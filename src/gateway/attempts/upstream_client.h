@@ -24,7 +24,7 @@ inline constexpr std::size_t kBufferedAnswerBytesMax = std::size_t{256} << 10;
 
 // An answer of which the client has seen nothing yet.
 struct Answer {
-  http::Response response;                     // with a body only if it is the gateway's own
+  http::Response response;                     // It has a body only if it is the gateway's own.
   std::string start = {};                      // the bytes that have arrived
   std::unique_ptr<http::Body> rest = nullptr;  // null if the answer is complete
   WorkerPtr worker = nullptr;                  // null unless an agent sent it
@@ -79,8 +79,8 @@ class UpstreamClient {
     const Worker* worker;  // null if it cannot be lost
     Duration patience;     // The call survives this long after its last bytes.
     std::shared_ptr<Interruption> interruption = std::make_shared<Interruption>();
-    SteadyTime heard_at = {};  // as of the last sweep
-    bool has_heard = true;     // since then
+    SteadyTime heard_at = {};  // Only a sweep updates it.
+    bool has_heard = true;     // Bytes have arrived since the last sweep.
   };
 
   class Watch;

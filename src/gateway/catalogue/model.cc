@@ -81,7 +81,7 @@ void take_version(const kinds::ServedVersion& served, TextPool& texts, Model& mo
   model.copies_max = served.copies_max;
   model.uri =
       served.loads_on_demand && served.source != nullptr ? Text(served.source->uri) : Text();
-  // From the status alone: the operator has checked that against the source policy.
+  // The terms come from the status alone, which the operator has checked against the source policy.
   const lora::SourceTerms terms = accepted.terms();
   model.terms = Text();
   if (terms != lora::SourceTerms()) {
@@ -91,8 +91,9 @@ void take_version(const kinds::ServedVersion& served, TextPool& texts, Model& mo
   model.needs = lora::needed_enforcement(terms);
 }
 
-// For an accepted version that the spec has moved on from. The model's author can edit the
-// operator's annotation, so only a URI with the accepted hash counts. Returns "" if there is none.
+// Finds the URI of an accepted version that the spec no longer names. The model's author can edit
+// the operator's annotation, so only a URI with the accepted hash counts. Returns "" if there is
+// none.
 std::string uri_from_history(const json::object& metadata, std::string_view source_hash) {
   const auto history =
       decode_json(text_in(object_in(metadata, "annotations"), kinds::kHistoryAnnotation));

@@ -30,7 +30,7 @@ struct Model {
   std::string name = {};  // the clients' name
   Text base = {};
   Text object = {};     // metadata.name
-  Text labels = {};     // from labels_text()
+  Text labels = {};     // labels_text() produces this form.
   Text publisher = {};  // "" unless a gateway has created it
   WallTime created = {};
   bool is_accepted = false;   // if not, it is known only to explain why it is not served
@@ -59,8 +59,8 @@ struct Model {
 };
 
 struct Canary : boost::intrusive_ref_counter<Canary> {
-  Model model = {};          // under the same name; it has a URI under every placement policy
-  std::uint32_t weight = 0;  // in percent
+  Model model = {};  // It has the stable version's name, and a URI under every placement policy.
+  std::uint32_t weight = 0;  // The weight is a percentage.
 };
 
 // Returns nothing for an object that is not a lora or is being deleted.

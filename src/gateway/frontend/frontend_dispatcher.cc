@@ -25,7 +25,7 @@ constexpr std::string_view kPrefillPinHeader = "x-prefill-instance-id";
 constexpr std::string_view kNewDecodePinHeader = "x-dynamo-worker-instance-id";
 constexpr std::string_view kNewPrefillPinHeader = "x-dynamo-prefill-instance-id";
 
-// With this many for each generation, fewer than one request in 10^8 misses every draw.
+// With this many redraws for each generation, fewer than one request in 10^8 misses every draw.
 constexpr std::size_t kRedrawsMax = 20;
 // A frontend that is busy with a new generation refuses every pin, and must get time to catch up.
 constexpr std::size_t kRedrawsPerPause = 4;
@@ -41,7 +41,7 @@ bool is_served_for_every_adapter(inference::Operation operation) {
          operation == inference::Operation::kCompletions;
 }
 
-// On these, `model` alone selects no adapter, and no agent adds what does.
+// In these operations `model` alone selects no adapter, and no agent adds the field that does.
 bool ignores_model(inference::Operation operation) {
   using enum inference::Operation;
   return operation == kNative || operation == kVertex || operation == kOllama ||

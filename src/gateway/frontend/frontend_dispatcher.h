@@ -60,7 +60,7 @@ class FrontendDispatcher final : public Dispatcher {
   std::string load_ = "hit";
   bool distrusts_holders_ = false;  // the frontend has failed since the last ensure
   Steering steering_ = Steering::kIfInDoubt;
-  bool was_doubtful_ = false;  // since the last load
+  bool was_doubtful_ = false;  // An answer was doubtful since the last load.
   bool may_lag_ = false;       // the frontend may not know the name yet
   unsigned breaks_ = 0;
   unsigned discards_ = 0;  // Counts answers that may have come from the base model.
@@ -69,7 +69,7 @@ class FrontendDispatcher final : public Dispatcher {
   bool was_held_ = false;
   bool has_seen_base_ = false;  // The frontend has listed the base model after a 404.
   std::optional<SteadyTime> lag_start_;
-  std::vector<Assignment> unjudged_;  // of the pinned attempts that failed
+  std::vector<Assignment> unjudged_;  // Holds the workers of the pinned attempts that failed.
 };
 
 }  // namespace dynamod::gateway

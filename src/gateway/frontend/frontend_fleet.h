@@ -19,8 +19,9 @@ struct FrontendFleet {
   // SIZE_MAX unless every worker's batch size is known.
   std::size_t window = SIZE_MAX;
   std::size_t model_window = SIZE_MAX;
-  std::uint32_t batch_slots = 0;  // of all decode workers; 0 unless every one has a known limit
-  std::size_t holders = 0;        // the decode workers that have loaded the model
+  // It is the sum over all decode workers, or 0 unless every one has a known limit.
+  std::uint32_t batch_slots = 0;
+  std::size_t holders = 0;  // the decode workers that have loaded the model
   // Gateways post their request counts to this worker's agent, to divide the window among
   // themselves. It may be null.
   WorkerPtr board = nullptr;

@@ -48,8 +48,9 @@ struct FrontendPlan {
   bool has_changed = false;
   // The adapter's name may include its digest, because some worker has versioned names.
   bool may_be_versioned = false;
-  std::string digest;                    // of the holders' copies, if they have a versioned name
-  std::vector<Assignment> extra_copies;  // for a hot adapter; the request does not wait for them
+  std::string digest;  // Identifies the holders' copies, if they have a versioned name.
+  // A hot adapter gets these further copies. The request does not wait for them.
+  std::vector<Assignment> extra_copies;
   std::vector<WorkerPtr> use_reports;
   FrontendFleet fleet;
 };

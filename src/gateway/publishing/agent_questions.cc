@@ -26,7 +26,7 @@ constexpr Duration kQuestionPause = std::chrono::milliseconds(250);
 constexpr Duration kSecondReaderLimit = std::chrono::seconds(4);
 constexpr std::size_t kFailedReadersMax = 8;
 
-// With usable workers and none that can publish, waiting would not help.
+// Returns true if workers are usable but none can publish, so that waiting would not help.
 bool lacks_support(const BaseWorkers& base) {
   return base.usable() > 0 && base.keepers(nullptr).empty();
 }

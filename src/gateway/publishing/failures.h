@@ -12,7 +12,7 @@
 namespace dynamod::gateway {
 
 struct LoadFailure {
-  std::string reason = {};  // as in a model's status
+  std::string reason = {};  // It uses the reasons of a model's status.
   std::string message = {};
   std::string pod = {};  // It is empty unless the failure concerns one worker.
 };

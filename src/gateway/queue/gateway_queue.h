@@ -33,7 +33,7 @@ class GatewayQueue {
 
   // Limits how many requests are upstream at a time. The others wait in the order of FairQueue.
   struct Window {
-    std::size_t size = SIZE_MAX;  // for a frontend, that of all gateways together
+    std::size_t size = SIZE_MAX;  // For a frontend, all gateways share this size.
     Holding holding = Holding::kUnderOverload;
     placement::EngineSize engine = placement::EngineSize::kKnown;
 
@@ -100,7 +100,7 @@ class GatewayQueue {
   struct Counts {
     std::size_t waiting = 0;
     std::size_t running = 0;
-    std::size_t share = 0;  // of the window; 0 if there is no limit
+    std::size_t share = 0;  // This gateway's share of the window; 0 if there is no limit.
     std::size_t capped_tenants = 0;
     bool is_overloaded = false;  // the clients of all tenants together keep giving up
   };
@@ -121,9 +121,9 @@ class GatewayQueue {
   const Peer peer_;
   mutable std::mutex mutex_;
   placement::FairQueue queue_{0};
-  std::map<std::uint64_t, Ticket*> waiting_;         // by the entry's ID
+  std::map<std::uint64_t, Ticket*> waiting_;         // The key is the entry's ID.
   std::list<Ticket*> silent_;                        // admitted and without output, oldest first
-  std::optional<placement::Departures> departures_;  // of all clients, wherever they waited
+  std::optional<placement::Departures> departures_;  // Tracks all clients, wherever they waited.
   std::vector<std::uint32_t> other_demands_;
   Window window_;
   std::size_t share_ = SIZE_MAX;

@@ -18,7 +18,7 @@ class StandbyWindow {
  public:
   // What the gateway knows of the worker when it asks for the gauges.
   struct Load {
-    std::size_t in_flight = 0;  // from this gateway
+    std::size_t in_flight = 0;  // Counts only this gateway's requests.
     bool has_backlog = false;   // further requests wait for the window
     std::uint32_t active_adapters = 0;
     std::uint32_t batch_slots = 0;  // 0 is no limit

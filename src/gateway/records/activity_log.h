@@ -150,13 +150,14 @@ class ActivityLog {
 
   const WallTime start_;
   mutable std::mutex mutex_;
-  std::unordered_map<std::string, Entry> entries_;  // by the clients' name
+  std::unordered_map<std::string, Entry> entries_;  // The key is the name that clients use.
   Periods unnamed_;
   std::map<std::string, Periods> unknown_;
   std::map<std::string, RefusedTenant> tenants_;
-  SteadyTime answered_at_ = SteadyTime::min();  // for any model
+  // The latest arrival of a request that was answered, for any model.
+  SteadyTime answered_at_ = SteadyTime::min();
   boost::intrusive::list<Request> open_;
-  std::map<std::string, Delays> delays_;  // by base model
+  std::map<std::string, Delays> delays_;  // The key is the base model's name.
 };
 
 // Returns Prometheus series for alerts, for at most 100 models. Those with the most troubled

@@ -11,7 +11,8 @@ namespace dynamod::gateway {
 
 namespace {
 
-using Tenths = std::chrono::duration<std::int64_t, std::ratio<1, 10'000>>;  // of a millisecond
+// The unit is a tenth of a millisecond.
+using Tenths = std::chrono::duration<std::int64_t, std::ratio<1, 10'000>>;
 
 void append_milliseconds(std::string& text, Duration time) {
   const std::int64_t tenths = std::chrono::round<Tenths>(time).count();

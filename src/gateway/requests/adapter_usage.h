@@ -49,7 +49,7 @@ class AdapterUsage {
   struct Entry {
     std::shared_ptr<Counters> counters;
     double recent = 0;
-    Versions versions = Versions::kOne;  // at its last request
+    Versions versions = Versions::kOne;  // Its last request has set this.
   };
 
   mutable std::mutex mutex_;

@@ -132,7 +132,7 @@ class AnswerBody final : public http::PouringBody {
   std::unique_ptr<Exchange> exchange_;  // null after kOpen
   Answer answer_;
   std::optional<inference::ModelRewriter> rewriter_;
-  std::optional<inference::EventFramer> framer_;  // for an event stream
+  std::optional<inference::EventFramer> framer_;  // Only an event stream has one.
   std::string unsent_;
   Phase phase_ = Phase::kOpen;
 };

@@ -12,8 +12,8 @@ namespace dynamod::gateway {
 
 using inference::ApiError;
 
-// Like inference::error_response(). A failed load has the header of an agent's refusal, so that
-// both are counted alike.
+// Builds a response like inference::error_response(). A failed load has the header of an agent's
+// refusal, so that both are counted alike.
 [[nodiscard]] http::Response respond(inference::Api api, const ApiError& error);
 
 // Puts a client's text in backticks for a message, and cuts it after 256 bytes.

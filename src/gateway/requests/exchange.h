@@ -58,7 +58,7 @@ struct Exchange {
 
   [[nodiscard]] bool has_sent_head() const { return keep_alive && keep_alive->has_sent_head(); }
 
-  http::Request request;          // without its body, once that is read
+  http::Request request;          // Its body is removed once it has been read.
   const inference::Route* route;  // null unless the path is an engine's
   RequestRecord record;
   TenantPtr tenant;          // null if the gateway has no keys

@@ -55,7 +55,7 @@ class KeepAlive {
   Duration interval_;
   bool has_sent_head_ = false;
   bool has_answer_ = false;
-  std::string digest_;  // in that head, or ""
+  std::string digest_;  // The head that was sent names this digest; it may be "".
   WorkerPtr doubted_;   // null while the record's stage is reliable
   SteadyTime hold_end_ = {};
   http::Watchdog timer_;

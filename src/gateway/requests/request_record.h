@@ -32,9 +32,9 @@ struct RequestMetrics {
   // Without the access log, a thread logs up to ten slow requests a second.
   [[nodiscard]] bool may_log_slow_request(SteadyTime now);
 
-  std::vector<CounterMetric> requests;         // by Outcome
+  std::vector<CounterMetric> requests;         // The index is an Outcome.
   std::vector<CounterMetric> loads;            // hit, disk, fetch
-  std::vector<CounterMetric> failed_attempts;  // by AttemptResult
+  std::vector<CounterMetric> failed_attempts;  // The index is an AttemptResult.
   CounterMetric retries;
   CounterMetric shed_for_memory;
   CounterMetric shed_for_patience;
@@ -126,7 +126,7 @@ class RequestRecord {
   void break_answer() { outcome_ = Outcome::kInterrupted; }
 
  private:
-  // Only for the log and the trace.
+  // Only the log and the trace use these.
   struct Labels {
     std::string model = {};
     std::string worker = {};

@@ -16,8 +16,8 @@ namespace dynamod::gateway {
 
 // A named tenant gets the same error for another's response as for one whose worker is gone.
 
-// For a path below /v1/responses/{id}: sets the exchange's target and response_tag, and removes the
-// seal from its path.
+// Handles a path below /v1/responses/{id}: sets the exchange's target and response_tag, and removes
+// the seal from its path.
 [[nodiscard]] std::expected<void, ApiError> find_stored_response(const Router& router,
                                                                  Exchange& exchange);
 

@@ -25,7 +25,7 @@ struct VersionUsage {
   std::atomic<std::uint64_t> requests = 0;
   std::atomic<std::uint64_t> errors = 0;
   std::atomic<std::uint64_t> first_token_microseconds = 0;
-  // Not cumulative. The last one is for longer times.
+  // The counts are not cumulative. The last one counts times above the highest bucket.
   std::array<std::atomic<std::uint64_t>, kLatencyBuckets.size() + 1> first_token_counts = {};
 };
 
@@ -35,7 +35,7 @@ struct VersionSeries {
   std::shared_ptr<const VersionUsage> usage;
 };
 
-// In Prometheus' text format; "" without series.
+// Returns the series in Prometheus' text format, or "" if there are none.
 [[nodiscard]] std::string version_metrics_text(std::span<const VersionSeries> series);
 
 }  // namespace dynamod::gateway

@@ -60,7 +60,7 @@ void AffinityIndex::note_request(WorkerId id, const placement::Prompt& prompt,
     const auto holders = reported_blocks_.mask(id / WorkerSets::kGroupSize, scope.key_of(block));
     return ((holders >> (id % WorkerSets::kGroupSize)) & 1U) != 0;
   });
-  // In this order the gateway does the same.
+  // Touching the blocks in reverse order makes the gateway forget a prompt's end first too.
   for (auto block = blocks.end(); block != unreported;) {
     const std::uint64_t key = scope.key_of(*--block);
     if (worker.sent.touch(key)) sent_blocks_.add(id, key);

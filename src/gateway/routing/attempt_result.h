@@ -15,7 +15,7 @@ enum class AttemptResult : std::uint8_t {
   kDeclined,      // only a loaded copy can help: a full queue, or bad content
   kStillLoading,  // the hold ended before the load
   kRevoked,       // the model is deleted
-  kLoadFailed,    // for a cause that may be this worker's
+  kLoadFailed,    // The load failed for a cause that may be this worker's.
   // With these three, the attempt failed before the first byte of output.
   kBusy,    // The status is 429, 503 or 529, and the answer is not a placement::Refusal.
   kBroken,  // The engine returned an error, and is still running.

@@ -40,7 +40,7 @@ class Balancer {
 
  private:
   [[nodiscard]] Demand demand_of(const Wanted& wanted, SteadyTime now) const;
-  // For these two, `choice` must have been made among the current candidates_.
+  // These two functions require that `choice` was made among the current candidates_.
   [[nodiscard]] std::optional<WorkerId> background_copy(const Choice& choice, SteadyTime now) const;
   [[nodiscard]] WorkerRoute open(const Choice& choice, const Wanted& wanted, const Demand& demand);
 

@@ -40,7 +40,7 @@ struct WorkerLoad {
 
   std::uint64_t key = 0;  // rendezvous_key() of the pod's UID
   placement::Slots slots = {};
-  std::uint32_t requests = 0;         // in flight, or waiting for a load
+  std::uint32_t requests = 0;         // Counts the requests that are in flight or wait for a load.
   std::uint32_t active_adapters = 0;  // distinct adapters among those requests
   std::uint32_t kept_adapters = 0;    // host slots that demand cannot have
   Availability availability = Availability::kAvailable;
@@ -66,7 +66,7 @@ struct Affinity {
 enum class Standing : std::uint8_t {
   kGood,
   kAvoided,   // it is busy, or its failures await their verdicts
-  kNoLoads,   // for a new copy only: it is busy, or its loads fail
+  kNoLoads,   // It should get no new copy, because it is busy or its loads fail.
   kExcluded,  // it is ejected, or this model fails on it
   // Its agent suspects a stall. This ranks last, because an error is better than a hung request.
   kSuspect,
@@ -90,9 +90,10 @@ struct Candidate {
   WorkerLoad load = {};
   Affinity affinity = {};
   Health health = {};
-  bool is_excluded = false;     // This request may not use it, or has tried it already.
-  bool is_full = false;         // a new copy would evict another
-  HeldVersion* held = nullptr;  // for a holder of an adapter; the choice does not read it
+  bool is_excluded = false;  // This request may not use it, or has tried it already.
+  bool is_full = false;      // a new copy would evict another
+  // It is set for a holder of an adapter. The choice does not read it.
+  HeldVersion* held = nullptr;
 };
 
 }  // namespace dynamod::gateway

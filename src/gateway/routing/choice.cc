@@ -62,8 +62,8 @@ std::uint32_t lacking_slots(const Candidate& worker, const Demand& demand) {
 struct CopyCounts {
   std::uint32_t loaded = 0;
   std::uint32_t pending = 0;
-  std::uint32_t fewest_requests = UINT32_MAX;  // of a worker with a loaded copy
-  std::uint32_t fewest_own = UINT32_MAX;       // of those, the ones for the copy
+  std::uint32_t fewest_requests = UINT32_MAX;  // The minimum among the workers with a loaded copy.
+  std::uint32_t fewest_own = UINT32_MAX;  // The same minimum, counting only requests for the copy.
   double mean_requests = 0;
   // This is 0 while half of the batch slots are free, and rises to 1 when none is.
   double slot_scarcity = 0;

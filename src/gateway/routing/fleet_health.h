@@ -78,7 +78,8 @@ enum class SickReason : std::uint8_t {
 
 struct Sickness {
   SickReason reason = SickReason::kErrors;
-  std::string adapter = {};  // with kModelErrors: one of them, or "" for the base model
+  // With kModelErrors, it names one failing adapter, or is "" for the base model.
+  std::string adapter = {};
 
   friend bool operator==(const Sickness&, const Sickness&) = default;
 };
@@ -172,7 +173,7 @@ class FleetHealth {
     Spread faults;    // Covers those that a verdict has blamed on the worker.
     Interruptions interruptions;
     Breaker loads;
-    std::map<std::uint64_t, FailingModel> models;  // by ModelKey::version
+    std::map<std::uint64_t, FailingModel> models;  // The key is ModelKey::version.
     SteadyTime busy_until = SteadyTime::min();
     // A worker that cannot be ejected, because too many are, is avoided for loads until then.
     SteadyTime no_loads_until = SteadyTime::min();
@@ -189,7 +190,7 @@ class FleetHealth {
   // Counts the workers whose breaker for `model` is not closed.
   [[nodiscard]] std::size_t excluded(ModelKey model) const;
 
-  std::vector<LastResults> last_;  // by WorkerId
+  std::vector<LastResults> last_;  // The index is a WorkerId.
   std::map<WorkerId, Trouble> workers_;
 };
 

@@ -23,7 +23,7 @@ inline constexpr std::size_t kCopiesPerWorkerMax = 20'000;
 
 // Tracks the streams that wait for their first token on one worker, and so could still move.
 struct Backlog {
-  std::vector<std::uint64_t> tickets = {};  // of those without a first token, ascending
+  std::vector<std::uint64_t> tickets = {};  // Identifies those streams, in ascending order.
   std::uint64_t first_tokens = 0;
 };
 

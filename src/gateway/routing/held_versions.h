@@ -27,7 +27,7 @@ struct HeldCopy {
   // after this many more updates without a request.
   std::uint8_t updates_left = 0;
   std::uint32_t reported = 0;  // the agent's count of requests
-  std::uint32_t others = 0;    // of those, the ones from other gateways and clients
+  std::uint32_t others = 0;    // This many of them come from other gateways and clients.
   std::uint32_t own = 0;
   Text content = {};  // its digest; "" if the agent reports none
 };
@@ -38,7 +38,7 @@ struct HeldVersion {
   std::vector<HeldCopy> copies = {};
   SteadyTime changed_at = SteadyTime::min();  // when a copy was last loaded or unloaded
   SteadyTime next_use_report = SteadyTime::min();
-  Text content = {};                           // as last reported
+  Text content = {};                           // It is the content that was last reported.
   SteadyTime copies_from = SteadyTime::min();  // it gets no background copy before this time
 };
 

@@ -22,7 +22,7 @@ class WorkEstimates {
   // WorkerId.
   explicit WorkEstimates(std::vector<Candidate>& workers) : workers_(workers) {}
 
-  // For a worker that is new or removed.
+  // Resets the estimates of a worker that is new or removed.
   void reset(WorkerId id);
   // An older agent has no report, and gets the fleet's median speeds.
   void apply(WorkerId id, const std::optional<placement::WorkReport>& report, SteadyTime now);
@@ -34,7 +34,7 @@ class WorkEstimates {
  private:
   struct Queue {
     bool is_reported = false;
-    SteadyTime unreported_end = {};  // of only the requests since the last report
+    SteadyTime unreported_end = {};  // It counts only the requests since the last report.
   };
 
   void update_median(SteadyTime now);

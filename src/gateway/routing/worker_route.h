@@ -50,7 +50,7 @@ struct Constraints {
 struct WorkerRoute {
   WorkerId worker = 0;
   bool adds_copy = false;
-  bool is_loading = false;      // also true if it adds a copy
+  bool is_loading = false;      // It is also true if the route adds a copy.
   HeldVersion* held = nullptr;  // null for the base model
   Visit visit = {};
   // The caller should pass it to open_copy() at once, and have that worker load the version.

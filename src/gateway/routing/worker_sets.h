@@ -1,5 +1,5 @@
-// For each key, the workers that have it. One lookup answers for 64 workers, which keeps a choice
-// among hundreds quick.
+// Maps each key to the workers that have it. One lookup answers for 64 workers, which keeps a
+// choice among hundreds quick.
 #pragma once
 
 #include <cstddef>

@@ -43,7 +43,7 @@ class TenantRequest {
   struct End {
     bool has_failed = false;
     inference::Usage usage = {};
-    std::optional<Duration> first_byte = std::nullopt;  // of a successful answer
+    std::optional<Duration> first_byte = std::nullopt;  // Only a successful answer has it.
   };
 
   // The caller must call finish() exactly once, even if the request is refused.
@@ -92,7 +92,7 @@ class Accounts {
  private:
   struct Entry {
     AccountPtr account = std::make_shared<Account>();
-    std::uint64_t requests_seen = 0;  // by age()
+    std::uint64_t requests_seen = 0;  // age() saw this count at its last call.
     std::optional<SteadyTime> idle_since = std::nullopt;
   };
 

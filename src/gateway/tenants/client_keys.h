@@ -17,13 +17,13 @@
 namespace dynamod::gateway {
 
 struct Tenant {
-  std::string name = {};  // for an unnamed key, "key:" and its key_id()
+  std::string name = {};  // An unnamed key has "key:" and its key_id().
   bool is_named = false;  // A named tenant is isolated from the others; see isolation.h.
   std::uint32_t weight = 1;
   ModelAccess access = ModelAccess::everything();
   TenantLimits limits = {};
   AccountPtr account = {};
-  std::string default_salt = {};     // of a named tenant, for requests without their own
+  std::string default_salt = {};     // A named tenant's requests get it if they have no salt.
   bool allows_shared_cache = false;  // It may also use routes that ignore the salt.
   std::optional<PublishRights> publish = std::nullopt;
 };

@@ -312,7 +312,7 @@ class KeysReader {
     return tenant;
   }
 
-  std::unordered_map<std::string, int> key_lines_;  // by digest
+  std::unordered_map<std::string, int> key_lines_;  // The key is the API key's digest.
   std::unordered_map<std::string, int> name_lines_;
   std::size_t listed_models_ = 0;
 };

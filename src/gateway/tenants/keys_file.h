@@ -16,11 +16,11 @@
 namespace dynamod::gateway {
 
 inline constexpr std::size_t kKeysFileBytesMax = std::size_t{8} << 20;
-inline constexpr std::size_t kListedModelsMax = 200'000;  // of all tenants together
+inline constexpr std::size_t kListedModelsMax = 200'000;  // It limits all tenants together.
 inline constexpr std::size_t kTenantPatternsMax = 64;
 inline constexpr std::uint64_t kTenantWeightMax = 1000;
 inline constexpr std::uint64_t kTenantLimitMax = 1'000'000'000'000;
-inline constexpr std::size_t kPublishPrefixesMax = 16;  // of a tenant, and of a gateway
+inline constexpr std::size_t kPublishPrefixesMax = 16;  // It limits each tenant and each gateway.
 inline constexpr std::uint32_t kPublishedModelsMax = 10'000;
 // Instead of a key, the file may have this prefix followed by the key's SHA-256 in hexadecimal.
 inline constexpr std::string_view kKeyDigestPrefix = "sha256:";

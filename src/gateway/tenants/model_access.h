@@ -26,7 +26,7 @@ struct ModelAccess {
 
   // Checks only the names and patterns. Pass a base model's own name, not an alias.
   [[nodiscard]] bool allows_base(std::string_view name) const;
-  // Also checks the selector. `labels` must come from labels_text().
+  // Checks the names, the patterns and the selector. `labels` must come from labels_text().
   [[nodiscard]] bool allows_adapter(std::string_view name, std::string_view labels) const;
 
   friend bool operator==(const ModelAccess&, const ModelAccess&) = default;

@@ -15,7 +15,7 @@ namespace dynamod::gateway {
 class BaseWorkers;
 
 struct Worker {
-  WorkerPod pod;  // as it was when the worker was added
+  WorkerPod pod;  // It is a snapshot from when the worker was added.
   WorkerId id = 0;
   std::string response_tag;  // the same in every gateway
   // After this time, requests stop waiting for the worker. Its agent's updates postpone it.

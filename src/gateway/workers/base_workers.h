@@ -32,7 +32,7 @@ struct WorkerQuery {
   Preferences preferences = {};
   Charge charge = Charge::kNewRequest;
   const placement::Prompt* prompt = &kNoPrompt;
-  bool is_movable = false;                        // as in Wanted
+  bool is_movable = false;                        // See Wanted::is_movable.
   const inference::Route* isolated_on = nullptr;  // if set, only workers that isolate tenants there
   TenantKey tenant = 0;
 };
@@ -70,7 +70,7 @@ struct WorkerHealth {
 struct BaseDemand {
   std::atomic<std::uint64_t> requests = 0;  // that have begun
   std::atomic<std::uint64_t> in_flight = 0;
-  std::atomic<std::uint64_t> held = 0;  // of those, the ones that wait in the gateway
+  std::atomic<std::uint64_t> held = 0;  // Counts those in flight that wait in the gateway.
   // The last time that a request waited while there was no usable worker.
   std::atomic<SteadyTime> lacked_workers_at = SteadyTime::min();
 };
@@ -180,7 +180,7 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
 
     FleetView fleet;
     Balancer balancer{fleet};
-    std::vector<WorkerPtr> workers = {};  // by id; null once removed
+    std::vector<WorkerPtr> workers = {};  // The index is the ID; a removed worker is null.
     WorkerEngines engines = {};
   };
 

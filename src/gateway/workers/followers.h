@@ -54,7 +54,8 @@ class Followers {
     Contact contact = Contact::kUntried;
     SteadyTime trusted_at = {};               // when the engine last counted as working
     std::vector<std::string> unmanaged = {};  // adapters, as last reported
-    std::optional<std::string> agent_base = std::nullopt;  // of the first snapshot
+    // The first snapshot named this base model.
+    std::optional<std::string> agent_base = std::nullopt;
   };
 
   using FollowerPtr = std::shared_ptr<Follower>;

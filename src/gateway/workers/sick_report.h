@@ -23,7 +23,7 @@ class SickReport {
 
  private:
   Log& log_;
-  std::map<std::string, WorkerHealth> workers_;  // by the pod's name
+  std::map<std::string, WorkerHealth> workers_;  // The key is the pod's name.
 };
 
 }  // namespace dynamod::gateway

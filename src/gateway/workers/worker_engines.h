@@ -43,11 +43,11 @@ class WorkerEngines {
 
   struct Known {
     engines::ServingEngine engine;
-    Routes shared = {};  // on which it does not isolate
+    Routes shared = {};  // The engine does not isolate tenants on these routes.
   };
 
-  std::vector<std::optional<Known>> workers_;  // by id
-  Routes shared_;                              // on some worker
+  std::vector<std::optional<Known>> workers_;  // The index is a WorkerId.
+  Routes shared_;  // At least one worker does not isolate tenants on these routes.
   std::array<std::atomic<engines::Omissions>, inference::kRoutesMax> omissions_{};
 };
 

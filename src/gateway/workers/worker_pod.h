@@ -30,7 +30,7 @@ struct WorkerPod {
   Role role = Role::kDecode;
   Url address = {};
   bool is_terminating = false;
-  std::optional<engines::EngineKind> engine = {};  // by the --engine of its agent
+  std::optional<engines::EngineKind> engine = {};  // It comes from the agent's --engine flag.
   // How many its engine runs at a time, by its command line; only with Upstream::kFrontend.
   std::uint32_t sequences = 0;
   // These are likewise read only in front of Dynamo.

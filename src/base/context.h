@@ -18,7 +18,7 @@ struct Context {
   Log& log;
   Metrics& metrics;
 
-  // Of a derived struct: the shared part, to pass on to another component.
+  // Returns the Context part of a derived struct, to pass on to another component.
   [[nodiscard]] Context context() const { return *this; }
 };
 

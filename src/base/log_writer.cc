@@ -65,7 +65,7 @@ struct LogWriter::Queue {
   const int descriptor;
   const std::size_t bytes_max;
   std::atomic<std::uint64_t> dropped = 0;
-  std::mutex mutex;  // for the rest
+  std::mutex mutex;  // It guards the members below.
   std::condition_variable changed;
   std::string waiting;
   std::size_t writing_bytes = 0;

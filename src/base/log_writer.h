@@ -11,7 +11,7 @@
 
 namespace dynamod::base {
 
-// About 25,000 lines of an access log.
+// This holds about 25,000 lines of an access log.
 inline constexpr std::size_t kUnwrittenLogBytesMax = std::size_t{8} << 20;
 inline constexpr Duration kLogFlushLimit = std::chrono::seconds(2);
 
@@ -24,7 +24,7 @@ class LogWriter {
   // Waits for the remaining lines, for at most kLogFlushLimit.
   ~LogWriter();
 
-  // For any thread. It may outlive the writer.
+  // Returns a sink that any thread may use, and that may outlive the writer.
   [[nodiscard]] Log::Sink sink() const;
 
   // The lines that found no room, or whose write failed.

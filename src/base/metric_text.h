@@ -19,7 +19,7 @@ class MetricText {
  public:
   MetricText(std::string name, MetricType type, std::string help);
 
-  // For a counter or a gauge.
+  // Adds a series to a counter or a gauge.
   template <class Number>
   void add(const MetricLabels& labels, Number value) {
     prometheus::ClientMetric& series = add_series(labels);

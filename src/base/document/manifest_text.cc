@@ -16,7 +16,7 @@ namespace dynamod::base {
 namespace {
 
 constexpr std::string_view kUtf8Bom = "\xEF\xBB\xBF";
-constexpr std::size_t kValuesMax = 4'000'000;  // in one file, with aliases expanded
+constexpr std::size_t kValuesMax = 4'000'000;  // It limits one file, with aliases expanded.
 constexpr std::size_t kDuplicatesNamedMax = 10;
 
 std::size_t line_at(std::string_view text, std::size_t offset) {
@@ -134,7 +134,8 @@ bool starts_block_scalar(std::string_view content) {
 // yaml-cpp reads some lines that are indented with a tab as if they had no indentation, which moves
 // their keys to another object. Tabs are legal in block scalars and inside brackets.
 Result<> check_indentation(std::string_view text) {
-  std::optional<std::size_t> scalar_indent;  // of the line that started a block scalar
+  // The indentation of the line that started a block scalar.
+  std::optional<std::size_t> scalar_indent;
   std::ptrdiff_t open_brackets = 0;
   for (std::size_t number = 1; !text.empty(); ++number) {
     const std::string_view line = take_line(text);
@@ -153,7 +154,8 @@ Result<> check_indentation(std::string_view text) {
   return {};
 }
 
-// For text that does not parse: the parser's own message rarely names these causes.
+// Returns advice for text that does not parse, or "". The parser's own message rarely names these
+// causes.
 std::string likely_cause(std::string_view text) {
   if (text.contains("{{") && text.contains(".Values"))
     return ". For a Helm chart: pass the output of helm template CHART with -f -";

@@ -10,11 +10,11 @@
 
 namespace dynamod::base {
 
-// Of one file. The largest published bundles of CRDs have a few megabytes.
+// This limits the size of one file. The largest published bundles of CRDs have a few megabytes.
 inline constexpr std::size_t kManifestBytesMax = std::size_t{32} << 20;
 
 struct ManifestDocuments {
-  std::vector<json::value> documents = {};  // without empty ones
+  std::vector<json::value> documents = {};  // Empty documents are left out.
   std::vector<std::string> warnings = {};   // about text that may not mean what its author wanted
 };
 

@@ -20,7 +20,7 @@ namespace dynamod::base {
 
 // "localhost", an address in 127.0.0.0/8, or ::1. `host` has no brackets and no port.
 [[nodiscard]] bool is_loopback_host(std::string_view host);
-// Of an address with its port, as a server knows its peer.
+// Checks an address with its port, the form in which a server knows its peer.
 [[nodiscard]] bool is_loopback_peer(std::string_view peer);
 
 }  // namespace dynamod::base

@@ -55,7 +55,7 @@ class BodyReader {
   MemoryBudget& budget_;
   Duration wait_limit_;
   std::size_t bytes_max_;
-  std::array<std::list<Waiter*>, 4> queues_;  // by MemoryUse
+  std::array<std::list<Waiter*>, 4> queues_;  // The index is a MemoryUse.
 };
 
 }  // namespace dynamod::http

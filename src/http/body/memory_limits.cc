@@ -7,7 +7,7 @@ namespace dynamod::http {
 
 namespace {
 
-// For the rest of the process: its code, its catalogue, downloads and watches.
+// These are reserved for the rest of the process: its code, its catalogue, downloads and watches.
 constexpr std::uint64_t kOtherBytes = std::uint64_t{64} << 20;
 constexpr std::uint64_t kOtherFiles = 256;
 // One connection more for each of this many requests.

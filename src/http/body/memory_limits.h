@@ -15,10 +15,11 @@ inline constexpr std::size_t kTlsRequestBytes = std::size_t{128} << 10;
 
 struct MemoryLimits {
   std::size_t total_bytes = 0;
-  std::size_t body_bytes = 0;  // of the total, for bodies above kSmallBodyBytesMax
+  std::size_t body_bytes = 0;  // Bodies above kSmallBodyBytesMax may use this much of the total.
   std::size_t request_bytes = kRequestBytes;
   std::size_t requests = 0;
-  std::size_t connections = 0;  // from callers; those beyond `requests` are for probes and refusals
+  // Limits incoming connections. Those beyond `requests` are for probes and refusals.
+  std::size_t connections = 0;
 
   friend bool operator==(const MemoryLimits&, const MemoryLimits&) = default;
 };

@@ -25,7 +25,7 @@ struct PoolOptions {
   std::size_t idle_per_peer_max = 1024;
   // How long Body::next() of a response waits for a byte before it fails with kTimeout.
   std::optional<Duration> silence_limit = std::nullopt;
-  bool gathers_reads = false;  // of streamed answers; see read_gatherer.h
+  bool gathers_reads = false;  // It applies to streamed answers; see read_gatherer.h.
   // An address may be a Service, whose pod keeps its connections open while it starts or stops. A
   // 404 or 503 then closes its connection, and a 503 the idle ones too, so that the next request
   // can reach another pod.
@@ -75,7 +75,8 @@ class PooledTransport final : public Transport {
   PoolOptions options_;
   ReadGatherer gatherer_{clock_};
   std::list<Connection> connections_;
-  std::unordered_map<std::string, std::vector<Connection>> idle_;  // by address, newest last
+  // The key is the address. The newest connection is last.
+  std::unordered_map<std::string, std::vector<Connection>> idle_;
   bool stopping_ = false;
   TaskGroup tasks_;
 };

@@ -43,7 +43,8 @@ class MultiplexedTransport final : public Transport {
   Dialer& dialer_;
   Transport& http1_;
   std::optional<Duration> silence_limit_;
-  std::map<std::string, Peer> peers_;  // by address, while keep_connection() runs
+  // An address has an entry while keep_connection() runs for it.
+  std::map<std::string, Peer> peers_;
   bool is_stopping_ = false;
   TaskGroup tasks_;
 };

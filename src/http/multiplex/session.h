@@ -53,7 +53,7 @@ struct Http2Stream {
   bool has_input_ended = false;
   bool discards_input = false;
   std::function<void()> on_input;    // If set, it is called when body bytes arrive.
-  SendObserver* observer = nullptr;  // for interim responses
+  SendObserver* observer = nullptr;  // It receives interim responses.
 
   std::string output;  // nghttp2 has not taken these bytes yet.
   Output output_state = Output::kOpen;
@@ -138,8 +138,9 @@ class Http2Session : public std::enable_shared_from_this<Http2Session> {
   Stream& connection_;
   OnRequest on_request_;
   nghttp2_session* session_ = nullptr;
-  std::unordered_map<std::int32_t, Http2StreamPtr> streams_;  // until they close
-  std::string frames_;                                        // a member only to keep its memory
+  // A stream stays here until it closes.
+  std::unordered_map<std::int32_t, Http2StreamPtr> streams_;
+  std::string frames_;  // a member only to keep its memory
   std::optional<Urgency> scheduled_;
   SteadyTime flushed_at_ = {};
   unsigned silent_ticks_ = 0;

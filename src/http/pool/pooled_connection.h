@@ -23,7 +23,8 @@ struct ExchangeLimits {
   std::optional<Duration> head = std::nullopt;
   std::optional<Duration> silence = std::nullopt;
   std::size_t response_bytes_max = 0;
-  ReadGatherer* gatherer = nullptr;  // for an answer of unknown length, after its first pieces
+  // It gathers the reads of an answer of unknown length, after its first pieces.
+  ReadGatherer* gatherer = nullptr;
 };
 
 //   idle --begin()--> sending --all written--> sent --rest()--> idle
@@ -48,7 +49,7 @@ class PooledConnection {
   Async<> upload(std::string head, std::unique_ptr<Body> body, std::optional<std::uint64_t> length);
   // The response without its body.
   Async<Response> head();
-  // As http::pour() and Body::size().
+  // These work like http::pour() and Body::size().
   Async<bool> pour(Taker take);
 
   [[nodiscard]] std::optional<std::uint64_t> bytes_left() const { return response_->bytes_left(); }
@@ -94,8 +95,8 @@ class PooledConnection {
   Pouring* pouring_ = nullptr;            // set while pour() runs
   std::shared_ptr<Interruption> upload_;  // set while upload() runs
   Watchdog watchdog_;
-  Notifier progress_;  // for the caller
-  Notifier room_;      // for the reader
+  Notifier progress_;  // It wakes the caller.
+  Notifier room_;      // It wakes the reader.
 };
 
 }  // namespace dynamod::http

@@ -40,7 +40,7 @@ class ReadGatherer {
   UniqueFd epoll_;
   std::unordered_set<Socket*> sockets_;
   SteadyTime period_start_ = {};
-  std::size_t reads_ = 0;  // in this period
+  std::size_t reads_ = 0;  // Counts the reads in this period.
   bool is_busy_ = false;
   Watchdog timer_;
 };

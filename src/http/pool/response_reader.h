@@ -14,7 +14,8 @@
 
 namespace dynamod::http {
 
-// For the head with any interim responses before it, and for a chunk's header or the trailer.
+// Limits the head together with any interim responses before it. It also limits a chunk's header
+// and the trailer.
 inline constexpr std::size_t kResponseHeadBytesMax = std::size_t{64} << 10;
 
 // Interim responses (1xx) are set aside. All errors are kMayHaveArrived, and final; body bytes that
@@ -58,7 +59,7 @@ class ResponseReader {
   // The headers of the interim responses since the last call.
   [[nodiscard]] std::vector<Headers> take_interims() { return std::exchange(interims_, {}); }
 
-  // After an expected 101: the bytes of the next protocol that came with the head.
+  // After an expected 101, returns the bytes of the next protocol that came with the head.
   [[nodiscard]] std::string take_rest() { return std::exchange(unparsed_, {}); }
 
  private:

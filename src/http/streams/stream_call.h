@@ -7,11 +7,13 @@
 
 namespace dynamod::http {
 
-inline constexpr std::size_t kStreamCallBodyMax = std::size_t{64} << 20;  // as Transport's default
+// It equals Transport's default.
+inline constexpr std::size_t kStreamCallBodyMax = std::size_t{64} << 20;
 
 struct StreamAnswer {
-  Response response;                 // its body owns the stream, unless the status is 101
-  std::unique_ptr<Stream> upgraded;  // with status 101: the stream, from the end of the head
+  Response response;  // its body owns the stream, unless the status is 101
+  // With status 101, this is the stream from the end of the head on.
+  std::unique_ptr<Stream> upgraded;
 };
 
 // The caller sets the Host header and the time limits. Errors: kInvalid for a request with line

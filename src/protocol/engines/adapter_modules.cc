@@ -72,7 +72,7 @@ constexpr auto kModuleRules = [] {
   ModuleRule latent_attention = vllm_rule("", "kv_b_proj", kPromptOnly, until_vllm(35));
   latent_attention.evidence = Evidence::kSyntaxTree;
   ModuleRule mistral_vocabulary = vllm_rule("mistral", kVocabularyNames, kRefused, {{0, 15}});
-  mistral_vocabulary.evidence = Evidence::kUnchecked;  // as for older_vllm_rule()
+  mistral_vocabulary.evidence = Evidence::kUnchecked;  // See older_vllm_rule().
   // They land in the slots of the decoder's layers, whose own weights then overwrite them.
   ModuleRule speech_encoder = sglang_rule("granite_speech", "down_proj", kSkipped, kDecoderOnly);
   speech_encoder.part = ModelPart::kEncoders;
@@ -158,7 +158,7 @@ constexpr std::string_view kSglangTargets =
     "down_proj embed_tokens fc1_latent_proj fc2_latent_proj fused_qkv_a_proj_with_mqa gate_up_proj "
     "in_proj in_proj_qkvz indexer.weights_proj indexer.wk indexer.wq_b kv_b_proj lm_head o_proj "
     "out_proj q_b_proj qkv_proj qkvr up_proj wo_ud";
-constexpr std::string_view kAttentionGate = "self_attn.gate_proj";  // since SGLang 1.0
+constexpr std::string_view kAttentionGate = "self_attn.gate_proj";  // SGLang has it since 1.0.
 
 using TargetAliases = std::pair<std::string_view, std::string_view>;
 constexpr auto kEntryAliases = std::to_array<TargetAliases>({

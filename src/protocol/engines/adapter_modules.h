@@ -56,7 +56,8 @@ struct ModelTypes {
 };
 
 [[nodiscard]] std::span<const ModuleRule> all_module_rules();
-// In the order in which they apply. Empty types select the rules that hold for every model.
+// Returns the rules in the order in which they apply. Empty types select the rules that hold for
+// every model.
 [[nodiscard]] std::vector<const ModuleRule*> module_rules(EngineKind engine, EngineVersion version,
                                                           const ModelTypes& types);
 [[nodiscard]] std::vector<ModuleRename> module_renames(EngineKind engine, const ModelTypes& types);
@@ -74,7 +75,7 @@ struct ModelTypes {
 
 enum class AdapterForm : std::uint8_t {
   kClassificationHead,
-  kBias,               // of lora_B; it is loaded and ignored
+  kBias,               // lora_B has a bias, which is loaded and ignored.
   kOtherExpertLayout,  // fused where the model expects a pair for each expert, or the reverse
   kSharedExperts,      // one factor for all experts of a layer
 };

@@ -15,14 +15,14 @@ namespace dynamod::engines {
 enum class LaterVersions : std::uint8_t { kLackTheClass, kSupportLora };
 
 struct ClassWithoutLora {
-  std::string_view name;  // as in `architectures` of config.json
+  std::string_view name;  // It is spelled as in `architectures` of config.json.
   Versions versions = {};
   LaterVersions later = LaterVersions::kLackTheClass;
 };
 
-// For vLLM, all such classes of its registry, whose source the oracle reads. SGLang declares none,
-// so its list has only those that failed with "--lora-target-modules all" when the oracle built
-// them.
+// For vLLM, returns all such classes of its registry, whose source the oracle reads. SGLang
+// declares none, so its list has only those that failed with "--lora-target-modules all" when the
+// oracle built them.
 [[nodiscard]] std::span<const ClassWithoutLora> classes_without_lora(EngineKind engine);
 
 // Null if this version supports LoRA for the class, or does not know the class.

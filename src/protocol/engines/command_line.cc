@@ -104,7 +104,7 @@ bool is_argument_list(std::string_view token) {
                              [&name](const char* part) { return name.contains(part); });
 }
 
-// As in `[ $RANK != 0 ] && ROLE=--headless`. `text` ends before the engine's call.
+// Detects text such as `[ $RANK != 0 ] && ROLE=--headless`. `text` ends before the engine's call.
 bool assigns_headless_conditionally(std::string_view text) {
   const std::size_t flag = text.rfind("--headless");
   if (flag == std::string_view::npos) return false;
@@ -202,7 +202,7 @@ CommandLine read_command(const json::object& container, EngineKind assumed) {
     return line;
   }
 
-  std::size_t program = 0;  // after the wrappers that end in `exec "$@"`
+  std::size_t program = 0;  // The program follows any wrappers that end in `exec "$@"`.
   bool runs_file = false;
   for (std::size_t i = 0; i < words.size(); ++i) {
     if (read_invocation(words, i, line)) return line;

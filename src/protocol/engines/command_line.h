@@ -41,8 +41,8 @@ struct CommandLine {
   std::optional<std::size_t> program = {};  // its position; empty for the image's entrypoint
   std::optional<ShellCall> shell = {};      // empty unless the call has a place for more flags
   Variables variables = {};                 // including the assignments in a shell's text
-  // By the tag of the engine's official image. A tag such as `latest` counts as the newest known
-  // version, and is not pinned.
+  // The version comes from the tag of the engine's official image. A tag such as `latest` counts as
+  // the newest known version, and is not pinned.
   std::optional<EngineVersion> version = {};
   bool is_version_pinned = false;
 

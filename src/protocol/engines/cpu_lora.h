@@ -26,7 +26,8 @@ inline constexpr CpuLoraFault kCpuLoraFault{.versions = {.before = EngineVersion
                                             .corrected_label = "dynamod_cpu_lora"};
 
 struct RunningVllm {
-  std::string_view version = {};  // as it reports it; "" for a Dynamo worker, which does not
+  // vLLM reports it. It is "" for a Dynamo worker, which reports none.
+  std::string_view version = {};
   bool has_cpu_block_size = false;
   bool is_corrected = false;
   bool may_have_gpu = true;  // false if its machine is known to have none

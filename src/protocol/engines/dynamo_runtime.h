@@ -21,7 +21,8 @@ inline constexpr std::string_view kDynamoLoraVariable = "DYN_LORA_ENABLED";
 // Unless it is false, a frontend with the variable above chooses the holders itself.
 inline constexpr std::string_view kDynamoAllocationVariable = "DYN_LORA_ALLOCATION_ENABLED";
 
-// By kDynamoVersionVariable, or else by the tag of one of Dynamo's own images.
+// Reads the version from kDynamoVersionVariable, or else from the tag of one of Dynamo's own
+// images.
 [[nodiscard]] std::optional<EngineVersion> dynamo_version(const json::object& container);
 
 [[nodiscard]] bool dynamo_has(const json::object& container, Behavior behavior);

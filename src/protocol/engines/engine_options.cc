@@ -111,7 +111,7 @@ constexpr Spelling kSglangSpellings[] = {
     {"--config", Option::kConfig},
     {"--data-parallel-size", Option::kDataParallelSize},
     {"--dp-size", Option::kDataParallelSize},
-    {"--disagg-config", Option::kConfig},  // of dynamo.sglang
+    {"--disagg-config", Option::kConfig},  // This flag belongs to dynamo.sglang.
     {"--dist-init-addr", Option::kLeaderAddress},
     {"--nccl-init-addr", Option::kLeaderAddress},
     {"--download-dir", Option::kDownloadDir},

@@ -45,13 +45,13 @@ enum class Option : std::uint8_t {
   kExpertPlacement,
   kExternalBalancer,
   kFullyShardedLoras,
-  kGpuShare,  // of a GPU's memory
+  kGpuShare,  // The engine may use this share of a GPU's memory.
   kGrpcPort,
   kHeadless,
   kHost,
   kHostSlots,  // how many adapters the engine keeps in memory
   kHybridBalancer,
-  kLeaderAddress,  // of the node with rank 0
+  kLeaderAddress,  // The leader is the node with rank 0.
   kLeaderPort,
   kLoraBackend,
   kLoraDtype,
@@ -82,7 +82,7 @@ enum class Option : std::uint8_t {
 };
 
 struct OptionValue {
-  Word word = {};                // of a list, the first element; of a switch, "true" or "false"
+  Word word = {};  // A list has its first element here, and a switch has "true" or "false".
   std::size_t position = 0;      // the index of the word that holds the value
   bool is_final = true;          // false if a later word that cannot be read may replace it
   std::vector<Word> words = {};  // all elements of kLoraTargetModules

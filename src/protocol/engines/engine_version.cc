@@ -1,4 +1,4 @@
-// Only the first two numbers count.
+// Only the first two numbers of a version count.
 #include "protocol/engines/engine_version.h"
 
 #include <charconv>

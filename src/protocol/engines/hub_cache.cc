@@ -1,4 +1,4 @@
-// From the sources of vLLM, SGLang, Dynamo, transformers and huggingface_hub.
+// These rules come from the sources of vLLM, SGLang, Dynamo, transformers and huggingface_hub.
 #include "protocol/engines/hub_cache.h"
 
 #include <algorithm>

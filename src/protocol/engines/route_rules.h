@@ -28,24 +28,25 @@ struct ServingEngine {
   friend bool operator==(const ServingEngine&, const ServingEngine&) = default;
 };
 
-// From the safest to the least safe.
+// The values are ordered from the safest to the least safe.
 enum class Salt : std::uint8_t {
   kHonoured,
   // There is none, but the cache's key covers a whole recording, so only the same one can hit it.
   kNotNeeded,
-  kIgnored,     // for at least one kind of request on the route
-  kRefused,     // with 400
+  kIgnored,     // At least one kind of request on the route ignores it.
+  kRefused,     // The engine answers 400.
   kClientKeys,  // the body can name the keys of a cache, and so reach the entries of others
 };
 
 // Where answers have their counts. An answer without any gets an estimate.
 struct UsageForms {
-  bool tokens = false;        // `usage`, as in OpenAI's and Anthropic's APIs
-  bool seconds = false;       // of sound: `usage.seconds`, or `duration`
-  bool billed_units = false;  // in `usage` or `meta`; embedded images have tokens of their own
-  bool meta_info = false;     // one for each prompt
-  bool eval_counts = false;   // Ollama's
-  bool header = false;        // `usage` in the header `metadata`, beside a binary body
+  bool tokens = false;   // `usage`, as in OpenAI's and Anthropic's APIs
+  bool seconds = false;  // The length of the sound is in `usage.seconds` or `duration`.
+  // They are in `usage` or `meta`. Embedded images have tokens of their own.
+  bool billed_units = false;
+  bool meta_info = false;    // one for each prompt
+  bool eval_counts = false;  // Ollama's
+  bool header = false;       // `usage` in the header `metadata`, beside a binary body
 
   friend bool operator==(const UsageForms&, const UsageForms&) = default;
 };
@@ -65,7 +66,7 @@ struct RouteRule {
 // Empty if the engine is not known to serve the path. Without a version, the least safe one counts.
 [[nodiscard]] std::optional<Salt> salt_on(const ServingEngine& engine, std::string_view path);
 
-// In some version of the engine.
+// Returns true if any version of the engine applies adapters on this path.
 [[nodiscard]] bool applies_adapters(EngineKind kind, std::string_view path);
 // What precedes an adapter's name in `model`; "" for nothing.
 [[nodiscard]] std::string_view adapter_prefix(EngineKind kind);

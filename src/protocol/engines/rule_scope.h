@@ -9,7 +9,7 @@
 
 namespace dynamod::engines {
 
-// By default, every version.
+// A range of versions. The default includes every version.
 struct Versions {
   EngineVersion since = {};
   std::optional<EngineVersion> before = {};  // the first version without the rule

@@ -31,7 +31,8 @@ std::size_t name_length(std::string_view text) {
 
 struct UnescapedScript {
   std::string text;
-  std::vector<std::size_t> offsets;  // in the original, of each character and of the end
+  // Holds the offset in the original of each character, and that of the end.
+  std::vector<std::size_t> offsets;
 };
 
 UnescapedScript without_kubelet_escapes(std::string_view script) {

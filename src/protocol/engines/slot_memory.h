@@ -15,7 +15,7 @@ struct SlotModule {
   // Tensor parallelism divides the output of kColumn and the input of kRow.
   enum class Kind : std::uint8_t { kColumn, kRow, kReplicated, kEmbedding, kHead };
 
-  std::string name = {};   // as a target names it: "k_proj", or "experts"
+  std::string name = {};   // It is spelled as in a target: "k_proj", or "experts".
   std::string layer = {};  // the engine's layer that contains it: "qkv_proj"
   Kind kind = Kind::kColumn;
   std::uint64_t in = 0;
@@ -27,24 +27,25 @@ struct SlotModule {
   std::uint64_t shards_max = 0;  // the key-value heads, which further ranks repeat; 0 is no limit
   std::uint64_t factors = 1;     // its lora_A matrices in every engine
   std::uint64_t parts = 1;       // the projections that it consists of
-  std::uint64_t paths = 1;       // by which the engine's model refers to it
+  std::uint64_t paths = 1;       // The engine's model refers to it by this many paths.
   bool is_declared = true;       // false for a vocabulary that the model's class does not offer
   bool is_small = false;         // a router, a gate or a convolution
 };
 
 struct SlotModel {
-  std::string type = {};  // of the decoder: "qwen3"
+  std::string type = {};  // The decoder's model type, such as "qwen3".
   std::vector<SlotModule> modules = {};
-  double bytes_per_weight = 2;  // of the linear layers in the checkpoint
+  double bytes_per_weight = 2;  // It applies to the linear layers in the checkpoint.
   bool has_tied_head = false;
 };
 
 struct SlotCost {
   std::uint64_t batch_slots = 0;       // that the engine reserves
-  std::uint64_t batch_slot_bytes = 0;  // on each GPU
-  // For an adapter of the largest rank on all selected linear layers, in all ranks' processes.
+  std::uint64_t batch_slot_bytes = 0;  // A slot takes this much on each GPU.
+  // An adapter of the largest rank on all selected linear layers takes this much, summed over the
+  // processes of all ranks.
   std::uint64_t host_slot_bytes = 0;
-  std::uint64_t weight_bytes = 0;  // of the base model on each GPU; an estimate
+  std::uint64_t weight_bytes = 0;  // Estimates the base model's size on each GPU.
 
   [[nodiscard]] std::uint64_t batch_bytes() const { return batch_slots * batch_slot_bytes; }
 

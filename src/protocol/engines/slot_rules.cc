@@ -53,7 +53,7 @@ constexpr auto kSlotRules = [] {
 
 struct MissingLayers {
   EngineKind engine;
-  std::string_view type;  // of the decoder
+  std::string_view type;  // The decoder's model type.
   std::array<std::string_view, 2> layers;
   Versions versions;
   Evidence evidence = Evidence::kExecuted;

@@ -14,11 +14,12 @@
 namespace dynamod::engines {
 
 enum class SlotTrait : std::uint8_t {
-  kHasTargetFlag,          // --lora-target-modules
-  kTargetsNameParts,       // the target q_proj selects the whole layer qkv_proj
-  kRefusesOtherTargets,    // a load fails if the adapter's config lists a module without slots
-  kExpertsFollowMlp,       // gate_up_proj and down_proj select the experts, which have no own name
-  kVocabularyOfAnyModel,   // also of a model whose class does not declare embed_tokens and lm_head
+  kHasTargetFlag,        // --lora-target-modules
+  kTargetsNameParts,     // the target q_proj selects the whole layer qkv_proj
+  kRefusesOtherTargets,  // a load fails if the adapter's config lists a module without slots
+  kExpertsFollowMlp,     // gate_up_proj and down_proj select the experts, which have no own name
+  // Any model gets slots for embed_tokens and lm_head, even if its class does not declare them.
+  kVocabularyOfAnyModel,
   kVocabularyOnRequest,    // only if a flag or a target asks for those two
   kDoublesVocabulary,      // if both of those are selected, each has its buffers twice
   kShardsHead,             // a tensor-parallel rank has only its own rows of lm_head

@@ -1,4 +1,4 @@
-// From an engine's options to settings, and the text in which an agent gets them.
+// Converts an engine's options to settings, and settings to and from the text that an agent gets.
 #include "protocol/engines/slot_settings.h"
 
 #include <algorithm>

@@ -20,7 +20,7 @@ struct Options;
 inline constexpr std::size_t kSlotTargetsMax = 256;
 
 struct SlotSettings {
-  std::optional<EngineKind> engine = {};  // whose flags were read
+  std::optional<EngineKind> engine = {};  // The settings were read from this engine's flags.
   // These three are 0 if their flag is not given.
   std::uint32_t rank = 0;
   std::uint32_t expert_rank = 0;
@@ -29,14 +29,15 @@ struct SlotSettings {
   std::uint32_t tensor_ranks = 1;
   std::uint32_t pipeline_ranks = 1;
   std::uint32_t data_ranks = 1;
-  std::uint32_t expert_ranks = 1;  // between which whole experts are divided
+  std::uint32_t expert_ranks = 1;  // Whole experts are divided between this many ranks.
   // Engines run a float32 checkpoint in 16 bits, unless a flag says otherwise.
   std::uint32_t bytes_per_weight = 2;
   bool is_fully_sharded = false;
   bool has_vocabulary_flag = false;
   bool shares_expert_factors = false;  // all experts have one lora_A in and one lora_B out
   bool splits_fused_experts = false;
-  double gpu_share = 0.9;  // of a GPU's memory that the engine uses; the lowest default
+  // The engine uses this share of a GPU's memory. 0.9 is the lowest default.
+  double gpu_share = 0.9;
 
   [[nodiscard]] std::uint64_t processes() const {
     return std::uint64_t{tensor_ranks} * pipeline_ranks * data_ranks;

@@ -16,7 +16,7 @@ namespace dynamod::engines {
 enum class MetricMeaning : std::uint8_t {
   kRunning,
   kWaiting,
-  kWaitingForCapacity,  // without the requests that lack a batch slot
+  kWaitingForCapacity,  // It excludes the requests that lack a batch slot.
   kTokens,
   kCacheUsage,
   kAwake,

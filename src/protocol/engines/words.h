@@ -42,7 +42,7 @@ struct Word {
     return origin.kind == kind && origin.offset == 0;
   }
 
-  // As Python's int() reads it. Empty if the word is unknown, negative or not a number.
+  // Parses the word as Python's int() does. Empty if the word is unknown, negative or not a number.
   [[nodiscard]] std::optional<std::int64_t> number() const;
 };
 

@@ -33,7 +33,7 @@ struct ApiError {
   return status >= 500 && status != 501;
 }
 
-// For an error of http::BodyReader::read().
+// Converts an error of http::BodyReader::read() to the error for the client.
 [[nodiscard]] ApiError unreadable_body(const Error& error);
 
 // What an error response in either shape says. It accepts any body.

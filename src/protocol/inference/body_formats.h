@@ -16,7 +16,7 @@ namespace dynamod::inference {
 // Gets the start of a member's key, decoded, and the offsets of its first byte and after its last.
 // It may change the bytes up to there.
 using MemberVisit = std::function<void(std::string_view key, std::size_t begin, std::size_t end)>;
-// For the top-level members of a body that has passed scan_json().
+// Visits the top-level members of a body that has passed scan_json().
 void for_each_member(Operation operation, std::string_view body, const MemberVisit& visit);
 
 // `value` is JSON for a boolean member.
@@ -30,13 +30,13 @@ inline constexpr std::string_view kStreamOptionsKey = "stream_options";
 inline constexpr std::string_view kModelKey = "model";
 inline constexpr std::string_view kLoraPathKey = "lora_path";
 
-// For a top-level member or form field whose `key` equals `expected`, ignoring case. `earlier` is
-// the last such field, even an empty one.
+// Checks a top-level member or form field whose `key` equals `expected`, ignoring case. `earlier`
+// is the last such field, even an empty one.
 [[nodiscard]] std::expected<void, ApiError> check_model_key(
     std::string_view key, std::string_view expected, const std::optional<BodyField>& earlier);
 [[nodiscard]] std::expected<void, ApiError> check_model_name(std::string_view name);
 
-// For a member or form field that would select an adapter.
+// Returns the error for a member or form field that would select an adapter.
 [[nodiscard]] std::unexpected<ApiError> unsupported_selector(std::string_view name);
 [[nodiscard]] std::unexpected<ApiError> invalid_model(std::string message);
 [[nodiscard]] std::unexpected<ApiError> unsupported_media_type(std::string message);

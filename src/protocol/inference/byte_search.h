@@ -18,7 +18,7 @@ enum class ByteClass : std::uint8_t { kControl, kQuoteOrBackslash, kNonAscii };
 // Returns the offset of the first such byte at or after `at`, or the size of `text`.
 template <ByteClass Class>
 [[nodiscard]] std::size_t find_byte(std::string_view text, std::size_t at) {
-  // For one byte or a vector of them.
+  // It accepts one byte or a vector of them.
   const auto matches = [](auto bytes) {
     if constexpr (Class == ByteClass::kControl) {
       return bytes < ' ';

@@ -24,7 +24,7 @@ class EventFramer {
   // returned without being copied or scanned.
   [[nodiscard]] std::string put(std::string piece);
 
-  // At the regular end of the stream: returns what is still held, usually "".
+  // Returns what is still held, usually "". Call it at the regular end of the stream.
   [[nodiscard]] std::string finish();
 
   // When the stream has broken: drops what is held, and returns the last bytes to send. `event`

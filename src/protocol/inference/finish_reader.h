@@ -23,7 +23,7 @@ class FinishReader {
   [[nodiscard]] std::optional<FinishReason> reason() const { return reason_; }
 
  private:
-  std::string_view key_;  // with its quotes
+  std::string_view key_;  // It includes its quotes.
   std::string tail_;
   std::optional<FinishReason> reason_;
 };

@@ -8,7 +8,7 @@ namespace dynamod::inference {
 
 struct HeaderParameter {
   std::string_view name;
-  std::string_view value;  // without its quotes; backslashes stay
+  std::string_view value;  // Its quotes are removed, but backslashes stay.
 };
 
 class HeaderParameters {

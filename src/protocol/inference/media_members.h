@@ -21,7 +21,7 @@ namespace dynamod::inference {
 
 // A string in a message or a part, or in a list there.
 struct PartString {
-  std::string_view parent_key;  // under which the object is
+  std::string_view parent_key;  // The enclosing object is stored under this key.
   std::string_view key;
   std::string_view text;
 };

@@ -36,7 +36,7 @@ struct ModelRewriter::Pass {
   std::size_t at = 0;
   std::size_t copied = 0;  // the input before this is in `output`, or dropped
   std::string output = {};
-  std::size_t event_at = SIZE_MAX;  // of the current line, if it is the first with data
+  std::size_t event_at = SIZE_MAX;  // The offset of the current line, if it is the first with data.
   std::size_t name_at = 0;
 };
 

@@ -78,8 +78,8 @@ bool has_only_tensors(std::string_view json) {
   return true;
 }
 
-// For a top-level member that the engine reads only as media. Each string is one, and so are
-// vectors of numbers together.
+// Hashes a top-level member that the engine reads only as media. Each string value counts as one
+// item, and so do all vectors of numbers together.
 void add_media_member(std::string_view json, placement::PromptHasher& hasher) {
   std::size_t quote = json.find('"');
   if (quote == std::string_view::npos && std::ranges::any_of(json, is_digit))
@@ -142,7 +142,7 @@ class PromptWalk {
   struct Part {
     std::size_t start = 0;
     std::string_view parent_key = {};
-    std::string_view key = {};                            // of the member that is being read
+    std::string_view key = {};                            // Names the member that is being read.
     std::optional<std::string_view> type = std::nullopt;  // once it was needed
     std::optional<std::string_view> role = std::nullopt;  // likewise
   };
@@ -242,7 +242,7 @@ class PromptWalk {
   engines::Omissions omissions_;
   Objects objects_;
   std::size_t at_ = 0;
-  std::string_view key_;  // of the value at at_; of a list, only for its first element
+  std::string_view key_;  // The key of the value at at_. In a list, only the first element has it.
   std::array<Part, kPartDepthMax> parts_;
   std::size_t part_depth_ = 0;
   std::size_t free_depth_ = 0;  // the open objects inside the last part

@@ -41,7 +41,7 @@ enum class Operation : std::uint8_t {
   kCohereEmbed,
   kDecisions,
   kGenerateTokens,
-  kRender,  // between an API's request or answer and tokens
+  kRender,  // It converts between tokens and an API's request or answer.
   kNative,  // SGLang's own API, in which `lora_path` names the adapter
   kOllama,
   kVertex,
@@ -57,7 +57,7 @@ struct Route {
   Api api = Api::kOpenAi;
   BodyFormat format = BodyFormat::kJson;
   std::string_view method = "POST";
-  std::size_t index = 0;  // in routes()
+  std::size_t index = 0;  // The route's position in routes().
   engines::PathRules rules = {};
 };
 

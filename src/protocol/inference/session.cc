@@ -16,7 +16,7 @@ namespace {
 
 // The first one wins. Subagents send their parent's session too, and so get its version.
 constexpr auto kSessionHeaders = std::to_array<std::string_view>(
-    {placement::kSessionHeader,  // also OpenCode's, and read by vLLM
+    {placement::kSessionHeader,  // OpenCode also sends it, and vLLM reads it.
      "x-dynamo-session-id", "x-claude-code-session-id",
      // Codex
      "session-id", "session_id", "thread-id",

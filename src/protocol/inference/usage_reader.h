@@ -20,13 +20,14 @@ struct Usage {
   std::uint64_t input = 0;
   std::uint64_t cached = 0;  // a part of `input`
   std::uint64_t output = 0;
-  bool is_estimate = false;         // of the tokens
+  bool is_estimate = false;         // The token counts are estimated.
   std::uint64_t audio_seconds = 0;  // only as the engine has measured them
 
   friend bool operator==(const Usage&, const Usage&) = default;
 };
 
-// For text and sound whose tokens no engine has counted. Speech models make 12 to 50 of a second.
+// These estimate the tokens of text and sound that no engine has counted. Speech models make 12 to
+// 50 tokens from a second of sound.
 inline constexpr std::uint64_t kBytesPerToken = 4;
 inline constexpr std::uint64_t kTokensPerSecond = 25;
 
@@ -54,8 +55,9 @@ class UsageReader {
   // The answer has ended regularly, so its last counts are final.
   void finish() { is_final_ = is_final_ || has_output_; }
 
-  // So far. Where the engine has not counted, the input is estimated from the seconds of sound or
-  // else from `prompt_bytes`, and the output from the answer: one token for each event or line.
+  // Returns the usage so far. Where the engine has not counted, the input is estimated from the
+  // seconds of sound or else from `prompt_bytes`, and the output from the answer: one token for
+  // each event or line.
   [[nodiscard]] Usage usage(std::uint64_t prompt_bytes) const;
 
  private:
@@ -104,7 +106,7 @@ class UsageReader {
     bool was_in_message_ = false;
     Choices choices_ = Choices::kAbsent;
     Capture capture_ = Capture::kNone;
-    std::size_t list_depth_ = 0;  // of the list that a capture is leaving out, or 0
+    std::size_t list_depth_ = 0;  // The depth of the list that a capture is leaving out, or 0.
     std::uint64_t texts_ = 0;
     std::string captured_;
   };

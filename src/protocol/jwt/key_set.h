@@ -12,7 +12,7 @@ namespace dynamod::jwt {
 
 inline constexpr std::size_t kKeysMax = 256;  // clusters publish a few
 
-// By key ID.
+// Maps a key ID to its public key.
 using KeySet = std::map<std::string, http::KeyPtr, std::less<>>;
 
 // Reads the RSA keys of 2048 to 8192 bits and the keys on P-256, P-384 and P-521. Other keys, and

@@ -81,7 +81,8 @@ bool is_signed(EVP_PKEY* key, const Parts& parts, const json::value& header) {
 std::optional<WallTime> time_at(const json::object& payload, std::string_view name) {
   const json::value* value = payload.if_contains(name);
   const std::int64_t* seconds = value ? value->if_int64() : nullptr;
-  constexpr std::int64_t kSecondsMax = 9'000'000'000;  // beyond it nanoseconds do not fit
+  // A later time would overflow as nanoseconds.
+  constexpr std::int64_t kSecondsMax = 9'000'000'000;
   if (!seconds || *seconds < 0 || *seconds > kSecondsMax) return std::nullopt;
   return WallTime(std::chrono::seconds(*seconds));
 }

@@ -57,7 +57,7 @@ std::vector<std::string_view> split_at_any(std::string_view text, std::string_vi
   return parts;
 }
 
-// As if decoded again and again. A "%" that starts no escape stays.
+// Decodes percent escapes repeatedly, until none is left. A "%" that starts no escape stays.
 std::string fully_decoded(std::string_view text) {
   std::string decoded;
   for (const char c : text) {

@@ -23,7 +23,7 @@ namespace dynamod::lora {
 // that is the default. "" for any other prefix.
 [[nodiscard]] std::string prefix_server(std::string_view prefix);
 
-// For a refusal: "allows only a, b and 3 more", or "allows nothing".
+// Returns text for a refusal, such as "allows only a, b and 3 more" or "allows nothing".
 [[nodiscard]] std::string allowed_prefixes_text(std::span<const std::string> prefixes);
 
 }  // namespace dynamod::lora

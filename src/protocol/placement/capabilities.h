@@ -47,7 +47,8 @@ inline constexpr std::string_view kCanShedLoad = "shedding";
 // POST {"source":{"uri":"..."}}: resolves and checks a source without downloading its weights.
 // Answers as POST /v1/loras does, with "revision" on success and "reason" on failure.
 inline constexpr std::string_view kResolvePath = "/v1/resolve";
-// As kResolvePath, for gateways: it reads all files into the cache, and also answers "digest".
+// Gateways call this. It works like kResolvePath, but reads all files into the cache, and also
+// answers "digest".
 inline constexpr std::string_view kDigestPath = "/v1/digest";
 // GET, for gateways: the engine's "version", and in "vllm_config" the settings that trainers read.
 inline constexpr std::string_view kEngineSettingsPath = "/v1/engine";

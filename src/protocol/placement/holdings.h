@@ -69,7 +69,8 @@ inline constexpr std::size_t kEngineNamesMax = 64;
 
 // What the engine's own GET /v1/models lists, apart from the agent's adapters.
 struct EngineModels {
-  std::vector<std::string> served_names = {};        // of the base model
+  // The engine serves the base model under these names.
+  std::vector<std::string> served_names = {};
   std::uint32_t max_model_len = 0;                   // 0 if unknown
   std::vector<std::string> unmanaged_adapters = {};  // such as those of --lora-modules
 
@@ -101,17 +102,17 @@ struct HoldingsUpdate {
   std::vector<std::string> capabilities = {};  // Only a snapshot has these; see capabilities.h.
   // A snapshot has all copies, and any other update only those that have changed.
   std::vector<Copy> copies = {};
-  std::string base_model = {};  // in a snapshot: the agent's --base-model, if it has one
+  std::string base_model = {};  // A snapshot has the agent's --base-model here, if that is set.
 
-  EngineProgress progress = EngineProgress::kNormal;  // in every update
+  EngineProgress progress = EngineProgress::kNormal;  // Every update has it.
   // Once the agent knows these, it sends them in each snapshot and after each change.
   std::optional<EngineModels> models = std::nullopt;
-  std::optional<WorkReport> work = std::nullopt;  // in every update, except from older agents
+  std::optional<WorkReport> work = std::nullopt;  // Every update has it, except from older agents.
   // Every update has the value of --engine and the engine's version, such as "0.36". The version is
   // "" if it is unknown, and older agents send neither.
   std::string engine = {};
   std::string engine_version = {};
-  DynamoInstance instance = {};  // in every update
+  DynamoInstance instance = {};  // Every update has it.
 
   friend bool operator==(const HoldingsUpdate&, const HoldingsUpdate&) = default;
 };

@@ -14,7 +14,7 @@ namespace dynamod::placement {
 // A failing peer delays a load by seconds, so an agent tries only a few.
 inline constexpr std::size_t kPeersMax = 4;
 
-// From a gateway or the operator, with the headers of version.h. Neither is percent-encoded.
+// A gateway or the operator sends these with the headers of version.h. Neither is percent-encoded.
 inline constexpr std::string_view kPeersHeader = "x-dynamod-peers";
 inline constexpr std::string_view kKnownDigestHeader = "x-dynamod-known-digest";
 

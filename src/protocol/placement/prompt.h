@@ -13,7 +13,7 @@
 namespace dynamod::placement {
 
 inline constexpr std::size_t kBlockBytes = 1024;
-// About a million tokens. The rest of a prompt counts only towards its size.
+// This many blocks hold about a million tokens. The rest of a prompt counts only towards its size.
 inline constexpr std::size_t kPromptBlocksMax = 4096;
 // An image or a file counts as this much text, whatever its encoding takes.
 inline constexpr std::size_t kMediaBytes = 4 * kBlockBytes;

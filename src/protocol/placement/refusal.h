@@ -31,14 +31,15 @@ struct Refusal {
   };
 
   enum class Cause : std::uint8_t {
-    kOther,         // none that a reader acts on
-    kSlotsKept,     // kept copies take all host slots, or the adapter's name
-    kSlotsBusy,     // requests are using the copies that would have to leave
-    kDiskFull,      // the cache has no room
-    kFollower,      // another node of the engine could not get the files
-    kEngineDown,    // the engine is not ready, or does not answer
-    kRequestsFail,  // with kFailed, after a check: it is loaded, and the engine fails its requests
-    kOverloaded,    // with kBusy: the client would give up before its turn
+    kOther,       // none that a reader acts on
+    kSlotsKept,   // kept copies take all host slots, or the adapter's name
+    kSlotsBusy,   // requests are using the copies that would have to leave
+    kDiskFull,    // the cache has no room
+    kFollower,    // another node of the engine could not get the files
+    kEngineDown,  // the engine is not ready, or does not answer
+    // It goes with kFailed after a check: the adapter is loaded, but the engine fails its requests.
+    kRequestsFail,
+    kOverloaded,  // It goes with kBusy: the client would give up before its turn.
   };
 
   // What happened to the engine while it had the request or its load.
@@ -47,7 +48,7 @@ struct Refusal {
   Kind kind = Kind::kElsewhere;
   std::string message = {};
   Cause cause = Cause::kOther;
-  lora::EndpointReason reason = lora::EndpointReason::kLoadFailed;  // of kFailed
+  lora::EndpointReason reason = lora::EndpointReason::kLoadFailed;  // It explains kFailed.
   Fault fault = Fault::kNone;
   Duration retry_after = {};  // if the usual second is too short; read_refusal() leaves it zero
 

@@ -12,7 +12,7 @@ namespace dynamod::placement {
 // 0 means not measured.
 struct Speeds {
   std::uint64_t prefill_bytes_per_second = 0;
-  Duration load = {};  // from the disk into the engine
+  Duration load = {};  // A load from the disk into the engine takes this long.
   Duration download = {};
 
   friend bool operator==(const Speeds&, const Speeds&) = default;

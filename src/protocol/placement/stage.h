@@ -27,8 +27,8 @@ inline constexpr std::size_t kStagedHeadBytesMax = std::size_t{128} << 10;
 
 // A request without a report is taken to be at the engine.
 enum class Stage : std::uint8_t {
-  kHeld,    // for a worker, a load or memory
-  kQueued,  // for its turn in a fair queue
+  kHeld,    // It waits for a worker, a load or memory.
+  kQueued,  // It waits for its turn in a fair queue.
   kAtEngine,
 };
 
@@ -48,7 +48,7 @@ enum class Stage : std::uint8_t {
 
 struct StagedParts {
   std::optional<Stage> stage = std::nullopt;               // the latest
-  std::optional<http::Response> real_head = std::nullopt;  // without a body
+  std::optional<http::Response> real_head = std::nullopt;  // It has no body.
 };
 
 // Removes the complete parts from the start of `received`, and skips unknown stages. Once it has

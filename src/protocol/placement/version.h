@@ -10,7 +10,7 @@ namespace dynamod::placement {
 // One version of one DynamoModel, as its status.accepted names it. A recreated model has another
 // UID, so it never gets the weights of its predecessor.
 struct Version {
-  std::string uid = {};       // of the DynamoModel
+  std::string uid = {};       // Identifies the DynamoModel.
   std::string source = {};    // SHA-256 of the URI, in hexadecimal
   std::string revision = {};  // "" if none is pinned
   std::string digest = {};    // "sha256:<hex>" if the content is pinned or was verified, else ""
@@ -63,17 +63,18 @@ inline constexpr std::string_view kWeightHeader = "x-dynamod-weight";
 // The gateway's inference::identify_client() in decimal, because an agent cannot see the client's
 // address.
 inline constexpr std::string_view kClientHeader = "x-dynamod-client";
-// On a request that may move to another worker: a random ID for kMovesPath (capabilities.h).
+// A request that may move to another worker carries a random ID here, for kMovesPath
+// (capabilities.h).
 inline constexpr std::string_view kMoveHeader = "x-dynamod-move";
 
-// From the operator, on an ensure; agents that list no failures ignore it. The agent tries the load
-// even if it has just failed, and then sends its engine one minimal request for the adapter. If the
-// engine answers that with a 5xx, the refusal is kRefusalFailed with the error code below. If the
-// engine is busy, suspect or paused, the load alone decides.
+// The operator sends this on an ensure; agents that list no failures ignore it. The agent tries the
+// load even if it has just failed, and then sends its engine one minimal request for the adapter.
+// If the engine answers that with a 5xx, the refusal is kRefusalFailed with the error code below.
+// If the engine is busy, suspect or paused, the load alone decides.
 inline constexpr std::string_view kCheckHeader = "x-dynamod-check";
 inline constexpr std::string_view kCheckFailedCode = "RequestsFailing";
-// On the operator's ensures, and on a gateway's for a further copy. No client waits for such a
-// load, so it takes only an idle slot.
+// This marks the operator's ensures, and a gateway's ensure for a further copy. No client waits for
+// such a load, so it takes only an idle slot.
 inline constexpr std::string_view kTrialHeader = "x-dynamod-trial";
 
 // These response headers tell the client how its request was served.
@@ -90,18 +91,20 @@ inline constexpr std::string_view kRefusalBusy = "busy";        // 429: a full q
 inline constexpr std::string_view kRefusalElsewhere = "elsewhere";
 inline constexpr std::string_view kRefusalFailed = "failed";    // 502: it cannot be loaded
 inline constexpr std::string_view kRefusalRevoked = "revoked";  // 404: the model is deleted
-// With a refusal: the milliseconds that the request had waited in the agent's queue, which are not
-// part of its hold. On a request that has moved or is retried: those that it has waited elsewhere.
-// Overload does not refuse such a request.
+// On a refusal, this gives the milliseconds that the request had waited in the agent's queue, which
+// are not part of its hold. On a request that has moved or is retried, it gives those that it has
+// waited elsewhere. Overload does not refuse such a request.
 inline constexpr std::string_view kQueuedHeader = "x-dynamod-queued-ms";
 
 // Carries the Refusal::Cause (refusal.h). Agents up to release 0.2.0 do not send it.
 inline constexpr std::string_view kCauseHeader = "x-dynamod-cause";
-// With kRefusalFailed: the lora::EndpointReason, for which Anthropic's errors have no member.
+// With kRefusalFailed, this carries the lora::EndpointReason, for which Anthropic's errors have no
+// member.
 inline constexpr std::string_view kReasonHeader = "x-dynamod-reason";
 
-// On an error, if the engine had the request and may not have survived it. It accompanies the
-// engine's own 5xx, or kRefusalElsewhere, which gateways that lack this header still understand.
+// An error has this header if the engine had the request and may not have survived it. It
+// accompanies the engine's own 5xx, or kRefusalElsewhere, which gateways that lack this header
+// still understand.
 inline constexpr std::string_view kFaultHeader = "x-dynamod-fault";
 inline constexpr std::string_view kFaultDied = "died";  // it dropped the connection, or is dead now
 inline constexpr std::string_view kFaultStalled = "stalled";

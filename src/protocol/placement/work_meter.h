@@ -33,7 +33,7 @@ class WorkMeter {
   struct Prefill {
     std::uint64_t id = 0;
     std::uint64_t uncached_bytes = 0;
-    Duration hidden_work = {};  // with FirstToken::kHidden
+    Duration hidden_work = {};  // It is set only with FirstToken::kHidden.
     SteadyTime hidden_end = {};
     bool is_at_engine = false;
     EngineUse found = EngineUse::kShared;
@@ -114,19 +114,20 @@ class WorkMeter {
   ReportedKeys blocks_{kCachedBlocksDefault};
   ReportedKeys files_{kCachedFilesMax};
   std::vector<std::uint64_t> sessions_;
-  std::map<std::uint64_t, Waiting> waiting_;   // for a visible first token, by id
+  // These wait for a visible first token. The key is the ID.
+  std::map<std::uint64_t, Waiting> waiting_;
   std::multiset<std::uint64_t> long_prompts_;  // their uncached bytes
   std::uint64_t waiting_bytes_ = 0;
   std::uint64_t held_bytes_ = 0;
   std::uint64_t last_id_ = 0;
   std::uint64_t last_started_id_ = 0;  // the highest that has had its first token
   SteadyTime first_token_at_ = SteadyTime::min();
-  Duration turn_time_ = {};  // between the first tokens of requests that were overdue
+  Duration turn_time_ = {};  // The average time between the first tokens of overdue requests.
   SteadyTime queued_at_ = SteadyTime::min();  // when a request had last waited for its turn
   SteadyTime loaded_at_ = SteadyTime::min();
   SteadyTime hidden_end_ = {};  // when the other prefills should be over
   std::uint32_t queued_loads_ = 0;
-  Speeds assumed_ = kDefaultSpeeds;  // with the last measured prefill rate
+  Speeds assumed_ = kDefaultSpeeds;  // It has the last measured prefill rate.
   Samples seconds_per_byte_;
   Samples load_seconds_;
   Samples download_seconds_;

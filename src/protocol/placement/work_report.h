@@ -9,10 +9,10 @@
 
 namespace dynamod::placement {
 
-// For each worker. The blocks are 8 MiB of prompts, or about two million tokens.
+// These limits apply to each worker. The blocks are 8 MiB of prompts, or about two million tokens.
 inline constexpr std::size_t kCachedBlocksMax = 8192;
 inline constexpr std::size_t kCachedFilesMax = 1024;
-// In one update.
+// One update reports at most this many sessions.
 inline constexpr std::size_t kReportedSessionsMax = 1024;
 
 // Describes how a set changed. No key is in both lists. In a snapshot, `added` is the whole set.
@@ -25,12 +25,12 @@ struct KeyChanges {
 
 // The keys are those of prompt.h.
 struct WorkReport {
-  std::uint64_t queued_bytes = 0;  // of prompts that the engine has yet to prefill
+  std::uint64_t queued_bytes = 0;  // The engine has yet to prefill this much of its prompts.
   std::uint32_t queued_loads = 0;
-  Duration delay = {};  // by which the next first token is overdue
+  Duration delay = {};  // The next first token is overdue by this much.
   Speeds speeds = {};
   KeyChanges blocks = {};                    // that the engine has probably cached
-  KeyChanges files = {};                     // of the versions on the disk
+  KeyChanges files = {};                     // These identify the versions on the disk.
   std::vector<std::uint64_t> sessions = {};  // that had a request since the last update
 
   friend bool operator==(const WorkReport&, const WorkReport&) = default;

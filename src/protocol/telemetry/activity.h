@@ -17,7 +17,7 @@
 
 namespace dynamod::telemetry {
 
-// On the metrics port. Gateways of 0.2.0 answer 404.
+// A gateway serves this on its metrics port. Gateways of 0.2.0 answer 404.
 inline constexpr std::string_view kActivityPath = "/activity";
 
 // How a request ended. It is the `result` label, and docs/reference/metrics.md explains each.
@@ -63,8 +63,8 @@ enum class Measure : std::uint8_t {
   kWaits,  // the requests that kWaitMilliseconds adds up
   kWaitMilliseconds,
   // These count the open requests.
-  kHeld,    // for a worker or a load
-  kQueued,  // in a fair queue
+  kHeld,    // They wait for a worker or a load.
+  kQueued,  // They wait in a fair queue.
   kRunning,
   kSilent,  // running for kLongWait without streaming, so either long or hung
 };
@@ -78,7 +78,7 @@ struct RecentRequests {
 
   [[nodiscard]] std::uint64_t failed() const;
   [[nodiscard]] std::uint64_t refused() const;
-  // For a mistake of the client, or for a limit of its tenant.
+  // Counts those that were rejected for a mistake of the client, or for a limit of its tenant.
   [[nodiscard]] std::uint64_t rejected() const;
   // Those that failed, were refused or abandoned, or have waited too long.
   [[nodiscard]] std::uint64_t troubled() const;
@@ -133,8 +133,9 @@ struct BaseActivity {
 // A tenant whose requests have ended before their model was read, as they do at its limits.
 struct TenantActivity {
   std::string name = {};
-  std::string last_model = {};  // of a request that was let in; "" if none was
-  RecentRequests recent = {};   // all that have ended since the first of those
+  // Its last successful request named this model; "" if there was none.
+  std::string last_model = {};
+  RecentRequests recent = {};  // all that have ended since the first of those
 
   friend bool operator==(const TenantActivity&, const TenantActivity&) = default;
 };

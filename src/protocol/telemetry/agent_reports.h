@@ -13,7 +13,7 @@
 
 namespace dynamod::telemetry {
 
-// On the answer to a gateway's request that has waited.
+// The answer to a gateway's request has this header if the request had to wait.
 inline constexpr std::string_view kWaitsHeader = "x-dynamod-waits";
 
 enum class Wait : std::uint8_t { kDownload, kLoad, kQueue };
@@ -32,7 +32,7 @@ struct EngineReport {
   // It does not answer, and is not merely starting: it has served, or runs outside the pod.
   bool is_down = false;
   bool refuses_connections = false;
-  std::uint32_t waiting = 0;             // in the engine's own queue
+  std::uint32_t waiting = 0;             // Counts the requests in the engine's own queue.
   std::uint32_t without_batch_slot = 0;  // there and in the agent's: they wait only for a slot
   std::optional<std::uint32_t> kv_cache_percent = {};
   std::optional<std::uint32_t> running = {};  // absent if the engine does not say

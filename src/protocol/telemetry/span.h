@@ -16,7 +16,7 @@ namespace dynamod::telemetry {
 
 namespace attribute {
 
-// From OpenTelemetry's conventions for generative AI and for HTTP.
+// These names come from OpenTelemetry's conventions for generative AI and for HTTP.
 inline constexpr std::string_view kOperation = "gen_ai.operation.name";
 inline constexpr std::string_view kModel = "gen_ai.request.model";
 inline constexpr std::string_view kInputTokens = "gen_ai.usage.input_tokens";
@@ -42,7 +42,8 @@ using AttributeValue = std::variant<std::string, std::int64_t, double>;
 using Attributes = std::vector<std::pair<std::string, AttributeValue>>;
 
 struct Span {
-  enum class Kind : std::uint8_t { kInternal = 1, kServer = 2, kClient = 3 };  // as in OTLP
+  // The values are OTLP's.
+  enum class Kind : std::uint8_t { kInternal = 1, kServer = 2, kClient = 3 };
 
   TraceContext context = {};
   std::uint64_t parent = 0;  // 0 for a root

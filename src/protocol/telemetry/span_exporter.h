@@ -46,8 +46,8 @@ class SpanExporter {
   CounterMetric sent_;
   CounterMetric dropped_;
   std::optional<Batch> batch_;
-  unsigned failures_ = 0;       // in a row
-  SteadyTime throttled_until_;  // by the collector's Retry-After
+  unsigned failures_ = 0;       // Counts consecutive failures.
+  SteadyTime throttled_until_;  // The collector's Retry-After sets it.
   std::optional<SteadyTime> last_rejection_warning_;
   bool is_running_;
   bool is_stopping_ = false;

@@ -21,9 +21,10 @@ enum class OtlpEncoding : std::uint8_t { kProtobuf, kJson };
 struct TraceSettings {
   std::optional<Url> endpoint = {};  // nothing: traces are off
   OtlpEncoding encoding = OtlpEncoding::kProtobuf;
-  http::Headers headers = {};                                  // they may be secrets
-  std::string certificate_file = {};                           // "" for the system's authorities
-  std::optional<Duration> timeout = std::chrono::seconds(10);  // of one request; nothing: no limit
+  http::Headers headers = {};         // they may be secrets
+  std::string certificate_file = {};  // "" for the system's authorities
+  // It limits one request. If it is empty, there is no limit.
+  std::optional<Duration> timeout = std::chrono::seconds(10);
   Duration interval = std::chrono::milliseconds(500);
   std::size_t queued_max = 8192;
   Attributes resource = {};

@@ -21,7 +21,7 @@ class Tracer {
  public:
   struct Batch {
     std::vector<Span> spans = {};
-    std::uint64_t dropped = 0;  // since the last batch
+    std::uint64_t dropped = 0;  // Counts the spans dropped since the last batch.
   };
 
   explicit Tracer(TraceSettings settings = {}) : settings_(std::move(settings)) {}
@@ -65,7 +65,7 @@ class OpenSpan {
   [[nodiscard]] const TraceContext& context() const { return span_.context; }
 
   [[nodiscard]] std::unique_ptr<OpenSpan> child(std::string name, Span::Kind kind) const;
-  // For a part of its time that is over.
+  // Records a child span that has already ended.
   void add_child(std::string name, SteadyTime start, SteadyTime end) const;
 
   void rename(std::string name) { span_.name = std::move(name); }

@@ -75,16 +75,17 @@ inline constexpr std::size_t kFilesAtOnceMax = 32;
 
 // Tells a worker where to get each file. Files are numbered in the order of their names.
 struct Origins {
-  std::vector<std::string> peers = {};          // "http://10.0.1.5:9090"
-  std::vector<int> files = {};                  // empty until the worker has reported its files
-  std::size_t reads_at_once = kFilesAtOnceMin;  // from the source
+  std::vector<std::string> peers = {};  // "http://10.0.1.5:9090"
+  std::vector<int> files = {};          // empty until the worker has reported its files
+  // The worker may read this many files from the source at once.
+  std::size_t reads_at_once = kFilesAtOnceMin;
 
   friend bool operator==(const Origins&, const Origins&) = default;
 };
 
 // States everything that the operator wants of one agent for one base model.
 struct Order {
-  std::string name = {};  // of the DynamoModel
+  std::string name = {};  // Names the DynamoModel.
   // Why the worker gets no weights. If it is set, no other member but the name is.
   std::string refusal = {};
   std::string uid = {};
@@ -133,7 +134,7 @@ struct BadPeer {
 struct Report {
   Reason reason = Reason::kResolving;
   std::string message = {};
-  std::string uid = {};          // of the order under which `found` and `files` were read
+  std::string uid = {};          // `found` and `files` were read under the order with this UID.
   Pin found = {};                // empty until the worker knows the files
   std::string held = {};         // the digest of the files in its hub cache; "" without any
   std::string files = {};        // a letter for each file, while peers can get the verified ones

@@ -21,7 +21,8 @@ constexpr std::uint64_t kGibibyte = std::uint64_t{1} << 30;
 constexpr std::uint64_t kVolumeMarginBytes = 16 * kMebibyte;
 constexpr std::size_t kRepositoryPartMax = 96;  // the hub's own limit
 
-// As huggingface_hub checks it. "--" separates the parts in the name of the cache's directory.
+// Applies the same check as huggingface_hub. "--" separates the parts in the name of the cache's
+// directory.
 bool is_repository_part(std::string_view part) {
   const auto is_word = [](char c) { return is_alphanumeric(c) || c == '_'; };
   const auto is_allowed = [&](char c) { return is_word(c) || c == '-' || c == '.'; };

@@ -11,8 +11,8 @@
 
 namespace dynamod::weights {
 
-// On a graph, a worker or an injected workload: the base DynamoModels that its engine starts from,
-// as parse_references() reads them.
+// On a graph, a worker or an injected workload, this names the base DynamoModels that its engine
+// starts from, in the form that parse_references() reads.
 inline constexpr std::string_view kAnnotation = "dynamod.dev/weights";
 // Beside it: a quantity, the size of the emptyDir for the weights.
 inline constexpr std::string_view kSizeAnnotation = "dynamod.dev/weights-size";
@@ -43,7 +43,7 @@ inline constexpr std::string_view kReadyPath = "/weights/ready";
 inline constexpr std::size_t kReferencesMax = 8;
 
 struct Reference {
-  std::string name;         // of a DynamoModel in the pod's namespace
+  std::string name;         // Names a DynamoModel in the pod's namespace.
   std::string digest = {};  // "sha256:<hex>" or ""; it also approves the model's Python files
 
   friend bool operator==(const Reference&, const Reference&) = default;

@@ -39,7 +39,7 @@ struct EngineSignals {
   std::uint64_t cache_tokens = 0;  // the size of its prefix cache: 0 if unknown, and 1 if it is off
   double full_cache_usage = 1;     // the engine counts a share, or else tokens
   CacheMetrics prefix_cache = {};
-  std::uint64_t worker_id = 0;  // of a Dynamo worker from 1.0 on
+  std::uint64_t worker_id = 0;  // Dynamo workers report it from 1.0 on.
   // See protocol/engines/cpu_lora.h.
   bool has_cpu_block_size = false;
   bool has_cpu_correction = false;

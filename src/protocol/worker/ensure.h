@@ -18,9 +18,10 @@ struct EnsureRequest {
   std::string uid = {};
   std::string uri = {};
   std::string revision = {};
-  lora::SourceTerms terms = {};         // without `trust`: a resolve turns that into a digest
+  // They have no `trust`, because a resolve turns that into a digest.
+  lora::SourceTerms terms = {};
   Duration hold = {};                   // how long the agent waits for the load before it answers
-  std::vector<std::string> peers = {};  // as in LoadRequest
+  std::vector<std::string> peers = {};  // See LoadRequest.
   std::string known_digest = {};        // likewise
   // The copy is loaded beside the model's accepted version, and does not replace it.
   bool is_canary = true;
@@ -33,16 +34,17 @@ struct EnsureOutcome {
     kLoading,   // the hold has ended, and the load goes on
     kRefused,   // this worker cannot load it now, or did not answer
     kFailed,    // the adapter cannot be loaded
-    kNoOutput,  // of a check: it is loaded, and the engine failed the check's request
+    kNoOutput,  // The adapter is loaded, but the engine failed the check's request.
   };
 
   // What a worker that refuses is short of. Slots that are only busy are kNothing: that passes.
   enum class Lack : std::uint8_t { kNothing, kHostSlot, kDiskSpace, kFollower };
 
   Kind kind = Kind::kRefused;
-  lora::EndpointReason reason = lora::EndpointReason::kLoadFailed;  // of kRefused and kFailed
-  std::string message = {};                                         // likewise; fit for a status
-  std::string digest = {};                                          // of kLoaded, if reported
+  // It explains kRefused and kFailed.
+  lora::EndpointReason reason = lora::EndpointReason::kLoadFailed;
+  std::string message = {};  // likewise; fit for a status
+  std::string digest = {};   // It is set with kLoaded, if the agent reported it.
   Lack lacks = Lack::kNothing;
   bool has_engine_died = false;  // during this load
 };

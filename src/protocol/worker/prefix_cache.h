@@ -36,7 +36,7 @@ struct CacheReset {
   };
 
   Kind kind = Kind::kDone;
-  std::string warning = {};  // for the adapters that may get stale blocks
+  std::string warning = {};  // It is shown for the adapters that may get stale blocks.
   Duration pause = {};       // the least time between its start and that of the next attempt
 };
 

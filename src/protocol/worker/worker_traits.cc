@@ -1,4 +1,4 @@
-// From the capabilities that an agent lists to flags.
+// Converts the capabilities that an agent lists to flags.
 #include "protocol/worker/worker_traits.h"
 
 #include <algorithm>

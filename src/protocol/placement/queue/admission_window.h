@@ -12,7 +12,8 @@ namespace dynamod::placement {
 
 // The engine's gauges, counted in sequences over all data-parallel ranks.
 struct EngineQueue {
-  std::size_t running = 0;  // with those that wait only because their rank is fuller than another
+  // It includes those that wait only because their rank is fuller than another.
+  std::size_t running = 0;
   // The shortest queue of any rank, times the number of ranks. Sequences that lack a batch slot are
   // left out if the engine reports them separately.
   std::size_t waiting = 0;
@@ -30,7 +31,8 @@ class AdmissionWindow {
   // The window has this size before the first sample, and after a time without load.
   static constexpr std::size_t kInitial = 16;
 
-  // About a second of a GPU's prefill. It bounds what a burst can put before another tenant.
+  // A GPU prefills this many tokens in about a second. It bounds what a burst can put before
+  // another tenant.
   static constexpr double kBurstTokens = 32'000;
 
   struct Sample {
@@ -81,8 +83,8 @@ class AdmissionWindow {
   std::size_t estimated_growth_ = 0;  // Counts what estimate() has added since the last sample.
   std::size_t proven_ = 0;            // requests that the engine has run at once
   double burst_tokens_ = 0;
-  std::size_t running_ = 0;  // at the last sample
-  std::size_t growth_ = 0;   // of that, at its last change
+  std::size_t running_ = 0;  // The last sample found this many running.
+  std::size_t growth_ = 0;   // running_ grew by this much at its last change.
   SteadyTime grown_at_ = {};
   unsigned silences_ = 0;
   bool is_full_ = false;  // every rank had a queue at the last sample

@@ -99,8 +99,8 @@ class Departures {
   Duration usual_stay_ = {};
   double patient_answers_ = 1;  // the share of the outlasting requests that are answered
   Round round_;
-  unsigned bad_rounds_ = 0;           // in a row
-  std::deque<SteadyTime> starts_;     // within the last patience
+  unsigned bad_rounds_ = 0;        // Counts consecutive bad rounds.
+  std::deque<SteadyTime> starts_;  // It keeps only the starts within the last patience() interval.
   SteadyTime arrivals_paid_at_ = {};  // when the arrivals so far fit their budget
 };
 

@@ -101,7 +101,7 @@ class EnginePace {
   Average token_seconds_;
   Average small_batch_token_seconds_;
   double token_seconds_min_ = 0;    // A small batch cannot be quicker than this.
-  std::size_t measured_batch_ = 0;  // of the latest run in token_seconds_
+  std::size_t measured_batch_ = 0;  // The batch size of the latest run in token_seconds_.
   Average answer_seconds_;
   Average answers_per_second_;
   Duration long_answer_ = {};

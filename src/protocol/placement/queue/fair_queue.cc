@@ -39,7 +39,7 @@ FairQueue::Handle FairQueue::add(const Request& request, SteadyTime now) {
     adapter->second.running_max = request.running_max;
     if (adapter->second.running == 0) adapter->second.slots = request.slots;
     entry.adapter = &*adapter;
-    // Of the requests that have waited for one load, the first pays for it.
+    // If several requests have waited for one load, the first pays for it.
     if (is_new && request.has_caused_load) entry.tokens += kLoadTokens;
   }
   return waiting_.insert(waiting_.end(), entry);

@@ -69,14 +69,14 @@ class FairQueue {
     double weight = 1;
     std::size_t waiting = 0;
     std::size_t started = 0;        // running or released
-    SteadyTime waiting_since = {};  // without a turn
+    SteadyTime waiting_since = {};  // It has waited without a turn since then.
     // `departures` is set when a client gives up under load. It and `cap` are reset together.
     std::optional<Departures> departures = std::nullopt;
     BatchCap cap = {};
     double own_stops = 0;  // the share of its streams that clients close for reasons of their own
     // The engine's time for its recent answers, less that for the requests whose clients have left.
     Duration net_work = {};
-    Duration last_stay = {};                       // of a client that has left
+    Duration last_stay = {};  // The last client that left had stayed this long.
     SteadyTime unanswered_at = SteadyTime::min();  // A client last left a silent engine then.
 
     [[nodiscard]] bool closes_streams() const { return own_stops > 0.5; }
@@ -90,7 +90,7 @@ class FairQueue {
     std::size_t running_max = SIZE_MAX;
     std::size_t slots = 1;  // It takes this many batch slots.
     // These three are valid during review().
-    double least_service = 0;  // of its running requests' tenants
+    double least_service = 0;  // The least service among the tenants of its running requests.
     std::size_t fresh = 0;     // waiting requests of overloaded tenants that can still be answered
     bool may_rotate = false;   // all its running requests are of overloaded tenants
   };
@@ -130,7 +130,7 @@ class FairQueue {
   // What the queue does about overload.
   struct Shedding {
     std::size_t overloaded_tenants = 0;
-    std::size_t capped_tenants = 0;   // whose waiting requests are held back by their cap
+    std::size_t capped_tenants = 0;   // Counts the tenants whose cap holds back waiting requests.
     std::size_t capped_requests = 0;  // those requests
   };
 
@@ -187,7 +187,8 @@ class FairQueue {
  private:
   struct Starvation {
     std::size_t adapters = 0;
-    double least_service = 0;  // of their tenants; minus infinity after kStarvationLimit
+    // The least service among their tenants, or minus infinity after kStarvationLimit.
+    double least_service = 0;
     bool takes_from_equals = false;
   };
 
@@ -225,8 +226,8 @@ class FairQueue {
   [[nodiscard]] Adapter* choose_to_drain(const Starvation& starvation, SteadyTime now);
 
   std::uint32_t batch_slots_;
-  std::size_t window_ = SIZE_MAX;  // of the last start_next()
-  std::list<Entry> waiting_;       // in order of arrival
+  std::size_t window_ = SIZE_MAX;  // The last call of start_next() had this window.
+  std::list<Entry> waiting_;       // They are in order of arrival.
   std::list<Entry> running_;
   std::list<Entry> released_;
   Tenants tenants_;  // those with requests

@@ -19,7 +19,7 @@ struct Run {
   SteadyTime ended_at = {};
   std::size_t batch = 0;  // the engine's requests at its start, or at its end if those are more
   std::size_t batch_at_start = 0;
-  Duration queued = {};  // before its start
+  Duration queued = {};  // It waited this long before its start.
   std::uint64_t output_tokens = 0;
 
   [[nodiscard]] Duration time() const { return ended_at - began_at; }

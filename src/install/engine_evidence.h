@@ -11,7 +11,7 @@
 
 namespace dynamod::install {
 
-// In ascending order.
+// The values are ordered from the weakest evidence to the strongest.
 enum class Evidence : std::uint8_t {
   kNone,
   kOtherProgram,  // it is named after an engine, and known to be no server
@@ -25,7 +25,7 @@ struct EngineFacts {
   std::string model = {};  // a name or a path; "" if the container does not show it
   std::vector<std::string> served_names = {};
   std::string startup_conflict = {};  // why it would not start with LoRA, if that is certain
-  std::string warning = {};           // of a fault in its image
+  std::string warning = {};           // Warns of a known fault in the engine's image.
 };
 
 // `stated_engine` is the engine of a container that names none, or "".

@@ -42,7 +42,7 @@ struct Workload {
 struct Workloads {
   std::vector<Workload> places;
   std::vector<Candidate> candidates;
-  std::map<std::string, json::object*> services;  // by NAMESPACE/NAME
+  std::map<std::string, json::object*> services;  // The key is NAMESPACE/NAME.
 };
 
 struct EngineContainer {
@@ -67,7 +67,7 @@ EngineContainer find_engine_container(const json::array& containers, const Injec
   return best;
 }
 
-// With the agent, if it is a native sidecar.
+// Returns the containers, including the agent if it is a native sidecar.
 json::array all_containers(const json::object& workload) {
   json::array containers = array_at(pod_template_of(workload), "spec.containers");
   for (const json::value& container : array_at(pod_template_of(workload), "spec.initContainers")) {
@@ -136,7 +136,7 @@ void publish_unready_pods(const Workloads& found, const json::object& workload,
   }
 }
 
-// In an object of any kind, wherever it has its pod templates.
+// Searches an object of any kind, wherever it has its pod templates.
 bool contains_engine(const json::value& value) {
   if (const json::array* elements = value.if_array())
     return std::ranges::any_of(*elements, contains_engine);

@@ -19,12 +19,14 @@ inline constexpr std::string_view kDefaultGatewayAccount = "dynamod-gateway";
 // given.
 struct InjectOptions {
   std::string base_model = {};  // what DynamoModels give as baseModelName; "" for each engine's own
-  std::string image = {};       // of the agent
+  std::string image = {};       // The agent runs this image.
   std::string container = {};   // the engine's container; "" finds it by command and image
   std::string engine = {};      // "vllm" or "sglang", for a container that does not show it
-  bool for_gateway = false;     // as in a graph with a gateway; Dynamo's workers are then accepted
-  bool agent_auth = false;      // the agent requires tokens; implied by `for_gateway`
-  // Whose tokens it accepts: NAMESPACE/NAME, and names in its own namespace.
+  // Injects as in a graph with a gateway. Dynamo's workers are then accepted.
+  bool for_gateway = false;
+  bool agent_auth = false;  // the agent requires tokens; implied by `for_gateway`
+  // The agent accepts tokens of these accounts. The operator's is NAMESPACE/NAME, and the gateways'
+  // are names in the agent's namespace.
   std::optional<std::string> operator_account = {};
   std::vector<std::string> gateway_accounts = {};
   std::vector<std::string> workloads = {};  // the names of those to change; none: all engines
@@ -38,7 +40,7 @@ struct Injected {
   std::vector<std::string> notes = {};           // what was added
   std::vector<std::string> skipped = {};         // workloads that look like engines, and why
   std::vector<std::string> warnings = {};        // what the user still has to do
-  std::set<std::string> operator_accounts = {};  // of the agents that require tokens
+  std::set<std::string> operator_accounts = {};  // The agents that require tokens accept these.
   bool is_for_gateway = false;
   bool has_weights = false;
 };

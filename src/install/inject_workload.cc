@@ -48,7 +48,7 @@ std::string_view name_of(const json::value& container) {
 // The agent before this run; empty if there was none.
 struct EarlierAgent {
   json::object container = {};
-  SettingHashes added = {};  // by injection
+  SettingHashes added = {};  // An earlier injection added these.
   json::object own = {};     // the rest
 
   // Empty unless injection has set it.
@@ -369,7 +369,7 @@ Result<PodReport> inject_template(json::object& workload, const PodTarget& pod,
   return report;
 }
 
-// After the leader's template.
+// Call this after the leader's template has been injected.
 Result<PodReport> inject_followers(json::object& workload, const json::object& leader,
                                    PodTarget pod, InjectOptions settings,
                                    const EarlierAgent& earlier) {

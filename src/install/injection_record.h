@@ -26,7 +26,7 @@ using SettingHashes = std::set<std::string>;
 struct InjectionRecord {
   std::string model = {};  // that the engine loaded; "" if that was not known
   SettingHashes added = {};
-  SettingHashes added_to_followers = {};  // in a LeaderWorkerSet's second template
+  SettingHashes added_to_followers = {};  // These are in a LeaderWorkerSet's second template.
 };
 
 // Empty if the workload has none. Error kInvalid if it is damaged, or from a newer version.
@@ -36,8 +36,8 @@ void write_record(json::object& workload, const InjectionRecord& record);
 // The image and the accounts have the same hash whatever their value: flags replace them.
 [[nodiscard]] SettingHashes setting_hashes(const json::object& agent);
 
-// For the output of versions that left no record: the settings that follow from the engine's or
-// from flags. Empty for an agent whose arguments the user wrote.
+// Infers what was added by a version that left no record: the settings that follow from the
+// engine's or from flags. Empty for an agent whose arguments the user wrote.
 [[nodiscard]] SettingHashes infer_added(const json::object& agent, const json::object& engine);
 
 [[nodiscard]] json::object without_settings(const json::object& agent, const SettingHashes& added);

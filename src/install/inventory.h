@@ -17,10 +17,10 @@ struct ObjectRef {
 
 // What an installation consists of if it is complete.
 struct Installation {
-  std::string ns = {};                      // of the operator
+  std::string ns = {};                      // The operator runs in this namespace.
   std::string served_ns = {};               // the namespace it serves; "" for all
   bool has_graphs = true;                   // false with --controllers=model
-  std::vector<json::value> manifests = {};  // as `dynamod manifests` renders them
+  std::vector<json::value> manifests = {};  // `dynamod manifests` renders these.
   kube::ObjectKey lease = {};               // created by the running operator
   kube::ObjectKey webhook_secret = {};      // created by the running operator
 };
@@ -30,7 +30,7 @@ enum class OnForbidden : std::uint8_t { kFail, kSkip };
 
 struct Inventory {
   std::vector<ObjectRef> custom_objects = {};    // models, graphs and their parts
-  std::vector<ObjectRef> operator_objects = {};  // in the order in which to delete them
+  std::vector<ObjectRef> operator_objects = {};  // They are in the order in which to delete them.
   std::vector<ObjectRef> definitions = {};
   bool operator_runs = false;
 

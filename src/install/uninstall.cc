@@ -21,7 +21,7 @@ namespace {
 constexpr Duration kPollPeriod = std::chrono::milliseconds(500);
 // An operator outside the cluster that holds no lease cannot be detected, so it gets this long.
 constexpr Duration kUndetectedOperatorLimit = std::chrono::seconds(10);
-// For Kubernetes and other controllers to finish their part of a deletion.
+// Kubernetes and other controllers get this long to finish their part of a deletion.
 constexpr Duration kFinalizerLimit = std::chrono::minutes(1);
 constexpr int kConflictRetries = 5;
 

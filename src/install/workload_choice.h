@@ -19,7 +19,7 @@ struct Candidate {
   std::string name = {};
   std::string title = {};  // "Deployment llm"
   EngineFacts engine = {};
-  std::string model_source = {};     // from model_source()
+  std::string model_source = {};     // It comes from model_source().
   bool has_several_engines = false;  // containers that are equally likely
   std::string obstacle = {};         // why it cannot take the agent; "" if it can
   std::string label = {};            // the base model of an earlier injection

@@ -11,7 +11,7 @@
 namespace dynamod::install {
 
 enum class PodRole : std::uint8_t {
-  kLeader,    // also the only template of a workload
+  kLeader,    // A workload's only template has this role too.
   kFollower,  // a LeaderWorkerSet's workerTemplate
 };
 

@@ -1,4 +1,4 @@
-// From the agent's flags to the options of the finder.
+// Converts the agent's flags to the options of the finder.
 #include "cli/adapters/agent_checks.h"
 
 #include <utility>

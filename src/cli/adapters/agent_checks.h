@@ -33,13 +33,13 @@ class BaseSearch {
   BaseSearch(const Services& services, const AgentFlags& flags, const std::string& engine_url,
              adapter::Inspector& inspector);
 
-  // For managed base weights, which need no search.
+  // Sets the base model directly. Managed base weights need no search.
   void set_base(std::optional<adapter::BaseModel> base);
 
-  // For make_disk_storage().
+  // Returns the callback to pass to make_disk_storage().
   [[nodiscard]] std::function<Task<>()> before_fetch();
 
-  // For AdaptersOptions::find_version.
+  // Implements AdaptersOptions::find_version.
   Task<std::optional<engines::EngineVersion>> find_version(bool has_started);
 
   Task<> stop();

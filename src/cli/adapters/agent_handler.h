@@ -21,7 +21,7 @@ class AgentHandler {
   struct Services : Context {
     agent::Agent& agent;
     engine::Engine& engine;
-    http::Transport& curl;  // for an engine with an https URL
+    http::Transport& curl;  // It reaches an engine with an https URL.
     engine::KeyedTransport& keys;
     engine::MetricsReader& engine_metrics;
     telemetry::Tracer& tracer;
@@ -50,7 +50,7 @@ class AgentHandler {
   std::optional<agent::Admission> admission_;
   std::optional<agent::Carrier> carrier_;  // none beside a Dynamo worker
   std::optional<engine::EngineSettings> settings_;
-  http::Handler* first_;  // after the reporter
+  http::Handler* first_;  // This is the first handler after the reporter.
   std::optional<agent::EngineReporter> reporter_;
 };
 

@@ -13,7 +13,7 @@ namespace dynamod::cli {
 // returns in each child too, with the result of `run`. Call it before the first thread starts.
 [[nodiscard]] Result<> supervise(const std::function<Result<>()>& run);
 
-// For the child: ends the process when the loop that runs this has stood still for a minute.
+// Run this in the child. It ends the process when its event loop has stood still for a minute.
 // `clock` outlives the task.
 [[nodiscard]] Async<> run_watchdog(Clock& clock);
 

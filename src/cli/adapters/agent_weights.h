@@ -30,7 +30,8 @@ class AgentWeights {
   // `flags` outlive the object. `name` identifies the agent in a shared volume.
   AgentWeights(const Services& services, const AgentFlags& flags, std::string name);
 
-  ~AgentWeights() { thread_.stop(); }  // before the members that it uses are destroyed
+  // The thread must stop before the members that it uses are destroyed.
+  ~AgentWeights() { thread_.stop(); }
 
   [[nodiscard]] agent::WeightsServer& server() { return server_; }
 

@@ -183,7 +183,7 @@ Async<> push(AdapterDoors* doors, const PushFlags* flags) {
 }  // namespace
 
 void add_push_flags(Command& command, PushFlags& flags) {
-  // Without environment variables: these describe one adapter.
+  // These flags have no environment variables, because they describe one adapter.
   const auto add = [&command](const std::string& name, std::string& target,
                               const char* help) -> Argument& {
     return add_option(command, name, target, help);

@@ -10,7 +10,7 @@ namespace dynamod::cli {
 struct PushFlags {
   std::string directory;
   std::string target;
-  // Of the DynamoModel; "" for the default.
+  // These describe the DynamoModel. "" selects the default.
   std::string name;
   std::string namespace_name;
   std::string model_name;

@@ -9,8 +9,8 @@
 
 namespace dynamod::cli {
 
-// As make_curl_transport(). Plain HTTP goes through HTTP_PROXY unless http_proxy is set, even to
-// "".
+// Works like make_curl_transport(). Plain HTTP goes through HTTP_PROXY unless http_proxy is set,
+// even to "".
 [[nodiscard]] std::unique_ptr<http::Transport> make_store_transport(Executor executor, Clock& clock,
                                                                     const Env& env,
                                                                     http::CurlOptions options);

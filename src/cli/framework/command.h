@@ -20,7 +20,7 @@ enum class ValueType : std::uint8_t {
   kText,
   kSwitch,    // --wait, --wait=false
   kBoolean,   // the same, and also --wait false
-  kInteger,   // from `minimum` to `maximum`
+  kInteger,   // The value lies between `minimum` and `maximum`.
   kNumber,    // the same, with a fraction
   kDuration,  // "90s"
 };
@@ -28,8 +28,8 @@ enum class ValueType : std::uint8_t {
 enum class Repeats : std::uint8_t {
   kNo,          // the last value counts
   kEachFlag,    // one value for each time that the flag is given
-  kYes,         // and a flag takes all words up to the next flag
-  kWithCommas,  // and a value may hold several
+  kYes,         // A flag may repeat, and takes all words up to the next flag.
+  kWithCommas,  // A flag may repeat, and one value may hold several, separated by commas.
   kAfterDashes  // a positional argument that takes all words after "--"
 };
 

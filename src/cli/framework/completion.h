@@ -16,17 +16,17 @@ struct Completion {
   };
 
   std::vector<Candidate> candidates = {};
-  Completes source = Completes::kNothing;  // of further candidates
+  Completes source = Completes::kNothing;  // Says where further candidates come from.
   std::string prefix = {};
-  Arguments arguments = {};  // of the finished words
+  Arguments arguments = {};  // They are parsed from the finished words.
 };
 
 // `words` follow the program's name; the last is the one being typed.
 [[nodiscard]] Completion plan_completion(const Command& program, std::vector<std::string> words);
 
 enum class CompletionFormat : std::uint8_t {
-  kWords,    // for the scripts below; no line means that the shell completes file names
-  kKubectl,  // with descriptions, and a directive for the shell
+  kWords,    // The scripts below read this. With no line, the shell completes file names.
+  kKubectl,  // It has descriptions, and a directive for the shell.
 };
 
 // One line for each candidate that has the prefix. A candidate that would need quotes is left out,

@@ -29,7 +29,7 @@ Argument& add_option(Command& command, std::string name, Duration& target, std::
 Argument& add_option(Command& command, std::string name, std::vector<std::string>& target,
                      std::string help);
 
-// Without between(), it takes what `Integer` holds.
+// Unless between() is called, the option accepts any value that `Integer` can hold.
 template <std::integral Integer>
 Argument& add_option(Command& command, std::string name, Integer& target, std::string help) {
   const auto store = [&target](const std::string& value) {
@@ -56,7 +56,7 @@ Argument& add_choice_switch(Command& command, std::string name, T& target, T val
   return argument;
 }
 
-// As add_option(), for the flag "--" + `flag`, with its environment variable.
+// Calls add_option() for the flag "--" + `flag`, and gives it its environment variable.
 template <class Target>
 Argument& add_flag(Command& command, const std::string& flag, Target&& target, std::string help) {
   return add_option(command, "--" + flag, std::forward<Target>(target), std::move(help))

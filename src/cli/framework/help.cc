@@ -75,7 +75,8 @@ std::string argument_table(const CommandPath& path,
     return boost::replace_all_copy(text, "|", "\\|");
   };
   std::string rows;
-  std::map<std::string, std::vector<std::string>> repeated_flags;  // by their first command
+  // The key is the first command that has the flags.
+  std::map<std::string, std::vector<std::string>> repeated_flags;
   for (const Argument& argument : path.back()->arguments) {
     if (argument.help.empty()) continue;
     const std::string row =

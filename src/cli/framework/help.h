@@ -8,9 +8,9 @@
 
 namespace dynamod::cli {
 
-// Of the last command.
+// Returns the help of the last command in `path`.
 [[nodiscard]] std::string help_text(const CommandPath& path);
-// Of the last command and all below it.
+// Returns the help of the last command in `path`, and of all commands below it.
 [[nodiscard]] std::string whole_help_text(const CommandPath& path);
 
 // docs/reference/cli.md.

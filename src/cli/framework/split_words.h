@@ -15,7 +15,7 @@ struct SplitWords {
   CommandPath path = {};
   Arguments given = {};
   std::vector<std::string> unknown = {};
-  std::string problem = {};  // of a flag that lacks its value
+  std::string problem = {};  // Describes a flag that lacks its value.
 };
 
 // The arguments of the last command, then --help and those that it shares with the commands above.

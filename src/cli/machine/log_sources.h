@@ -13,7 +13,7 @@ namespace dynamod::cli {
 // One run of a container.
 struct LogSource {
   std::string part = {};    // "engine", "agent", "gateway", or else the container's name
-  std::string pod = {};     // without its namespace
+  std::string pod = {};     // The name has no namespace.
   std::string folder = {};  // these two as in node::PodLogReader::Source
   std::string prefix = {};
   std::int64_t attempt = 0;

@@ -84,7 +84,7 @@ class LogPrinter {
     if (is_wanted(kOperatorPart)) CHECK_OK(print(kOperatorPart, own_.rest()));
     const std::vector<LogSource> sources =
         find_log_sources(*doors_.files, *folders_, flags_.data_dir);
-    std::map<std::string, std::set<std::string>> pods;  // by part
+    std::map<std::string, std::set<std::string>> pods;  // The key is the part.
     for (const LogSource& source : sources) pods[source.part].insert(source.pod);
     auto previous = std::exchange(readers_, {});
     for (const LogSource& source : sources) {
@@ -119,7 +119,7 @@ class LogPrinter {
   LogsFlags flags_;
   std::unique_ptr<Folders> folders_ = make_real_folders();
   PlainLogReader own_;
-  std::map<std::string, node::PodLogReader> readers_;  // by their files
+  std::map<std::string, node::PodLogReader> readers_;  // The key identifies the reader's files.
 };
 
 }  // namespace

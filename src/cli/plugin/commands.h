@@ -7,7 +7,7 @@
 
 namespace dynamod::plugin {
 
-// In the order of the help.
+// Returns the commands in the order in which the help lists them.
 [[nodiscard]] std::vector<SessionCommand> all_commands();
 
 // Everyday use; list, status and top are in overview_commands.cc.

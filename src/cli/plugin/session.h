@@ -67,13 +67,13 @@ class Session {
   // See ui::find_model.
   [[nodiscard]] Async<kinds::DynamoModel> find_model(std::string word);
 
-  // Of -n, else of the kubeconfig.
+  // Returns the namespace of -n, or else that of the kubeconfig.
   [[nodiscard]] std::string ns() const;
 
-  // For lists: ns(), or "" with -A.
+  // Returns the namespace to list: ns(), or "" with -A.
   [[nodiscard]] std::string scope() const { return options_.all_namespaces ? "" : ns(); }
 
-  // For commands that the user is told to run.
+  // Returns the builder of the commands that the user is told to run.
   [[nodiscard]] ui::ShellCommands commands() const;
   [[nodiscard]] std::string directory() const;  // This is where the named kubeconfig is.
 
@@ -97,7 +97,7 @@ class Session {
 
   // Whether -o is json or yaml.
   [[nodiscard]] bool wants_document() const;
-  // To standard output, with control characters escaped. No newline is added.
+  // Writes to standard output, with control characters escaped. No newline is added.
   [[nodiscard]] static Result<> print(std::string_view text);
   [[nodiscard]] Result<> print_document(const json::value& document) const;
   // One line to standard error, escaped.

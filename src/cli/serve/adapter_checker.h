@@ -21,8 +21,9 @@ struct CheckedAdapter {
 };
 
 enum class CheckDepth : std::uint8_t {
-  kHeader,   // the config, and the names and shapes of the tensors
-  kWeights,  // also their values; the files stay in the cache, where the agents find them
+  kHeader,  // the config, and the names and shapes of the tensors
+  // Their values are checked too. The files stay in the cache, where the agents find them.
+  kWeights,
 };
 
 class AdapterChecker {

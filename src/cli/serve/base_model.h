@@ -25,7 +25,8 @@ class ModelHub {
 
   [[nodiscard]] Result<adapter::BaseModel> cached_config(const std::string& model) const;
 
-  // From the cache, or else from the hub. The error says why the model cannot be had.
+  // Reads the config from the cache, or else from the hub. The error says why the model cannot be
+  // had.
   [[nodiscard]] Async<adapter::BaseModel> read_config(std::string model);
 
   // Downloads the model's missing files with the runtime vllm, showing progress. It leaves a model

@@ -11,7 +11,7 @@ namespace dynamod::cli {
 namespace {
 
 constexpr Duration kSavePollPeriod = std::chrono::milliseconds(5);
-// By then the next save has come, or the files have settled.
+// After this long, the next save has come or the files have settled.
 constexpr Duration kSavePauseLimit = 2 * serve::kSettleTime;
 
 }  // namespace

@@ -22,7 +22,7 @@ struct EngineFacts {
   std::vector<std::string> base_names = {};
   std::string version = {};  // "" if it does not say
   unsigned rank_limit = 0;   // 0 if it does not say
-  std::string warning = {};  // of a fault in its answers
+  std::string warning = {};  // Warns of a known fault in the engine's answers.
 };
 
 class RunningEngine {

@@ -36,7 +36,7 @@ class ServeGuide {
   MachineDoors* doors_;
   OneMachine& machine_;
   InstanceScreen& screen_;
-  std::unique_ptr<CheckpointFollower> follower_;  // with --watch
+  std::unique_ptr<CheckpointFollower> follower_;  // It exists only with --watch.
   std::vector<std::string> served_;
   std::string suggested_;
 };

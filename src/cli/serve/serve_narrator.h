@@ -26,7 +26,7 @@ class ServeNarrator {
   void note_serving() { is_serving_ = true; }
 
  private:
-  // Of a worker's engine, since it last started.
+  // Describes a worker's engine since it last started.
   struct EngineRun {
     std::int64_t restarts = 0;
     bool was_ready = false;
@@ -43,7 +43,7 @@ class ServeNarrator {
   Instance& instance_;
   InstanceScreen& screen_;
   std::string phase_;
-  std::map<std::string, EngineRun> runs_;  // by the pod's name
+  std::map<std::string, EngineRun> runs_;  // The key is the pod's name.
   bool is_serving_ = false;
 };
 

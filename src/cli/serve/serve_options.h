@@ -25,7 +25,7 @@ struct ServeOptions {
   gateway::PublishOptions publish;
   bool watch = false;
   bool dry_run = false;
-  std::string output;  // of a dry run: "", "yaml" or "json"
+  std::string output;  // A dry run prints this format: "", "yaml" or "json".
   UpOptions up;
 };
 

@@ -1,4 +1,4 @@
-// From the options to a plan, and what the plan needs on this machine.
+// Turns the options into a plan, and prepares what the plan needs on this machine.
 #include "cli/serve/serve_preparation.h"
 
 #include <algorithm>
@@ -32,7 +32,8 @@ bool starts_vllm(const serve::ServePlan& plan) {
   return plan.engine == engines::EngineKind::kVllm && plan.engine_url.empty();
 }
 
-// Of the weights in a model's directory; 0 without any. Mistral's models have them twice.
+// Returns the size of the weights in a model's directory, or 0 if it has none. Mistral's models
+// store them twice.
 std::uint64_t checkpoint_bytes(const std::string& directory) {
   std::uint64_t consolidated = 0;
   std::uint64_t others = 0;

@@ -23,11 +23,11 @@ struct ServeSetup {
   std::vector<serve::AdapterArgument> arguments = {};
   adapter::Expected expected = {};
   std::optional<serve::ModelManifests> manifests = {};
-  std::vector<json::object> models = {};   // of the adapters that passed
+  std::vector<json::object> models = {};   // Each adapter that passed has a manifest here.
   serve::AdapterTracker tracker = {};      // knows which files were checked
   std::vector<std::string> refusals = {};  // one line for each adapter that did not
   std::vector<std::pair<serve::FoundAdapter, Error>> refused = {};  // those with bad files
-  std::set<std::string> notes = {};  // on adapters; each is printed once
+  std::set<std::string> notes = {};  // Each note about an adapter is printed once.
 };
 
 // "NAME: what is wrong, and the fix"

@@ -1,4 +1,4 @@
-// From flags to a client.
+// Builds a Kubernetes client from the flags.
 #include "cli/services/cluster_session.h"
 
 #include <utility>

@@ -75,7 +75,7 @@ class ServingThread {
     return thread_.run(start_here(doors, shared, options, std::move(listener)));
   }
 
-  // After start().
+  // Call this only after start().
   Async<> listen(gateway::Port port, std::unique_ptr<http::Listener> listener) {
     return thread_.run(listen_here(port, std::move(listener)));
   }

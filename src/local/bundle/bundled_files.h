@@ -8,7 +8,7 @@
 namespace dynamod::local {
 
 struct BundledFile {
-  std::string_view path;  // in the repository
+  std::string_view path;  // It is relative to the repository.
   std::string_view content;
 };
 

@@ -26,7 +26,7 @@ class DemoStore final : public http::Handler {
   [[nodiscard]] http::Response list_repository(const std::string& repository) const;
   [[nodiscard]] http::Response get(const std::string& key, const std::string& range) const;
 
-  std::map<std::string, Object> objects_;  // by key
+  std::map<std::string, Object> objects_;
 };
 
 }  // namespace dynamod::local

@@ -25,12 +25,12 @@ struct ModelFiles {
   std::string model = {};
   std::string cache = {};
   std::vector<std::string> names = {};
-  std::uint64_t size_bytes = 0;  // of all
+  std::uint64_t size_bytes = 0;  // This is the total of all files.
 };
 
 [[nodiscard]] ModelFiles demo_model_files(std::string model, std::string cache);
 
-// With the huggingface_hub of the virtual environment `runtime`.
+// Downloads the files with the huggingface_hub of the virtual environment `runtime`.
 [[nodiscard]] Async<> download_model(ToolRunner& tools, std::string runtime, ModelFiles files);
 
 }  // namespace dynamod::local

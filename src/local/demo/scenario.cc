@@ -17,7 +17,7 @@ namespace {
 
 using Variables = std::map<std::string, std::string>;
 
-constexpr std::string_view kExampleModel = "Qwen/Qwen3-0.6B";  // as the examples are written
+constexpr std::string_view kExampleModel = "Qwen/Qwen3-0.6B";  // The examples name this model.
 constexpr std::string_view kQuickStart = "examples/quickstart";
 
 constexpr std::array kScenarios{
@@ -106,7 +106,7 @@ Variables engine_variables(const DemoSetup& setup) {
   if (!setup.can_mount) variables["KUBECONFIG"] = setup.kubeconfig;
   if (setup.scenario->weights == Weights::kNone) {
     variables["HF_ENDPOINT"] = setup.store_url;
-    variables["TMPDIR"] = setup.directory;  // for the adapter cache
+    variables["TMPDIR"] = setup.directory;  // The adapter cache goes there.
     return variables;
   }
   variables["HF_HUB_CACHE"] = setup.hub_cache;
@@ -155,8 +155,8 @@ std::vector<node::ImageMapping> demo_images(const DemoSetup& setup,
     Variables variables = is_own ? store_variables(setup) : engine_variables(setup);
     if (is_own && chosen.weights == Weights::kNone) variables["HF_ENDPOINT"] = setup.store_url;
     if (is_own && !setup.can_mount) {
-      variables["KUBECONFIG"] = setup.kubeconfig;          // for the gateway
-      variables["DYNAMOD_KUBECONFIG"] = setup.kubeconfig;  // for agents
+      variables["KUBECONFIG"] = setup.kubeconfig;          // The gateway reads this.
+      variables["DYNAMOD_KUBECONFIG"] = setup.kubeconfig;  // Agents read this.
     }
     variables.merge(image.variables);
     image.variables = std::move(variables);

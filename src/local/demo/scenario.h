@@ -40,15 +40,15 @@ struct DemoSetup {
   int workers = 2;
   bool can_mount = true;       // whether pods can have volumes
   bool has_gateway = false;    // It stands in front of Dynamo's frontend.
-  std::string directory = {};  // for the demo's generated files
+  std::string directory = {};  // The demo's generated files go here.
   std::string hub_cache = {};  // holds the base model
   std::string store_url = {};
   std::string kubeconfig = {};
-  std::string program_directory = {};  // of this program
+  std::string program_directory = {};  // It contains this program.
 };
 
 struct DemoManifest {
-  std::string name;  // of its file
+  std::string name;  // This is the file's name.
   std::string yaml;
 };
 

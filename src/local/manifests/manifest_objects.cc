@@ -136,7 +136,7 @@ Result<> add_manifests(const std::string& file, std::string_view bytes, Manifest
 }
 
 void order_manifests(Manifests& manifests, std::string_view default_namespace) {
-  std::map<std::string, std::string> files;  // by identity
+  std::map<std::string, std::string> files;  // Maps an object's identity to its file.
   std::map<int, std::vector<Manifest>> ranks;
   for (Manifest& manifest : std::exchange(manifests.objects, {})) {
     const auto [known, is_first] =

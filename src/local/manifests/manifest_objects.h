@@ -10,7 +10,7 @@
 namespace dynamod::local {
 
 struct Manifest {
-  std::string file;     // for messages
+  std::string file;     // Messages name this file.
   json::object object;  // has apiVersion, kind and metadata.name
 };
 

@@ -21,7 +21,8 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::size_t kSkippedNamedMax = 20;
-constexpr std::size_t kEntriesMax = 100'000;  // of one directory tree; stops `-R -f /` early
+// It limits one directory tree, and stops `-R -f /` early.
+constexpr std::size_t kEntriesMax = 100'000;
 
 bool is_url(std::string_view source) {
   return source.starts_with("http://") || source.starts_with("https://");

@@ -20,8 +20,8 @@ struct ManifestReaders {
   std::function<Result<std::string>(const std::string& url)> download;
 };
 
-// Of a directory it reads the .yaml, .yml and .json files in the order of their names, and warns of
-// the other entries. Messages show a URL without its credentials and query.
+// If a source is a directory, reads its .yaml, .yml and .json files in the order of their names,
+// and warns of the other entries. Messages show a URL without its credentials and query.
 [[nodiscard]] Result<Manifests> read_manifests(const ManifestReaders& readers,
                                                const std::vector<std::string>& sources,
                                                Subdirectories subdirectories);

@@ -37,7 +37,7 @@ struct RuntimeSpec {
   std::string_view requirements = {};  // complete and pinned with hashes, in pip's format
   std::string_view check_script = {};  // Python, run before the packages; "" for none
   std::string_view setup_script = {};  // Python, run after the packages; "" for none
-  std::uint64_t size_bytes = 0;        // on disk
+  std::uint64_t size_bytes = 0;        // The runtime takes this much disk space.
   bool needs_cpu_correction = false;   // see cpu_correction.h
 };
 

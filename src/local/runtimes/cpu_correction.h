@@ -17,8 +17,8 @@ namespace dynamod::local {
 [[nodiscard]] Result<> add_cpu_correction(Files& files, Folders& folders,
                                           const std::string& environment);
 
-// For an environment that cannot be written: puts it into `directory`, and that into the PYTHONPATH
-// of the images that use the environment.
+// Handles an environment that cannot be written: puts the correction into `directory`, and adds
+// that to the PYTHONPATH of the images that use the environment.
 [[nodiscard]] Result<> add_cpu_correction_to_images(Folders& folders,
                                                     const std::string& environment,
                                                     const std::string& directory,

@@ -18,9 +18,9 @@ constexpr const char* kInherited[] = {"HF_HOME",        "HF_HUB_CACHE",       "H
                                       "SSL_CERT_FILE",  "SSL_CERT_DIR",       "REQUESTS_CA_BUNDLE"};
 
 Variables engine_variables(const Env& env, Device device, unsigned cpus) {
-  Variables variables{{"DYN_LORA_PATH", "adapters"},  // in each pod's working directory
-                      {"VLLM_HOST_IP", "127.0.0.1"},
-                      {"VLLM_NO_USAGE_STATS", "1"}};
+  // It is relative to each pod's working directory.
+  Variables variables{
+      {"DYN_LORA_PATH", "adapters"}, {"VLLM_HOST_IP", "127.0.0.1"}, {"VLLM_NO_USAGE_STATS", "1"}};
   variables.merge(inherited_hub_variables(env));
   if (device == Device::kCuda) {
     // Triton's compiler, and vLLM's way to run on an older driver.

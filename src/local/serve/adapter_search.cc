@@ -135,7 +135,7 @@ class Searcher {
 
   SearchMode mode_;
   AdapterSearch found_;
-  std::map<std::string, std::string> uris_;  // by name
+  std::map<std::string, std::string> uris_;  // The key is the adapter's name.
   std::size_t candidates_ = 0;
   std::size_t entries_ = 0;
 };

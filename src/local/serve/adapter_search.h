@@ -11,8 +11,8 @@
 namespace dynamod::serve {
 
 inline constexpr std::size_t kAdaptersMax = 10'000;
-inline constexpr std::size_t kSearchEntriesMax = 200'000;  // of all directories together
-inline constexpr int kSearchDepth = 3;                     // as in runs/support/2026/checkpoint-500
+inline constexpr std::size_t kSearchEntriesMax = 200'000;  // It limits all directories together.
+inline constexpr int kSearchDepth = 3;  // This reaches runs/support/2026/checkpoint-500.
 
 // "[NAME=]LOCATION"
 struct AdapterArgument {
@@ -33,14 +33,14 @@ struct AdapterArgument {
 struct FoundAdapter {
   std::string name = {};
   std::string uri = {};
-  std::string path = {};   // as in AdapterArgument
+  std::string path = {};   // See AdapterArgument::path.
   std::string stamp = {};  // changes when one of its files does
 
   friend bool operator==(const FoundAdapter&, const FoundAdapter&) = default;
 };
 
 struct AdapterSearch {
-  std::vector<FoundAdapter> adapters = {};  // with distinct names
+  std::vector<FoundAdapter> adapters = {};  // Their names are distinct.
   std::vector<std::string> problems = {};   // each says what was left out, and the fix
   bool is_complete = true;                  // false if a limit was reached
 };
@@ -65,7 +65,7 @@ enum class SearchMode : std::uint8_t {
 struct SaveState {
   std::string stamp = {};
   bool is_open = false;  // is_being_written(), or it lacks its config or its weights
-  std::vector<Duration> changed_at = {};  // of each file, by its file system's clock
+  std::vector<Duration> changed_at = {};  // Each file has an entry, by its file system's clock.
 };
 
 [[nodiscard]] SaveState read_save_state(const std::string& path);

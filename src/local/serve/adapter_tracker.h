@@ -42,7 +42,7 @@ class AdapterTracker {
     std::optional<FoundAdapter> done = {};
   };
 
-  std::map<std::string, Entry> entries_;  // by name
+  std::map<std::string, Entry> entries_;  // The key is the adapter's name.
 };
 
 // Between the writes of one save, the files belong to two checkpoints. The pause between saves is

@@ -18,7 +18,7 @@ struct EngineFlags {
   // Each is 0 if the words do not give it.
   unsigned rank_limit = 0;
   unsigned host_slots = 0;
-  std::int64_t gpus = 1;  // of one worker
+  std::int64_t gpus = 1;  // One worker needs this many.
   bool names_the_model = false;
   bool chooses_the_download = false;  // another revision or directory than the hub's default
   bool has_config_file = false;       // which may set any flag

@@ -31,22 +31,22 @@ inline constexpr std::string_view kVllmVersion = "0.31.0";
 struct MachinePlan {
   std::string address = {};  // HOST:PORT
   std::string cache_dir = {};
-  std::string working_dir = {};  // for relative paths in the engine's flags
+  std::string working_dir = {};  // Relative paths in the engine's flags start here.
   bool requests_gpus = false;
   std::int64_t user = 0;  // the ID that all pods run as
 };
 
 struct ServePlan {
-  std::string base_name = {};  // for clients
+  std::string base_name = {};  // Clients use this name.
   std::string base_path = {};  // "" for a model on the hub
   engines::EngineKind engine = engines::EngineKind::kVllm;
-  std::string engine_url = {};  // of a running engine; "" to start one in each worker
+  std::string engine_url = {};  // Names a running engine; "" starts one in each worker.
   EngineFlags engine_flags = {};
   unsigned rank_limit = 0;                   // 0 if that of a running engine is not known
   std::vector<std::string> slot_flags = {};  // that make the slots fit the GPU
   int workers = 1;
   std::string api_keys_file = {};
-  std::vector<std::string> publish_flags = {};  // of the gateway
+  std::vector<std::string> publish_flags = {};  // They are passed to the gateway.
   std::optional<MachinePlan> machine = {};      // none for a cluster
 };
 
@@ -76,7 +76,7 @@ class ModelManifests {
  private:
   std::string base_name_;
   std::size_t kept_max_;
-  std::map<std::string, std::string> objects_;  // by the adapter's name
+  std::map<std::string, std::string> objects_;  // The key is the adapter's name.
   std::set<std::string> taken_;                 // the names of objects
   std::set<std::string> kept_;
 };

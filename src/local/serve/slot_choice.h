@@ -15,20 +15,20 @@ namespace dynamod::serve {
 
 struct SlotNeeds {
   engines::SlotModel model = {};
-  engines::SlotSettings user = {};     // from the user's flags, none of which is changed
+  engines::SlotSettings user = {};     // They come from the user's flags, none of which is changed.
   std::uint32_t rank_limit = 0;        // the preferred one
   std::uint32_t rank_limit_min = 0;    // the lowest that the adapters and the user allow
   std::uint32_t host_slots = 0;        // the user's, or 0
   std::set<std::string> targets = {};  // the modules of the adapters that exist
   std::uint64_t checkpoint_bytes = 0;  // the size of the model's weight files; 0 if not known
-  std::uint64_t gpu_bytes = 0;         // of the smallest GPU; 0 if not known
+  std::uint64_t gpu_bytes = 0;         // The smallest GPU's memory; 0 if it is not known.
   bool runs_on_cpu = false;
 };
 
 struct SlotChoice {
   engines::SlotSettings settings = {};
   engines::SlotCost cost = {};
-  // To add to the user's flags, besides the rank limit. Empty if the defaults fit.
+  // These are added to the user's flags, besides the rank limit. Empty if the defaults fit.
   std::vector<std::string> flags = {};
   std::vector<std::string> report = {};  // lines for the user: the cost, and what was reduced
 };

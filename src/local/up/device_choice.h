@@ -24,7 +24,7 @@ enum class UnusableGpus : std::uint8_t { kRefuse, kUseCpus };
 
 struct DeviceChoice {
   local::Device device = local::Device::kCpu;
-  std::string line = {};  // for the user: the device and the reason, or a warning
+  std::string line = {};  // It tells the user the device and the reason, or warns.
 };
 
 // `fixed` is the device of an installed runtime, or the one that the user named. It is always

@@ -23,7 +23,7 @@ namespace {
 constexpr std::chrono::seconds kNvidiaSmiLimit(20);
 constexpr int kShellNotFound = 127;
 constexpr int kNvidiaSmiBadArgument = 2;
-constexpr std::size_t kListedGpusMax = 1024;  // also of one GPU's instances
+constexpr std::size_t kListedGpusMax = 1024;  // It also limits one GPU's instances.
 constexpr std::size_t kDriverTextBytesMax = 200;
 constexpr std::string_view kGpuFields = "--query-gpu=index,uuid,driver_version,memory.total,name";
 

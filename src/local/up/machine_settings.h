@@ -28,10 +28,11 @@ struct ApiServerFlags {
   std::string bind_address = "127.0.0.1";
   std::string token_auth_file;
   std::string client_ca_file;
-  std::string tls_cert_file;  // with tls_private_key_file; empty: certificates of our own making
+  // It goes with tls_private_key_file. If it is empty, certificates are generated.
+  std::string tls_cert_file;
   std::string tls_private_key_file;
   std::string service_cluster_ip_range = "10.96.0.0/16";
-  std::string default_namespace = "default";  // of the kubeconfig it writes
+  std::string default_namespace = "default";  // The written kubeconfig has this default.
   std::vector<std::string> disabled_plugins;  // ServiceAccount is the only one that can be
   LogLevel log_level = LogLevel::kInfo;
   bool is_emptied = false;  // See UpOptions.
@@ -44,17 +45,18 @@ struct UpOptions {
   std::vector<std::string> manifests;  // the values of -f
   bool recursive = false;
   std::string image_map;                   // file; "" for none
-  std::vector<node::ImageMapping> images;  // after those of the file; no flag sets them
+  std::vector<node::ImageMapping> images;  // They follow those of the file. No flag sets them.
   int gpus = -1;                           // -1: those found
-  std::optional<Gpus> found_gpus;          // by a command that has asked the driver already
+  std::optional<Gpus> found_gpus;          // A command that has already asked the driver sets it.
   std::string source_policy;               // file; "" for none
-  std::string metrics_bind_address = "0";  // of the operator; "0" serves none
+  std::string metrics_bind_address = "0";  // The operator serves metrics here; "0" serves none.
   bool merge_kubeconfig = false;
   bool detach = false;
   bool exit_when_ready = false;
-  Duration ready_timeout = std::chrono::minutes(10);  // of exit_when_ready and detach
+  // It limits the wait of exit_when_ready and detach.
+  Duration ready_timeout = std::chrono::minutes(10);
   LogLevel log_level = LogLevel::kInfo;
-  std::set<RememberedFlag> given;  // on the command line or in the environment
+  std::set<RememberedFlag> given;  // These were given on the command line or in the environment.
   bool forget_flags = false;
   // Earlier starts have had other databases, whose resource versions clients may still hold.
   bool is_emptied = false;

@@ -6,7 +6,8 @@
 
 namespace dynamod::cli {
 
-// In the order in which to apply them. It leaves no thread behind, so the caller may fork.
+// Returns the manifests in the order in which to apply them. It leaves no thread behind, so the
+// caller may fork.
 [[nodiscard]] Result<local::Manifests> load_manifests(const UpOptions& options);
 
 }  // namespace dynamod::cli

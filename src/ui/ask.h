@@ -15,15 +15,17 @@ struct Question {
   std::string prompt = {};
   std::int32_t max_tokens = 256;
   double temperature = 0;  // greedy, so that a difference between answers comes from the weights
-  Duration silence_limit = std::chrono::minutes(5);  // before the first piece, and between two
-  std::string api_key = {};                          // "" for none
+  // Limits the wait for the first piece, and for each further one.
+  Duration silence_limit = std::chrono::minutes(5);
+  std::string api_key = {};  // "" for none
   std::string version = {};  // "stable" or "canary"; "" lets the gateway choose
   std::string session = {};  // the gateway keeps the requests of one session on one version
 };
 
 struct Answer {
   std::string finish_reason = {};
-  // From a gateway's response headers, and safe for a terminal. Each is "" if it sent none.
+  // These come from a gateway's response headers, and are safe for a terminal. Each is "" if it
+  // sent none.
   std::string worker = {};
   std::string digest = {};
   std::string load = {};     // hit, disk or fetch

@@ -9,7 +9,7 @@
 
 namespace dynamod::ui {
 
-// Of one event, and of an answer that is not streamed.
+// Limits the size of one event, and of an answer that is not streamed.
 inline constexpr std::size_t kChatEventBytesMax = std::size_t{1} << 20;
 
 class ChatStream {
@@ -30,7 +30,7 @@ class ChatStream {
   Result<std::string> end_line();
 
   std::string line_;
-  std::string data_;  // of the current event
+  std::string data_;  // Holds the data of the current event.
   std::string finish_reason_;
   bool done_ = false;
 };

@@ -1,4 +1,4 @@
-// From a model's name to its base model, its workers, and their frontends.
+// Resolves a model's name to its base model, its workers, and their frontends.
 #include "ui/model_routes.h"
 
 #include <algorithm>
@@ -40,7 +40,7 @@ std::uint16_t frontend_port(const kube::Pod& pod) {
   return kFrontendPort;
 }
 
-// Of "--flag value" and "--flag=value"; "" if it is absent.
+// Returns the value in "--flag value" or "--flag=value", or "" if the flag is absent.
 std::string flag_value(const std::vector<std::string>& words, const std::string& flag) {
   for (std::size_t i = 0; i < words.size(); ++i) {
     if (words[i] == flag && i + 1 < words.size()) return words[i + 1];
@@ -161,7 +161,7 @@ Async<std::string> url_of_pod(client::KubeClient& client, kube::Pod pod, Url url
 }  // namespace
 
 NamedModel name_model(const std::string& word, const std::vector<kinds::DynamoModel>& models) {
-  // Of several objects with one modelName, the one that holds the name serves.
+  // If several objects have the same modelName, the one that holds the name serves.
   const auto rank = [&word](const kinds::DynamoModel& model) {
     if (model.spec.model_name == word) return kinds::assess(model).serves ? 3 : 2;
     return model.metadata.name == without_model_resource(word) ? 1 : 0;

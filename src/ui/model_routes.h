@@ -14,9 +14,10 @@ namespace dynamod::ui {
 
 // What the name that a user typed refers to.
 struct NamedModel {
-  std::string name = {};  // as clients send it
+  std::string name = {};  // Clients send this name.
   std::string base = {};
-  const kinds::DynamoModel* adapter = nullptr;  // in the list that was searched; null for a base
+  // It points into the list that was searched, and is null for a base model.
+  const kinds::DynamoModel* adapter = nullptr;
   std::string near = {};  // a similar name of a DynamoModel, if none has this one
 };
 

@@ -20,11 +20,11 @@ void put_text(json::object& object, std::string_view name, std::string_view text
 [[nodiscard]] json::object api_json(const view::Attention& item);
 [[nodiscard]] json::object api_json(const view::Traffic& traffic);
 [[nodiscard]] json::object api_json(const view::TrafficPoint& point);
-// Without `id`.
+// The result omits `id`.
 [[nodiscard]] json::object api_json(const view::Worker& worker);
-// Without `worker`, `message` and `digest`.
+// The result omits `worker`, `message` and `digest`.
 [[nodiscard]] json::object api_json(const view::Copy& copy);
-// Without `copies`.
+// The result omits `copies`.
 [[nodiscard]] json::object api_json(const view::Model& model);
 
 template <class Values>

@@ -19,10 +19,10 @@ inline constexpr std::size_t kStreamsMax = 16;
 inline constexpr std::size_t kRequestBytesMax = (6 * kPromptBytesMax) + 4096;
 
 struct DashboardOptions {
-  std::uint16_t port = 0;  // on which it listens
+  std::uint16_t port = 0;  // The dashboard listens on this port.
   std::string token = {};
-  std::string api_key = {};  // for the playground; "" for none
-  // For display.
+  std::string api_key = {};  // The playground sends it; "" means none.
+  // These are only displayed.
   std::string server = {};
   std::string ns = {};
   std::string version = {};
@@ -59,7 +59,7 @@ class Dashboard final : public http::Handler {
   view::Observer& observer_;
   DashboardOptions options_;
   std::size_t streams_ = 0;
-  std::map<std::string, CachedRecords> records_;  // by the model's UID and resourceVersion
+  std::map<std::string, CachedRecords> records_;  // The key is the model's UID and resourceVersion.
   Playground playground_;
 };
 

@@ -26,7 +26,7 @@ class UpdateEncoder {
 
   json::object scope_;
   std::shared_ptr<const view::View> sent_;
-  // By namespace, then name.
+  // The outer key is the namespace, and the inner one is the worker's name.
   std::map<std::string, std::map<std::string, std::int64_t, std::less<>>> worker_ids_;
   std::int64_t last_worker_id_ = 0;
 };

@@ -24,7 +24,8 @@ std::string operator_deployment() {
   return fmt::format("deployment/{}", cli::kDeploymentName);
 }
 
-// Of "--name=value" or "--name value"; "true" for a switch.
+// Returns the value in "--name=value" or "--name value", "true" for a switch, or nothing if the
+// flag is absent.
 std::optional<std::string> flag_value(const std::vector<std::string>& args,
                                       const std::string& name) {
   for (std::size_t i = 0; i < args.size(); ++i) {
@@ -193,7 +194,8 @@ Finding check_operator(const Installation& installation, const std::string& ns, 
   const std::string& served = installation.served_ns;
   if (!served.empty() && !ns.empty() && served != ns) {
     Remedy remedy{.advice = "Use that namespace, or install an operator for this one."};
-    // Not that Deployment's image: the owner of any namespace can create one with its name.
+    // The fix does not use that Deployment's image, because the owner of any namespace can create a
+    // Deployment with its name.
     remedy.fix = {fmt::format("dynamod manifests --namespaced --namespace {} --image {} | {}",
                               ui::shell_quote(ns), remedy.need("IMAGE"),
                               commands.in("").kubectl({"apply", "--server-side", "-f", "-"}))};

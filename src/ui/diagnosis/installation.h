@@ -25,8 +25,9 @@ enum class InstallForm : std::uint8_t {
 
 struct Installation {
   InstallForm form = InstallForm::kNotFound;
-  cli::ManifestOptions options = {};  // with which `dynamod manifests` prints it
-  std::string served_ns = {};         // "" for all
+  // `dynamod manifests` prints this installation with these options.
+  cli::ManifestOptions options = {};
+  std::string served_ns = {};  // "" for all
   std::string account{cli::kOperatorName};
   std::string release = {};  // Helm's
   std::string version = {};  // "" if neither the image's tag nor a label states it
@@ -36,7 +37,7 @@ struct Installation {
   std::optional<Error> unread = {};  // why none may have been found
 };
 
-// Of several operators, the one that serves `ns`, and preferably one that runs.
+// If there are several operators, describes the one that serves `ns`, and prefers one that runs.
 [[nodiscard]] Installation describe_installation(const Listing& deployments, const Listing& leases,
                                                  const std::string& ns);
 [[nodiscard]] Task<Installation> find_installation(ClusterReader& reader, std::string ns);
@@ -45,8 +46,8 @@ struct Installation {
 [[nodiscard]] Finding check_operator(const Installation& installation, const std::string& ns,
                                      WallTime now, const ui::ShellCommands& commands);
 
-// For a view: an item if the operator is known not to run. One outside the cluster may leave no
-// trace, so finding none is no proof.
+// Returns an item for a view if the operator is known not to run. One outside the cluster may leave
+// no trace, so finding none is no proof.
 [[nodiscard]] std::optional<view::Attention> missing_operator(const Installation& installation,
                                                               const std::string& ns, WallTime now,
                                                               const ui::ShellCommands& commands);

@@ -22,7 +22,8 @@ namespace {
 constexpr const char* kHidden = "***";
 constexpr std::size_t kCredentialBytesMin = 6;  // a shorter one would match ordinary words
 constexpr std::size_t kLongValueBytesMin = 16;
-constexpr std::size_t kSecretBytesMax = std::size_t{512} << 10;  // of all, for one expression
+// It limits all secrets together, which form one expression.
+constexpr std::size_t kSecretBytesMax = std::size_t{512} << 10;
 constexpr std::int64_t kExpressionBytesMax = std::int64_t{128} << 20;
 
 RE2::Options byte_options() {
@@ -158,7 +159,7 @@ void Redactor::redact_members(json::object& object, std::string_view key) {
 }
 
 void Redactor::redact_arguments(json::array& words) {
-  std::string flag;  // whose value is next
+  std::string flag;  // The next word is the value of this flag.
   for (json::value& element : words) {
     const std::string word = element.is_string() ? std::string(element.get_string()) : "";
     const std::string name = word.substr(0, word.find('='));

@@ -18,7 +18,7 @@ namespace dynamod::diagnosis {
 // Which values of variables and arguments are also removed from free text.
 enum class Suspects : std::uint8_t {
   kCredentials,  // those whose name suggests a credential, and the passwords and queries of URIs
-  kLongValues,   // also any other value that is long enough to be one
+  kLongValues,   // It adds any other value that is long enough to be a credential.
 };
 
 class Redactor {

@@ -12,7 +12,7 @@
 
 namespace dynamod::diagnosis {
 
-// In increasing order of severity.
+// The values are in increasing order of severity.
 enum class Verdict : std::uint8_t {
   kOk,
   kUnknown,  // it could not be checked
@@ -24,7 +24,7 @@ enum class Verdict : std::uint8_t {
 // Commands are lines for a POSIX shell, and contain no secret.
 struct Remedy {
   std::string advice = {};
-  std::vector<std::string> fix = {};      // to be run in this order
+  std::vector<std::string> fix = {};      // The user runs these in order.
   std::vector<std::string> needs = {};    // the shell variables that `fix` reads
   std::vector<std::string> inspect = {};  // these change nothing
 

@@ -23,7 +23,7 @@ struct EditedKeys {
 
 // One of the two is set.
 struct Revocation {
-  std::string key_id = {};  // from parse_key_id()
+  std::string key_id = {};  // It comes from parse_key_id().
   std::string tenant = {};  // all its keys
 };
 

@@ -22,7 +22,7 @@ constexpr std::string_view kEntry = "keys";
 constexpr std::string_view kKeysVolume = "api-keys";
 constexpr std::string_view kSecretAnnotation = "dynamod.dev/gateway-api-keys-secret";
 constexpr std::string_view kLastApplied = "kubectl.kubernetes.io/last-applied-configuration";
-constexpr std::size_t kSecretBytesMax = std::size_t{1} << 20;  // of all values together
+constexpr std::size_t kSecretBytesMax = std::size_t{1} << 20;  // It limits all values together.
 
 const json::object& members_of(const json::value& value) {
   static const json::object kNone;

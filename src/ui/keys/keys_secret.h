@@ -12,7 +12,8 @@
 
 namespace dynamod::keys {
 
-// Of one namespace. A gateway is named "graph NAME" or "Deployment NAME".
+// Lists the Secrets that the gateways of one namespace use. A gateway is named "graph NAME" or
+// "Deployment NAME".
 struct GatewaySecrets {
   std::map<std::string, std::vector<std::string>> gateways_by_secret = {};
   std::vector<std::string> graphs_without_keys = {};  // that have a gateway

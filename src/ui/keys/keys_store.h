@@ -19,7 +19,7 @@ class KeysStore {
  public:
   virtual ~KeysStore() = default;
 
-  // For messages: a path, or "Secret team/keys".
+  // Returns the name for messages: a path, or "Secret team/keys".
   [[nodiscard]] virtual std::string name() const = 0;
   // Nothing if there is no such file or Secret.
   [[nodiscard]] virtual Async<std::optional<std::string>> read() = 0;

@@ -44,7 +44,7 @@ class FileText {
                                           : starts_[static_cast<std::size_t>(number - 1)];
   }
 
-  // With its line ending.
+  // Returns the line with its line ending.
   [[nodiscard]] std::string_view line(int number) const {
     return from(start(number)).substr(0, start(number + 1) - start(number));
   }
@@ -66,7 +66,7 @@ class FileText {
            from(start(node)).starts_with(node.kind == YamlNode::Kind::kMapping ? '{' : '[');
   }
 
-  // Of a scalar on one line.
+  // Returns the offset just past a scalar, which must be on one line.
   [[nodiscard]] std::size_t end(const YamlNode& scalar) const {
     const std::string_view rest = from(start(scalar));
     if (!rest.starts_with('"') && !rest.starts_with('\''))
@@ -81,7 +81,7 @@ class FileText {
     return text_.size();
   }
 
-  // Of the items of the block list that is the value of `name`, also if it has none yet.
+  // Returns the indentation of the items in the block list under `name`, even if it has none yet.
   [[nodiscard]] std::size_t item_indent(const YamlNode& name, const YamlNode& list) const {
     for (int number = name.line + 1; !list.children.empty() && number <= lines(); ++number) {
       if (trimmed(line(number)).starts_with('-')) return line(number).find('-');

@@ -19,7 +19,7 @@ namespace {
 
 using view::CopyState;
 
-// For the pods of a graph that was applied a moment ago to appear.
+// The pods of a graph that was just applied get this long to appear.
 constexpr Duration kPodsAppearLimit = std::chrono::seconds(5);
 constexpr std::size_t kBarColumns = 20;
 constexpr std::size_t kWorkersLoggedMax = 8;

@@ -33,7 +33,7 @@ class ProgressSteps {
   [[nodiscard]] std::string since_last(const view::Model& model);
 
  private:
-  std::map<std::string, std::string> reported_;  // by worker; "" for the model
+  std::map<std::string, std::string> reported_;  // The key is the worker, or "" for the model.
 };
 
 }  // namespace dynamod::overview

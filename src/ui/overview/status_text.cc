@@ -33,7 +33,7 @@ constexpr std::size_t kRowsShownMax = 15;
 struct StatusRow {
   std::string_view ns = {};
   int rank = 0;             // the worst is lowest
-  std::string status = {};  // by which the rows that are left out are counted
+  std::string status = {};  // Rows that are left out are counted under this status.
   ui::TableRow cells = {};
   ui::TableRow wide_cells = {};
 };

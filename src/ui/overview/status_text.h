@@ -12,7 +12,7 @@ struct TextOptions {
   std::string ns = {};  // "" for all, which adds a column
   bool wide = false;    // more columns, and every row
   ui::ShellCommands commands = {};
-  std::size_t columns = 0;  // of the terminal; 0 if the text goes elsewhere, or is wide
+  std::size_t columns = 0;  // The terminal's width; 0 if the text goes elsewhere, or is wide.
 };
 
 // What needs attention, then tables of base models, workers, gateways and models. Unless it is

@@ -9,8 +9,9 @@
 
 namespace dynamod::ui {
 
-// Sorted: those that its worker pods name. If there are none, or the user may not list pods, those
-// that its DynamoModels name. If there are none either, the declared ones.
+// Returns the sorted base models that the namespace's worker pods name. If there are none, or the
+// user may not list pods, returns those that its DynamoModels name. If there are none either,
+// returns the declared ones.
 [[nodiscard]] Async<std::vector<std::string>> find_base_models(client::KubeClient& client,
                                                                std::string ns);
 

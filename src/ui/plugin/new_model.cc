@@ -1,4 +1,4 @@
-// From the command's arguments to a manifest.
+// Builds a manifest from the command's arguments.
 #include "ui/plugin/new_model.h"
 
 #include <algorithm>

@@ -19,7 +19,7 @@ struct NewModel {
   std::string model_name = {};
   std::string base = {};
   kinds::ModelSource source = {};
-  std::string policy = {};  // by default, the one that the numbers of replicas imply
+  std::string policy = {};  // If it is "", the numbers of replicas imply the policy.
   std::optional<std::int32_t> replicas = {};
   std::optional<std::int32_t> max_replicas = {};
   kinds::ModelType type = kinds::ModelType::kLora;

@@ -14,7 +14,7 @@ namespace dynamod::ui {
 namespace {
 
 constexpr std::size_t kColumnGap = 3;
-constexpr std::size_t kColumnWidthMin = 6;  // with the gap, as in kubectl
+constexpr std::size_t kColumnWidthMin = 6;  // It includes the gap, as in kubectl.
 
 std::size_t code_points(const std::string& text) {
   const auto starts_one = [](unsigned char c) { return (c & 0xc0U) != 0x80U; };

@@ -54,8 +54,8 @@ enum class Unready : std::uint8_t { kRefuse, kPromote };
 struct Undo {
   kinds::SourceRevision past = {};
   kinds::ModelSource source = {};  // the new spec.source
-  // For kinds::kExpectedDigestAnnotation, in the same patch; "" if the content is pinned or
-  // unknown.
+  // The same patch sets kinds::kExpectedDigestAnnotation to this. It is "" if the content is pinned
+  // or unknown.
   std::string expectation = {};
 };
 

@@ -33,12 +33,12 @@ class ModelClient {
   // Both outlive it.
   ModelClient(client::KubeClient& client, Clock& clock) : client_(client), clock_(clock) {}
 
-  // Oldest first.
+  // Returns the model's revisions, oldest first.
   [[nodiscard]] Async<std::vector<kinds::SourceRevision>> history(kinds::DynamoModel model);
 
-  // Also sets `annotations`. Returns the stored model. Errors: kInvalid if the spec is invalid or
-  // the CRD lacks one of its fields, kConflict if another client has changed the spec since `model`
-  // was read.
+  // Changes the spec, and also sets `annotations`. Returns the stored model. Errors: kInvalid if
+  // the spec is invalid or the CRD lacks one of its fields, kConflict if another client has changed
+  // the spec since `model` was read.
   [[nodiscard]] Async<kinds::DynamoModel> change_spec(kinds::DynamoModel model,
                                                       kinds::DynamoModelSpec spec,
                                                       json::object annotations = {});

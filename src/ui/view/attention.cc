@@ -338,7 +338,7 @@ std::vector<Attention> attention_of(const View& view, const Observation& observa
   }
   add_ignored_settings(view, observation, items);
   const auto traffic = traffic_by_model(view.traffic);
-  std::map<NameInNamespace, double> rates;  // by the object's name
+  std::map<NameInNamespace, double> rates;  // The key is the object's namespace and name.
   for (const Model& model : view.models) {
     if (const auto used = traffic.find({model.ns, model.model_name}); used != traffic.end())
       rates[{model.ns, model.name}] = used->second->all.requests_per_second;

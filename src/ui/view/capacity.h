@@ -24,13 +24,13 @@ struct WorkerPressure {
   std::uint64_t kv_caches = 0;  // those whose use is known
   std::uint64_t kv_cache_percent = 0;
   std::uint64_t host_slots = 0;
-  std::uint64_t host_slots_taken = 0;  // also by loads
+  std::uint64_t host_slots_taken = 0;  // Loads in progress take slots too.
   std::uint64_t downloads = 0;
 };
 
 struct Load {
   std::uint64_t running = 0;
-  std::uint64_t waiting = 0;  // in gateways, agents and engines
+  std::uint64_t waiting = 0;  // They wait in gateways, agents or engines.
   // The mean before the engine, of the recent requests and of those that still wait.
   double wait_seconds = 0;
   std::optional<double> kv_cache = {};  // 0 to 1: the mean share that running requests use

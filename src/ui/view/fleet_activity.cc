@@ -18,7 +18,7 @@ namespace {
 using telemetry::Measure;
 using telemetry::ModelActivity;
 using telemetry::RecentRequests;
-using Name = std::pair<std::string_view, std::string_view>;  // in a namespace
+using Name = std::pair<std::string_view, std::string_view>;  // It is a namespace and a name.
 
 struct BaseSums {
   std::optional<WallTime> watched_since = {};  // absent if no gateway reports on it
@@ -28,7 +28,7 @@ struct BaseSums {
   std::uint64_t running_in_engines = 0;
   bool has_silent_engine = false;  // a ready one that does not say what it runs
 
-  // For requests that go to `sick_holders` sick workers of `holders`.
+  // Judges the engines for requests that go to `holders` workers, of which `sick_holders` are sick.
   [[nodiscard]] Engines engines(std::size_t sick_holders, std::size_t holders) const {
     const auto& sent = recent.measures;
     const bool are_queued = 2 * workers.waiting_in_engines > sent[Measure::kRunning];

@@ -21,10 +21,11 @@ using Kind = Series::Kind;
 using Version = Series::Version;
 using Values = std::map<Series, double>;
 
-constexpr std::size_t kReportedModelsMax = 100;  // by a gateway, apart from those with a canary
-constexpr std::size_t kSeriesMax = 20'000;       // a gateway has at most two thirds of this
-constexpr std::size_t kTenantsMax = 100'000;     // 12 MB in each sample
-constexpr double kCountMax = 1e18;               // so that sums and rates stay finite
+// A gateway reports at most this many, apart from those with a canary.
+constexpr std::size_t kReportedModelsMax = 100;
+constexpr std::size_t kSeriesMax = 20'000;    // a gateway has at most two thirds of this
+constexpr std::size_t kTenantsMax = 100'000;  // 12 MB in each sample
+constexpr double kCountMax = 1e18;            // so that sums and rates stay finite
 constexpr std::string_view kBucketSuffix = "_bucket";
 
 constexpr auto kMetricKinds = std::to_array<std::pair<std::string_view, Kind>>({
@@ -111,7 +112,7 @@ void add_rates(const std::deque<GatewaySample>& samples, Values& rates) {
   }
 }
 
-// From the oldest sample; a restart since then counts from 0.
+// Adds the rates since the oldest sample. If the gateway has restarted since, they count from 0.
 void add_tenant_window(const std::deque<GatewaySample>& samples, TenantSample& rates) {
   const GatewaySample& first = samples.front();
   const GatewaySample& last = samples.back();

@@ -39,7 +39,7 @@ struct Series {
   Text model = {};  // "" for the whole gateway
   Version version = Version::kAll;
   Kind kind = Kind::kRequests;
-  double bound = 0;  // of a histogram's bucket
+  double bound = 0;  // The upper bound of a histogram's bucket.
 
   friend auto operator<=>(const Series&, const Series&) = default;
 };
@@ -50,7 +50,7 @@ struct GatewaySample {
   // The gateway reported only its busiest models, so a missing series may have any value.
   bool is_truncated = false;
   std::map<std::string, std::string> sick_workers = {};  // the reasons, by pod name
-  bool has_invalid_file = false;                         // of keys or certificates
+  bool has_invalid_file = false;  // A file of keys or certificates is invalid.
   TenantSample tenants = {};
 };
 

@@ -92,7 +92,7 @@ std::vector<Copy> copies_of(const kinds::DynamoModel& model, const WorkerIndex& 
     return std::ranges::binary_search(copies, key_of(copy), {}, key_of);
   });
   copies.insert(copies.end(), unnamed.begin(), unnamed.end());
-  // Of two versions on one worker, the one that is being loaded is shown.
+  // If a worker has two versions, the one that is being loaded is shown.
   std::ranges::sort(copies, {},
                     [](const Copy& copy) { return std::pair(key_of(copy), copy.state); });
   copies.erase(std::ranges::unique(copies, {}, key_of).begin(), copies.end());

@@ -22,8 +22,9 @@ struct WorkerIndex {
   // `list` is null for a worker whose list is not known.
   void add(std::string_view worker, const WorkerList* list);
 
-  std::unordered_map<std::string_view, const WorkerList*> lists;        // by pod name
-  std::unordered_map<std::string_view, std::vector<Holding>> holdings;  // by the model's UID
+  std::unordered_map<std::string_view, const WorkerList*> lists;  // The key is the pod's name.
+  // The key is the model's UID.
+  std::unordered_map<std::string_view, std::vector<Holding>> holdings;
 };
 
 // The status decides whether a kept copy is ready or has failed; a worker's list adds progress, and

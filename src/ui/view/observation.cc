@@ -152,7 +152,7 @@ ServedBases served_bases(const Pods& workers) {
 // Without an operator, a status stays ready after the last worker has gone.
 void note_outdated_statuses(const Observation& observation, std::vector<Model>& models) {
   const ServedBases served = served_bases(*observation.workers);
-  std::unordered_map<std::string_view, std::string> hashes;  // by base model
+  std::unordered_map<std::string_view, std::string> hashes;  // The key is the base model's name.
   for (std::size_t i = 0; i < models.size(); ++i) {
     const auto& conditions = observation.models[i]->status.conditions;
     Model& model = models[i];
@@ -206,7 +206,7 @@ std::vector<Model> models_of(const Observation& observation, const std::vector<W
   return models;
 }
 
-// For the workers whose own list is not known.
+// Counts the kept copies from the models' statuses, for the workers whose own list is not known.
 void count_kept_copies(View& view) {
   std::map<std::pair<std::string_view, std::string_view>, Worker*> unlisted;
   for (Worker& worker : view.workers) {

@@ -32,11 +32,12 @@ struct Reading {
 
   State state = State::kNotAsked;
   std::string problem = {};
-  std::optional<WorkerList> list = {};                 // of a worker that answered
-  std::deque<GatewaySample> samples = {};              // of a gateway
-  std::optional<telemetry::Activity> activity = {};    // likewise, from release 0.3.0 on
-  std::optional<telemetry::EngineReport> engine = {};  // of a worker, also in kRejected
-  std::optional<worker::ServedNames> served = {};      // of a frontend
+  std::optional<WorkerList> list = {};               // A worker that answered has one.
+  std::deque<GatewaySample> samples = {};            // Only a gateway has these.
+  std::optional<telemetry::Activity> activity = {};  // likewise, from release 0.3.0 on
+  // Only a worker has one, also in state kRejected.
+  std::optional<telemetry::EngineReport> engine = {};
+  std::optional<worker::ServedNames> served = {};  // Only a frontend has these.
 };
 
 using Readings = std::map<kube::ObjectKey, Reading>;
@@ -60,8 +61,8 @@ struct Observation {
   std::optional<Traffic> traffic = {};
   CommandStyle commands = {};
   std::optional<Attention> missing_operator = {};
-  // For models with a change that the operator has not seen: since when. The start of the epoch
-  // if it was so when they were first listed.
+  // Says since when each model has had a change that the operator has not seen. The start of the
+  // epoch if it was so when they were first listed.
   std::map<kube::ObjectKey, WallTime> unseen_since = {};
   // The graphs are absent if the user may not list them.
   std::optional<Graphs> graphs = Graphs();

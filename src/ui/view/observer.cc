@@ -384,10 +384,11 @@ class Observer::State {
   bool has_checked_operator_ = false;
   std::optional<Attention> missing_operator_;
   std::optional<WallTime> data_from_;
-  std::map<kube::ObjectKey, WallTime> unseen_since_;             // see Observation
-  std::set<kube::ObjectKey> in_grace_;                           // see kListedChangeGrace
-  std::shared_ptr<const View> view_;                             // null while it is stale
-  std::map<kube::ObjectKey, std::deque<TrafficPoint>> history_;  // by the clients' name
+  std::map<kube::ObjectKey, WallTime> unseen_since_;  // see Observation
+  std::set<kube::ObjectKey> in_grace_;                // see kListedChangeGrace
+  std::shared_ptr<const View> view_;                  // null while it is stale
+  // The key has the name that clients use.
+  std::map<kube::ObjectKey, std::deque<TrafficPoint>> history_;
   WallTime recorded_at_;
   Broadcast changed_;
   Broadcast subscribed_;

@@ -26,7 +26,8 @@ constexpr std::size_t kRunningMax = 512;  // reached only if that many pods hang
 constexpr Duration kPollLimit = 5s;
 constexpr Duration kPollInterval = 2s;
 constexpr Duration kIntervalPerPod = 50ms;  // idle workers together get 20 requests a second
-constexpr Duration kBusyInterval = 300ms;   // of a worker that loads, for its progress
+// A worker that loads is polled this often, to show its progress.
+constexpr Duration kBusyInterval = 300ms;
 constexpr Duration kBusyIntervalPerPod = 15ms;
 constexpr Duration kForbiddenInterval = 30s;
 

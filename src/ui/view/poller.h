@@ -16,7 +16,7 @@
 
 namespace dynamod::view {
 
-// Of the operator or a gateway.
+// Returns the metrics port of the operator's or a gateway's pod.
 [[nodiscard]] std::uint16_t metrics_port(const kube::Pod& pod);
 
 struct PollTarget {

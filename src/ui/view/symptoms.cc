@@ -17,7 +17,7 @@ using telemetry::Measure;
 using telemetry::Outcome;
 using telemetry::RecentRequests;
 
-// In percent. The alert DynamodModelRequestsFail has the first two as well.
+// These thresholds are percentages. The alert DynamodModelRequestsFail has the first two as well.
 constexpr std::uint64_t kErrorsMax = 5;
 constexpr std::uint64_t kTroubledMax = 25;
 constexpr std::uint64_t kMost = 50;

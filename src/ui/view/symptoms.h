@@ -28,11 +28,12 @@ struct Symptom {
 // with kStuck: their workers are sick, or the engines do not run most of what they were sent.
 enum class Engines : std::uint8_t { kWorking, kStuck };
 
-// For the requests of one model.
+// Returns the symptom that the recent requests of one model show, if any.
 [[nodiscard]] std::optional<Symptom> find_symptom(telemetry::RecentRequests recent,
                                                   Engines engines);
 
-// For those of a gateway that ended without a model. It had `named` others.
+// Does the same for a gateway's requests that ended without a model. `named` counts its other
+// requests.
 [[nodiscard]] std::optional<Symptom> find_unnamed_symptom(telemetry::RecentRequests unnamed,
                                                           std::uint64_t named);
 

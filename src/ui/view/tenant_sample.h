@@ -24,7 +24,8 @@ struct TenantCounts {
   double first_byte_seconds = 0;
 };
 
-using TenantSample = std::map<std::string, TenantCounts, std::less<>>;  // by name
+// The key is the tenant's name.
+using TenantSample = std::map<std::string, TenantCounts, std::less<>>;
 
 // Ignores a line that is not about a tenant.
 void add_tenant_line(const MetricLine& line, TenantSample& sample);

@@ -13,7 +13,7 @@
 
 namespace dynamod::view {
 
-// In seconds, estimated from a histogram's buckets as Prometheus does.
+// The values are seconds, estimated from a histogram's buckets as Prometheus does.
 struct Quantiles {
   double p50 = 0;
   double p95 = 0;
@@ -30,7 +30,7 @@ struct Rates {
   friend bool operator==(const Rates&, const Rates&) = default;
 };
 
-// Per second, of requests that have ended.
+// The values are tokens per second, and count only requests that have ended.
 struct TokenRates {
   double input = 0;
   double cached = 0;  // the part of the input that an engine's prefix cache had
@@ -45,13 +45,13 @@ struct TokenRates {
 };
 
 struct TenantTraffic {
-  std::string ns = {};  // of the gateways
+  std::string ns = {};  // The gateways run in this namespace.
   std::string name = {};
   bool is_model = false;  // its gateways have no keys
-  Rates all = {};         // without quantiles; the errors leave out the limited requests
+  Rates all = {};         // It has no quantiles, and its errors leave out the limited requests.
   double limited_per_second = 0;
   double in_flight = 0;
-  std::optional<double> mean_first_token = {};  // in seconds
+  std::optional<double> mean_first_token = {};  // The unit is seconds.
   TokenRates tokens = {};
 
   friend bool operator==(const TenantTraffic&, const TenantTraffic&) = default;
@@ -60,7 +60,7 @@ struct TenantTraffic {
 inline constexpr std::size_t kShownTenantsMax = 100;
 
 struct ModelTraffic {
-  std::string ns = {};          // of the gateways
+  std::string ns = {};          // The gateways run in this namespace.
   std::string model_name = {};  // the clients' name
   Rates all = {};
   std::optional<double> hit_rate = {};  // 0 to 1: requests that did not wait for a load
@@ -77,18 +77,19 @@ struct Traffic {
   Rates all = {};  // base models included
   std::optional<double> hit_rate = {};
   double in_flight = 0;
-  std::optional<Quantiles> duration = {};  // until the end of a successful answer
-  std::vector<ModelTraffic> models = {};   // busiest first; each gateway reports at most 200
-  std::optional<TokenRates> tokens = {};   // absent if no gateway counts them
-  double held = 0;                         // requests that wait in a gateway for a worker
+  // It measures the time to the end of a successful answer.
+  std::optional<Quantiles> duration = {};
+  std::vector<ModelTraffic> models = {};  // busiest first; each gateway reports at most 200
+  std::optional<TokenRates> tokens = {};  // absent if no gateway counts them
+  double held = 0;                        // requests that wait in a gateway for a worker
   // The busiest, without idle ones and those that are in `models`.
   std::vector<TenantTraffic> tenants = {};
-  std::size_t active_tenants = 0;  // also those beyond kShownTenantsMax
+  std::size_t active_tenants = 0;  // It includes those beyond kShownTenantsMax.
 
   friend bool operator==(const Traffic&, const Traffic&) = default;
 };
 
-// By namespace and the clients' name. It points into `traffic`.
+// Indexes the models by namespace and the name that clients use. The result points into `traffic`.
 [[nodiscard]] inline auto traffic_by_model(const std::optional<Traffic>& traffic) {
   std::map<std::pair<std::string_view, std::string_view>, const ModelTraffic*> index;
   if (!traffic) return index;

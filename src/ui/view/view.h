@@ -26,7 +26,7 @@ enum class CopyState : std::uint8_t {
   kWaiting,
   kFetching,  // bytes_done grows
   kVerifying,
-  kLoading,  // also any load on a worker that reports no progress
+  kLoading,  // This also covers any load on a worker that reports no progress.
   kLoaded,
   kUnloading,
   kFailed,
@@ -57,10 +57,10 @@ struct Copy {
 struct Canary {
   std::string source = {};
   std::string digest = {};
-  std::int32_t wanted_weight = 0;  // of the spec
+  std::int32_t wanted_weight = 0;  // The spec asks for this weight.
   std::int32_t weight = 0;         // what gateways send to it
   bool is_ready = false;
-  std::string reason = {};                               // of the condition CanaryReady
+  std::string reason = {};                               // It comes from the condition CanaryReady.
   std::optional<telemetry::Comparison> comparison = {};  // absent until it has had a request
 
   friend bool operator==(const Canary&, const Canary&) = default;
@@ -68,7 +68,7 @@ struct Canary {
 
 struct Model {
   std::string ns = {};
-  std::string name = {};  // of the object
+  std::string name = {};  // This is metadata.name.
   std::string uid = {};
   std::string resource_version = {};
   std::string model_name = {};  // the clients' name
@@ -86,12 +86,12 @@ struct Model {
   std::int32_t ready_endpoints = 0;
   std::int32_t total_endpoints = 0;
   std::optional<Canary> canary = {};
-  std::vector<Copy> copies = {};  // by worker, then role
+  std::vector<Copy> copies = {};  // They are sorted by worker, then role.
   std::optional<Symptom> symptom = {};
-  std::optional<WallTime> last_used = {};  // by a request through a gateway
+  std::optional<WallTime> last_used = {};  // The time of its last request through a gateway.
   // Every request since then is known. Absent unless all gateways of its namespace report.
   std::optional<WallTime> watched_since = {};
-  std::optional<Weights> weights = {};  // of a base model with a source
+  std::optional<Weights> weights = {};  // Only a base model with a source has them.
 
   // Several objects may hold one base model, and clients call none of them.
   [[nodiscard]] const std::string& shown_name() const {
@@ -105,7 +105,7 @@ struct Model {
 
 struct Worker {
   std::string ns = {};
-  std::string name = {};  // of the pod
+  std::string name = {};  // This is the pod's name.
   std::string base = {};
   std::string node = {};
   std::string engine = {};  // "" until its agent has answered, and for a worker without one
@@ -113,11 +113,12 @@ struct Worker {
   bool is_terminating = false;
   bool is_live = false;       // its own list is current; otherwise copies come from the statuses
   std::string problem = {};   // why it is not ready, or why its list cannot be read
-  std::string sickness = {};  // from its agent or a gateway: "down", "stalled", "errors"
+  std::string sickness = {};  // Its agent or a gateway reports it: "down", "stalled", "errors".
   std::int32_t restarts = 0;
-  placement::Slots slots = {};      // 0: no limit, or not known
-  std::uint32_t kept = 0;           // host slots used by copies that the operator keeps
-  std::uint32_t on_demand = 0;      // and by those loaded for requests, canaries included
+  placement::Slots slots = {};  // 0: no limit, or not known
+  std::uint32_t kept = 0;       // host slots used by copies that the operator keeps
+  // Counts the host slots of copies loaded for requests, canaries included.
+  std::uint32_t on_demand = 0;
   std::string weights_reason = {};  // "" unless it waits for its base weights
   bool weights_failed = false;
 
@@ -130,7 +131,7 @@ struct Gateway {
   bool is_ready = false;
   std::string problem = {};   // why it is not ready, or why its metrics cannot be read
   bool is_forbidden = false;  // the user may not port-forward to it
-  // Of its recent requests that ended before they had a model.
+  // Counts its recent requests that were troubled or rejected before they had a model.
   std::uint64_t unnamed_errors = 0;
   std::optional<Symptom> symptom = {};
   bool requires_keys = false;
@@ -149,9 +150,9 @@ struct Base {
   std::uint64_t slots_used = 0;
   std::uint64_t slots = 0;  // host slots of all workers; 0 if one of them has no known limit
   std::uint32_t unused_adapters = 0;
-  std::optional<WallTime> watched_since = {};  // as its adapters have it
+  std::optional<WallTime> watched_since = {};  // It is the same as for its adapters.
   std::optional<Load> load = {};               // absent unless a gateway reports on it
-  std::optional<Symptom> symptom = {};         // of the requests without an adapter
+  std::optional<Symptom> symptom = {};         // It describes the requests without an adapter.
 
   friend bool operator==(const Base&, const Base&) = default;
 };
@@ -168,7 +169,7 @@ struct RefusedTenant {
 struct CommandStyle {
   std::string plugin_name = "kubectl dynamo";
   std::string cluster_flags = {};            // such as " --context prod", quoted for a shell
-  std::string logs_command = {};             // as in ui::ShellCommands
+  std::string logs_command = {};             // See ui::ShellCommands.
   std::string plugin_flags = cluster_flags;  // dynamod's own commands may need fewer.
 };
 

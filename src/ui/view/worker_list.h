@@ -14,7 +14,7 @@ namespace dynamod::view {
 
 struct ListedCopy {
   Text name = {};
-  Text uid = {};  // of the DynamoModel, if the agent knows it
+  Text uid = {};  // Identifies the DynamoModel, if the agent knows it.
   Text revision = {};
   Text digest = {};
   CopyState state = CopyState::kLoaded;
@@ -29,8 +29,9 @@ struct ListedCopy {
 struct WorkerList {
   std::string engine = {};
   placement::Slots slots = {};
-  std::uint32_t loaded = 0;                // kept adapters in the engine
-  std::vector<ListedCopy> kept = {};       // by name; empty for a worker without an agent
+  std::uint32_t loaded = 0;  // kept adapters in the engine
+  // They are sorted by name. A worker without an agent has none.
+  std::vector<ListedCopy> kept = {};
   std::vector<ListedCopy> on_demand = {};  // those that are loaded
   std::vector<ListedCopy> demand_loads = {};
   std::string sickness = {};  // "suspect", "stalled" or "paused"

@@ -9,7 +9,7 @@
 namespace dynamod::ui {
 
 struct WebAsset {
-  std::string_view path;  // of the request: "/" for the page itself, "/app.js", ...
+  std::string_view path;  // The request's path: "/" for the page itself, "/app.js", ...
   std::string_view content_type;
   std::string_view content;
 };

@@ -20,7 +20,7 @@ struct BundleFile {
   std::string text = {};
 };
 
-// In order of importance.
+// Returns the redacted files, the most important first.
 std::vector<BundleFile> redacted_files(BundleContent& content, Redactor& redactor) {
   for (const auto& [plural, documents] : content.objects)
     for (const json::object& document : documents) redactor.learn(document);

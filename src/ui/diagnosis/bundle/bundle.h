@@ -12,14 +12,15 @@
 
 namespace dynamod::diagnosis {
 
-// Before compression, which shrinks it about tenfold: small enough for an attachment.
+// The limit applies before compression, which shrinks a bundle about tenfold, so that it is small
+// enough for an attachment.
 inline constexpr std::size_t kBundleBytesMax = std::size_t{96} << 20;
 
-// Not redacted yet.
+// Holds what was collected, before it is redacted.
 struct BundleContent {
   Report report = {};
   json::object versions = {};
-  std::map<std::string, Documents> objects = {};  // by plural name
+  std::map<std::string, Documents> objects = {};  // The key is the resource's plural name.
   std::map<std::string, std::string> texts = {};  // logs and metrics, by path
   std::vector<std::string> omissions = {};        // what could not be read, or was too much
 };

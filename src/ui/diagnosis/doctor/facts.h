@@ -16,7 +16,7 @@ namespace dynamod::diagnosis {
 struct PodHealth {
   kube::ObjectKey pod = {};
   std::string unready = {};  // why it is not ready; it is not called then
-  Result<> answer = {};      // through a port-forward
+  Result<> answer = {};      // The pod is called through a port-forward.
 };
 
 // With 16 calls at a time, 200 silent pods take about a minute.
@@ -31,7 +31,7 @@ struct PodsHealth {
 struct InstallationFacts {
   std::string server = {};
   std::string ns = {};     // the user's
-  std::string scope = {};  // of workers and gateways; "" for all namespaces
+  std::string scope = {};  // Workers and gateways are listed in this namespace; "" means all.
   WallTime now = {};
   Result<json::value> version = {};  // the API server's; after an error, nothing else is read
   Installation installation = {};
@@ -41,7 +41,7 @@ struct InstallationFacts {
   bool is_namespace_terminating = false;  // the user's
   Listing webhook_slices = {};
   Result<> invalid_model_dry_run = {};  // only admission refuses this model
-  Result<> graph_dry_run = {};          // of a valid v1alpha1 graph
+  Result<> graph_dry_run = {};          // This is the result for a valid v1alpha1 graph.
   std::string user = {};
   std::vector<Review> operator_reviews = {};
   std::vector<Review> user_reviews = {};
@@ -49,7 +49,7 @@ struct InstallationFacts {
   PodsHealth gateways = {};
   PlatformFacts platform = {};
   std::set<kube::ObjectKey> unreachable = {};   // workers that the operator reports so
-  std::vector<view::Attention> attention = {};  // of a view of `scope`; the caller sets it
+  std::vector<view::Attention> attention = {};  // The caller copies it from a view of `scope`.
   std::string unasked_frontend = {};            // It comes from the same view.
 };
 

@@ -14,7 +14,7 @@ struct Permission {
   std::string resource = {};  // may end in "/subresource"
   std::string name = {};
   std::string verb = {};
-  std::string needed_by = {};  // of a user's permission: the commands
+  std::string needed_by = {};  // For a user's permission, it names the commands that need it.
 
   // "patch pods/status"
   [[nodiscard]] std::string text() const;

@@ -28,7 +28,7 @@ constexpr const char* kRenderAgain =
     "Restart the graph, or run `dynamod inject` on the original file again, unless you have set "
     "the agent's own.";
 
-// In the order of PodFlaw.
+// The rows are in the order of PodFlaw.
 constexpr auto kFlawTexts = std::to_array<FlawText>({
     {"EngineOnIPv4", "the engine listens on 0.0.0.0, but the pod's address is IPv6",
      "Give the engine --host ::, and run `dynamod inject` again or restart the graph."},

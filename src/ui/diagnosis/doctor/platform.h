@@ -16,8 +16,8 @@
 namespace dynamod::diagnosis {
 
 enum class PodFlaw : std::uint8_t {
-  kIpv4Engine,      // on an IPv6 address
-  kUnboundedCache,  // under a storage limit
+  kIpv4Engine,      // The engine listens on IPv4, but the pod's address is IPv6.
+  kUnboundedCache,  // The cache has no size, although the pod has a storage limit.
   kUnsharedHostPath,
   kLostGuarantee,
   kMissingProxy,

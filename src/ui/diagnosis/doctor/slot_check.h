@@ -13,7 +13,7 @@
 
 namespace dynamod::diagnosis {
 
-// By the pod that was asked; one for each workload.
+// The key is the pod that was asked. Each workload has one entry.
 using SlotCosts = std::map<kube::ObjectKey, engines::SlotCost>;
 
 // Empty for an agent that does not report the cost. All zeros if it lacks the base model's config.

@@ -418,7 +418,7 @@ constexpr LinkCheck kChain[] = {
     sickness_link, worker_api_link,       gateway_link,    placement_link,
     source_link,   adapter_link,          rollout_link,    canary_link,
     graph_link,    frontend_link,         requests_link};
-// For a base model that pods start from.
+// This chain checks a base model that pods start from.
 constexpr LinkCheck kWeightsChain[] = {
     model_link,         operator_link, deletion_link,      spec_link,         check_pin,
     check_chosen_files, check_weights, check_weights_disk, weights_pods_link, sickness_link,

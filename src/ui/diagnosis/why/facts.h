@@ -20,20 +20,22 @@ struct WorkerProbe {
 
 struct ModelFacts {
   std::string ns = {};
-  std::string name = {};  // as the user typed it
+  std::string name = {};  // It is spelled as the user typed it.
   WallTime now = {};
   Result<kinds::DynamoModel> model = {};
-  std::vector<std::string> namesakes = {};  // without a model: the namespaces that have one
+  // If the model is missing, these namespaces have one of that name.
+  std::vector<std::string> namesakes = {};
   Installation installation = {};
   Listing workers = {};            // the namespace's pods that serve any base model
   Listing gateways = {};           // its gateway pods
   Listing workloads = {};          // its graphs, component deployments, Deployments, StatefulSets
   Listing workers_elsewhere = {};  // if it has no worker of the base model: those of all namespaces
   Listing events = {};             // if a pod is not ready: core/v1 Warnings about its pods
-  std::map<std::string, Result<WorkerProbe>> probes = {};  // by pod
-  std::vector<view::Attention> attention = {};  // of a view of the base model; the caller sets it
-  std::string unasked_frontend = {};            // It comes from the same view.
-  Listing weights_pods = {};                    // the namespace's pods with managed weights
+  std::map<std::string, Result<WorkerProbe>> probes = {};  // The key is the pod's name.
+  // The caller copies it from a view of the base model.
+  std::vector<view::Attention> attention = {};
+  std::string unasked_frontend = {};  // It comes from the same view.
+  Listing weights_pods = {};          // the namespace's pods with managed weights
 };
 
 // Waits a few seconds for the operator to catch up with a recent change. What cannot be read is

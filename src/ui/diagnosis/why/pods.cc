@@ -36,7 +36,7 @@ std::string previous_log_command(const Scene& scene, const kube::Pod& pod,
   return scene.commands.kubectl(words);
 }
 
-// As the end of a message; "" if there is none.
+// Returns the pod's last warning as the end of a message, or "" if there is none.
 std::string last_warning(const Scene& scene, const kube::Pod& pod, std::string_view ignored = "") {
   const json::object* last = nullptr;
   for (const json::object& event : scene.facts.events.items) {

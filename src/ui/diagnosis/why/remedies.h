@@ -21,7 +21,7 @@ struct Problem {
 // Returns the cause that the status states for the problem, or else what its message suggests.
 [[nodiscard]] lora::Cause cause_of(const Scene& scene, const Problem& problem);
 
-// For a reason without a remedy, where to read more.
+// If the reason has no remedy, the result says where to read more.
 [[nodiscard]] Remedy remedy_for(const Scene& scene, const Problem& problem);
 
 }  // namespace dynamod::diagnosis

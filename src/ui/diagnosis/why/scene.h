@@ -49,7 +49,7 @@ struct Scene {
   [[nodiscard]] const kube::Pod* worker(std::string_view name) const;
   // Null if `pod` is null, or its workload is not known.
   [[nodiscard]] const Workload* workload(const kube::Pod* pod) const;
-  // Of a worker or a gateway.
+  // Returns the JSON of a worker, gateway or weights pod, or an empty object if it was not listed.
   [[nodiscard]] const json::object& document(const kube::Pod& pod) const;
 
   // "dynamomodel/NAME"

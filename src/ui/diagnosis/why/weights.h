@@ -14,7 +14,7 @@ namespace dynamod::diagnosis {
 // Whether the workers that name the model have its files. It finds nothing broken while a download
 // makes progress, however long that takes.
 [[nodiscard]] std::optional<Finding> check_weights(const Scene& scene);
-// For a base model with a source that no pod names; nothing for other models.
+// Reports a base model with a source that no pod names. Returns nothing for other models.
 [[nodiscard]] std::optional<Finding> check_unnamed_weights(const Scene& scene);
 
 // Nothing unless the pod waits for its weights. The finding's `check` is empty.
@@ -22,7 +22,7 @@ namespace dynamod::diagnosis {
 // Adds to the remedy for a crashed engine that it may lack the model's Python files.
 void advise_on_code(const Scene& scene, const kube::Pod& pod, Remedy& remedy);
 
-// For a model that does not exist; nothing unless a pod names it.
+// Reports a model that does not exist although a pod names it. Returns nothing if no pod does.
 [[nodiscard]] std::optional<Finding> missing_weights(const ModelFacts& facts,
                                                      const ui::ShellCommands& commands);
 

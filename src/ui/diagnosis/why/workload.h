@@ -26,7 +26,7 @@ inline constexpr kube::ResourceType kCoreEvents{"", "v1", "events", "Event"};
 struct Workload {
   std::string kind = {};
   std::string name = {};
-  std::string component = {};  // of a graph
+  std::string component = {};  // Only a graph's workload has one.
   std::string type = {};       // the component's
   std::string pointer = {};    // JSON pointer to the object with `replicas`
   json::object pod_template = {};
@@ -36,16 +36,16 @@ struct Workload {
   std::int64_t replicas = 1;
   bool has_scaling_adapter = false;
   bool has_gateway = false;
-  std::string problem_reason = {};  // of its condition, if it is not ready
+  std::string problem_reason = {};  // It is the condition's reason, if the workload is not ready.
   std::string problem = {};
 
   [[nodiscard]] bool is_graph() const { return kind == kGraphs.kind; }
 
   [[nodiscard]] bool is_dynamo_kind() const { return is_graph() || kind == kComponents.kind; }
 
-  // For kubectl: "dynamographdeployment/my-graph".
+  // Returns the name for kubectl, such as "dynamographdeployment/my-graph".
   [[nodiscard]] std::string resource() const;
-  // For messages: "component Worker of graph my-graph".
+  // Returns the name for messages, such as "component Worker of graph my-graph".
   [[nodiscard]] std::string title() const;
   // The container `main`, else the first that is not an agent; empty if there is none.
   [[nodiscard]] const json::object& engine() const;
@@ -84,8 +84,8 @@ class WorkloadPatch {
   void append(const std::string& list, json::value element);
 
   const Workload& workload_;
-  std::string pointer_;     // to the container
-  json::object container_;  // as the operations so far leave it
+  std::string pointer_;     // The JSON pointer to the container.
+  json::object container_;  // It reflects the operations so far.
   json::array operations_;
   bool is_possible_ = false;
 };

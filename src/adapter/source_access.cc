@@ -22,7 +22,7 @@ constexpr Duration kLookPause = std::chrono::seconds(1);
 constexpr Duration kLookLimit = std::chrono::minutes(2);  // One try may list a long prefix.
 // A source that has not answered by then has an outage. A listing's retries fit into it.
 constexpr Duration kOutageAfter = std::chrono::seconds(10);
-// The same for a source that has just had one, so that a new worker fills quickly.
+// A source that has just had an outage gets only this long, so that a new worker fills quickly.
 constexpr Duration kRepeatedOutageAfter = std::chrono::seconds(1);
 constexpr Duration kOutageRemembered = std::chrono::seconds(30);
 

@@ -39,7 +39,7 @@ struct CarriedRequest {
   lora::SourceTerms terms = {};         // their digest is that of `version`
   bool is_canary = false;               // `version` serves beside the model's stable one
   std::vector<std::string> peers = {};  // See worker::LoadRequest.
-  std::string known_digest = {};        // likewise
+  std::string known_digest = {};        // See worker::LoadRequest.
   bool is_check = false;                // see placement::kCheckHeader
   std::string tenant = {};              // "" without an API key
   std::uint32_t weight = 1;

@@ -25,7 +25,8 @@ struct WorkloadReport {
   std::string operator_account = {};  // "" unless the agent requires tokens
   bool is_for_gateway = false;
   bool has_weights = false;
-  std::string group_service = {};  // that must publish the names of unready pods; "" for none
+  // This Service must publish the names of unready pods; "" means none.
+  std::string group_service = {};
 };
 
 // `workload` is a Deployment, a StatefulSet or a LeaderWorkerSet. Error kInvalid if its pods cannot

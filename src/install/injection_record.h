@@ -24,7 +24,7 @@ inline constexpr std::string_view kGatewayAccountVariable = "DYNAMOD_GATEWAY_ACC
 using SettingHashes = std::set<std::string>;
 
 struct InjectionRecord {
-  std::string model = {};  // that the engine loaded; "" if that was not known
+  std::string model = {};  // The engine loaded this model; "" if that was not known.
   SettingHashes added = {};
   SettingHashes added_to_followers = {};  // These are in a LeaderWorkerSet's second template.
 };

@@ -47,7 +47,8 @@ struct ModelRoutes {
 // Reads the namespace and applies these functions. A gateway is preferred.
 [[nodiscard]] Async<ModelRoutes> find_routes(client::KubeClient& client, std::string ns,
                                              std::string word);
-// The same for a model that is known, so only pods are read. `model.adapter` outlives the call.
+// Works like find_routes() for a model that is known, so only pods are read. `model.adapter`
+// outlives the call.
 [[nodiscard]] Async<ModelRoutes> find_pod_routes(client::KubeClient& client, std::string ns,
                                                  NamedModel model);
 

@@ -34,7 +34,7 @@ struct ShellCommands {
   // neither.
   std::optional<std::string> data_dir = {};
 
-  // The same for an object in another namespace.
+  // Returns a copy for an object in another namespace.
   [[nodiscard]] ShellCommands in(std::string other_ns) const;
 
   // Each word is quoted. The flags come last, or before a word "--".

@@ -9,7 +9,7 @@ namespace dynamod::ui {
 // Keeps newlines and tabs. Other control characters, which a terminal would obey, become \xNN, and
 // invalid UTF-8 becomes U+FFFD.
 [[nodiscard]] std::string terminal_text(std::string_view text);
-// The same for one line: newlines and tabs are escaped too.
+// Works like terminal_text(), but also escapes newlines and tabs.
 [[nodiscard]] std::string terminal_line(std::string_view text);
 // JSON allows some controls in its strings. This writes them as \uNNNN, which keeps their value.
 [[nodiscard]] std::string terminal_json(std::string_view text);

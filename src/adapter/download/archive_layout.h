@@ -19,7 +19,7 @@ struct ArchiveEntry {
   std::string directory = {};  // "" or "a/b/", without "." and empty segments
   std::string name = {};
   std::uint64_t size_bytes = 0;
-  std::size_t layer = 0;  // which of several archives has it
+  std::size_t layer = 0;  // Says which of several archives has it.
 };
 
 [[nodiscard]] ArchiveEntry entry_at(std::size_t index, std::string_view path);

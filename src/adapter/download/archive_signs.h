@@ -17,7 +17,8 @@ inline constexpr std::string_view kUnnamedArchive = "download.tar";
 
 // Whether a file with these first bytes is in a format that unpack_archives() reads.
 [[nodiscard]] bool starts_like_archive(std::string_view start);
-// The same for `body`, which may be null. It reads only its start. Errors: those of the body.
+// Applies starts_like_archive() to `body`, which may be null. It reads only its start. Errors:
+// those of the body.
 [[nodiscard]] Async<bool> body_starts_like_archive(std::unique_ptr<http::Body> body);
 
 // Whether Content-Type or the file name in Content-Disposition is that of an archive.

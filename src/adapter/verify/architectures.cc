@@ -94,7 +94,7 @@ constexpr std::array<std::string_view, 3> kUnwrapped = {"gemma4_text", "qwen3_5_
 // The names under which a wrapper's decoder is reached.
 enum class Naming : std::uint8_t {
   kNested,  // model.language_model (transformers 4.52 and later), language_model.model (before)
-  kNestedOrText,  // those, and the names of the text model alone
+  kNestedOrText,  // It adds the names of the text model alone to kNested.
   kOlder,         // language_model.model
   kTextModel,
   kThinker,
@@ -104,7 +104,7 @@ enum class Naming : std::uint8_t {
 struct WrapperType {
   std::string_view type;
   Naming naming = Naming::kNested;
-  ExpertLayout experts = ExpertLayout::kNone;  // if it differs from the decoder's
+  ExpertLayout experts = ExpertLayout::kNone;  // It is set if it differs from the decoder's.
 };
 
 constexpr auto kWrapperTypes = std::to_array<WrapperType>({

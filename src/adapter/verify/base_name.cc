@@ -42,7 +42,7 @@ struct ModelName {
   std::string text;  // It omits the owner and the parent directories.
   bool is_repository = false;
   std::string family;  // its words in lower case, joined
-  std::string tuning;  // those of kTuningWords
+  std::string tuning;  // Joins its words that are in kTuningWords.
   std::size_t first_word_size = 0;
 };
 

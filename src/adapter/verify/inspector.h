@@ -21,7 +21,7 @@ using KnownFiles = std::map<std::string_view, std::string_view>;
 // What can be checked of an adapter without its weights.
 struct AdapterOutline {
   std::string config = {};
-  std::string weights_start = {};  // up to the end of the safetensors header, at least
+  std::string weights_start = {};  // It reaches at least to the end of the safetensors header.
   std::uint64_t weights_size = 0;
   std::string added_tokens = {};  // "" without that file
   bool has_new_embeddings = false;

@@ -21,7 +21,7 @@ enum class Treatment : std::uint8_t {
 
 struct LoraOption {
   std::string_view key;
-  Treatment vllm = Treatment::kIrrelevant;  // up to 0.31
+  Treatment vllm = Treatment::kIrrelevant;  // It applies up to vLLM 0.31.
   Treatment sglang = Treatment::kIrrelevant;
   std::string_view consequence = {};  // Says what ignoring the option causes, and what to do.
   std::string_view tensor_mark = {};  // is in the names of the tensors that it adds

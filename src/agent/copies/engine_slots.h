@@ -189,7 +189,7 @@ class EngineSlots {
   std::set<const Resident*> awaiting_name_;
   std::set<const LoadWaiters*> awaiting_slot_;
   bool spares_idle_copy_ = false;      // see EvictionPlan
-  bool lacks_idle_slot_ = false;       // likewise
+  bool lacks_idle_slot_ = false;       // See EvictionPlan.
   std::set<std::uint64_t> preempted_;  // serials of residents
   std::optional<SteadyTime> short_since_;
 

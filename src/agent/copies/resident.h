@@ -40,7 +40,7 @@ struct Resident : Lifecycle {
   std::uint64_t use_order = 0;  // the highest was used last
   std::string tenant = {};      // This tenant used it last; "" without an API key.
 
-  std::vector<placement::Version> versions = {};  // those that it answers for, oldest first
+  std::vector<placement::Version> versions = {};  // It answers for these, oldest first.
   std::optional<placement::Version> kept_version = {};
 
   [[nodiscard]] bool has_call() const {

@@ -14,7 +14,7 @@ inline constexpr std::size_t kKeySizeMax = 8192;  // what servers allow for a he
 
 // Where one key comes from. The first of `value`, `file` and `inherited` that is not empty counts.
 struct KeySource {
-  std::string flag = {};  // that sets `value`; with "-file" appended, it sets `file`
+  std::string flag = {};  // This flag sets `value`. With "-file" appended, it sets `file`.
   std::string value = {};
   std::string file = {};       // read for every request; it may be missing or empty
   std::string variable = {};   // the engine's own environment variable; "" if it has none

@@ -15,9 +15,10 @@ inline constexpr unsigned kGroupSizeMax = 256;
 
 struct GroupSettings {
   unsigned size = 1;
-  unsigned rank = 0;           // 0 is the leader
-  std::string leader = {};     // HOST or HOST:PORT
-  std::string followers = {};  // the same, with "{rank}"; "" for a LeaderWorkerSet's names
+  unsigned rank = 0;        // 0 is the leader
+  std::string leader = {};  // HOST or HOST:PORT
+  // It is like `leader`, with "{rank}"; "" selects a LeaderWorkerSet's names.
+  std::string followers = {};
 };
 
 // Returns the members' URLs in the order of their ranks: none if the size is 1, and only the

@@ -64,7 +64,7 @@ struct Judgement {
   std::optional<SteadyTime> waiting_since = {};  // it has had work and shown no progress
   std::optional<SteadyTime> still_since = {};    // its counters or its silence have confirmed that
   bool wants_probe = false;
-  bool ends_requests = false;  // those without a first byte
+  bool ends_requests = false;  // Requests without a first byte are to be ended.
   bool wants_restart = false;
 };
 

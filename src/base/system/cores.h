@@ -15,7 +15,7 @@ namespace dynamod::base {
 // cores. Returns nothing if there is no quota or it cannot be read.
 [[nodiscard]] std::optional<unsigned> cgroup_cores(const Files& files);
 
-// The same for the memory limit, in bytes.
+// Returns the cgroup's memory limit in bytes, if there is one.
 [[nodiscard]] std::optional<std::uint64_t> cgroup_memory(const Files& files);
 
 }  // namespace dynamod::base

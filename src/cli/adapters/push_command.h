@@ -16,7 +16,7 @@ struct PushFlags {
   std::string model_name;
   std::string base_model;
   std::string secret;
-  CheckFlags check;  // only those of add_engine_flags()
+  CheckFlags check;  // Only the flags of add_engine_flags() are set.
 };
 
 void add_push_flags(Command& command, PushFlags& flags);

@@ -19,9 +19,9 @@ inline constexpr int kExitWrongUsage = 2;
 enum class ValueType : std::uint8_t {
   kText,
   kSwitch,    // --wait, --wait=false
-  kBoolean,   // the same, and also --wait false
+  kBoolean,   // It is like kSwitch, and also accepts --wait false.
   kInteger,   // The value lies between `minimum` and `maximum`.
-  kNumber,    // the same, with a fraction
+  kNumber,    // It is like kInteger, but may have a fraction.
   kDuration,  // "90s"
 };
 
@@ -57,7 +57,8 @@ struct Argument {
   std::int64_t minimum = 0;
   std::int64_t maximum = INT32_MAX;
   Completes completes = Completes::kNothing;
-  std::string implied = {};   // if set, the flag needs "=" before a value, and means this without
+  // If it is set, a value needs "=" before it, and the bare flag means this.
+  std::string implied = {};
   std::string variable = {};  // an environment variable that the flag overrides
   Repeats repeats = Repeats::kNo;
   bool is_shared = false;    // the commands below accept it too

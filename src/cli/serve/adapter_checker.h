@@ -14,7 +14,7 @@
 namespace dynamod::cli {
 
 struct CheckedAdapter {
-  unsigned rank = 0;        // that the engine must allow
+  unsigned rank = 0;        // The engine must allow this rank.
   std::string digest = {};  // "sha256:..."; "" without CheckDepth::kWeights
   std::vector<std::string> notes = {};
   std::set<std::string> targets = {};  // its modules, as --lora-target-modules names them

@@ -44,7 +44,7 @@ class CheckpointFollower {
   BetweenSaves between_saves_;
   client::KubeClient* client_ = nullptr;
   InstanceScreen* screen_ = nullptr;
-  std::set<std::string> search_problems_;  // those of the last search, which were reported
+  std::set<std::string> search_problems_;  // The last search found these, and they were reported.
   // These are by the adapter's name.
   std::map<std::string, Error> suspected_;  // what its last copy between saves failed with
   std::set<std::string> retried_;           // its passing error was reported

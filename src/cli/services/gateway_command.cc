@@ -32,7 +32,7 @@ namespace {
 // A pod without a CPU limit sees all the cores of its node.
 constexpr unsigned kThreadsWithoutQuotaMax = 16;
 constexpr Duration kScrapeGrace = std::chrono::seconds(1);
-// After the drain limit, for the error events to be written.
+// Error events get this long to be written after the drain limit.
 constexpr Duration kCutGrace = std::chrono::seconds(1);
 constexpr Duration kLogCheckPeriod = std::chrono::seconds(1);
 constexpr Duration kAddressRetryPeriod = std::chrono::milliseconds(100);

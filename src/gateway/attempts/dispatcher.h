@@ -34,7 +34,8 @@ struct Attempt {
   // The next attempt avoids this worker. It is null if no other could take its place, as after a
   // failed call to Dynamo's frontend, and then the loop pauses before it retries.
   WorkerPtr worker = nullptr;
-  std::optional<Assignment> assignment = std::nullopt;  // if the result counts for the worker
+  // It is set if the result counts for the worker.
+  std::optional<Assignment> assignment = std::nullopt;
   std::string cause = {};  // If set, it replaces ResultRule::cause in the client's error.
   Duration queued = {};    // The request waited this long in the agent's queue.
 };

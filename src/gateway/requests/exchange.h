@@ -68,7 +68,7 @@ struct Exchange {
   http::Reservation body_memory;
   http::BufferedBody body;
   bool is_body_dropped = false;
-  std::optional<inference::BodyField> model_field;  // only in front of Dynamo
+  std::optional<inference::BodyField> model_field;  // It is set only in front of Dynamo.
   bool asks_for_workers = false;                    // See inference::BodyEdit.
 
   std::string required_digest;  // "" if the client requires none

@@ -17,7 +17,7 @@ class BaseWorkers;
 struct Worker {
   WorkerPod pod;  // It is a snapshot from when the worker was added.
   WorkerId id = 0;
-  std::string response_tag;  // the same in every gateway
+  std::string response_tag;  // Every gateway derives the same tag.
   // After this time, requests stop waiting for the worker. Its agent's updates postpone it.
   std::atomic<SteadyTime> lost_at = SteadyTime();
   std::atomic<bool> judges_progress = false;  // see placement::kCanJudgeProgress

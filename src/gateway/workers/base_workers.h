@@ -32,8 +32,9 @@ struct WorkerQuery {
   Preferences preferences = {};
   Charge charge = Charge::kNewRequest;
   const placement::Prompt* prompt = &kNoPrompt;
-  bool is_movable = false;                        // See Wanted::is_movable.
-  const inference::Route* isolated_on = nullptr;  // if set, only workers that isolate tenants there
+  bool is_movable = false;  // See Wanted::is_movable.
+  // If it is set, only workers that isolate tenants on this route qualify.
+  const inference::Route* isolated_on = nullptr;
   TenantKey tenant = 0;
 };
 

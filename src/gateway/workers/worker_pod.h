@@ -31,7 +31,8 @@ struct WorkerPod {
   Url address = {};
   bool is_terminating = false;
   std::optional<engines::EngineKind> engine = {};  // It comes from the agent's --engine flag.
-  // How many its engine runs at a time, by its command line; only with Upstream::kFrontend.
+  // The engine's command line lets it run this many at a time. It is read only with
+  // Upstream::kFrontend.
   std::uint32_t sequences = 0;
   // These are likewise read only in front of Dynamo.
   std::string served_name = {};  // It is empty unless the command line states it.

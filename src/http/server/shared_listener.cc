@@ -24,7 +24,7 @@ namespace {
 
 // Accepted connections that wait for one listener. Further callers wait in the kernel's queue.
 constexpr std::size_t kQueuedMax = 64;
-// After a failed accept, such as for lack of file descriptors.
+// The pause after a failed accept, such as for lack of file descriptors.
 constexpr std::chrono::milliseconds kRetryPause{50};
 
 // The listening socket with its thread, and one lane for each listener. Thread-safe.

@@ -15,7 +15,8 @@ inline constexpr std::string_view kDegradedCondition = "Degraded";
 
 using lora::Reason;
 
-// Whether waiting helps. Of several endpoints, the one with the last of these explains the model.
+// Says whether waiting helps. If endpoints differ, the one whose value is last here explains the
+// model.
 enum class Outlook : std::uint8_t {
   kGood,
   kAwaitsPods,   // it ends when workers or a gateway have started

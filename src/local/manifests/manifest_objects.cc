@@ -107,7 +107,7 @@ int apply_rank(const Manifest& manifest) {
   return kind == "Namespace" ? 1 : 2;
 }
 
-// The same for all versions of one object.
+// Returns a key that is the same for all API versions of one object.
 std::string identity_of(const json::object& object, std::string_view default_namespace) {
   const std::string_view api_version = text_in(object, "apiVersion");
   const std::string_view ns = text_at(object, "metadata.namespace");

@@ -47,8 +47,9 @@ class RuntimeStore {
   // matches its hash. After a later error or cancellation the runtime counts as not installed. The
   // next attempt reuses the downloads.
   [[nodiscard]] Async<> install(ToolRunner& tools, RuntimeSpec spec);
-  // Also removes an incomplete installation and its downloads. False if there was neither. Error
-  // kInvalid for a directory of that name that dynamod did not create.
+  // Removes the runtime, even if its installation is incomplete, and the downloads. Returns false
+  // if it had no directory. Fails with kInvalid for a directory of that name that dynamod did not
+  // create.
   [[nodiscard]] Result<bool> remove(std::string_view name);
 
  private:

@@ -22,8 +22,9 @@ class AdapterTracker {
  public:
   struct Changes {
     std::vector<FoundAdapter> settled = {};  // returned again until done() is called
-    std::vector<FoundAdapter> busy = {};  // the same, for files that keep changing for kSettleTime
-    std::vector<std::string> gone = {};   // names; each is returned once
+    // These keep changing for kSettleTime, and are returned like `settled`.
+    std::vector<FoundAdapter> busy = {};
+    std::vector<std::string> gone = {};  // names; each is returned once
   };
 
   [[nodiscard]] Changes update(const AdapterSearch& search, SteadyTime now);

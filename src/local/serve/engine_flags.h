@@ -21,7 +21,7 @@ struct EngineFlags {
   std::int64_t gpus = 1;  // One worker needs this many.
   bool names_the_model = false;
   bool chooses_the_download = false;  // another revision or directory than the hub's default
-  bool has_config_file = false;       // which may set any flag
+  bool has_config_file = false;       // Such a file may set any flag.
   engines::SlotSettings slots = {};
 };
 

@@ -43,7 +43,7 @@ struct ServePlan {
   std::string engine_url = {};  // Names a running engine; "" starts one in each worker.
   EngineFlags engine_flags = {};
   unsigned rank_limit = 0;                   // 0 if that of a running engine is not known
-  std::vector<std::string> slot_flags = {};  // that make the slots fit the GPU
+  std::vector<std::string> slot_flags = {};  // They make the slots fit the GPU.
   int workers = 1;
   std::string api_keys_file = {};
   std::vector<std::string> publish_flags = {};  // They are passed to the gateway.

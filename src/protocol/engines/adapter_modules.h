@@ -70,7 +70,8 @@ struct ModelTypes {
 [[nodiscard]] std::vector<std::string_view> fixed_targets(EngineKind engine, EngineVersion version);
 // The name in that list for an entry of a config's target_modules: "qkv_proj" for "k_proj".
 [[nodiscard]] std::string_view target_of_entry(std::string_view entry);
-// The same for the module of a tensor, for which the engine knows a few more names.
+// Returns the name in that list for the module of a tensor, for which the engine knows a few more
+// names.
 [[nodiscard]] std::string_view target_of_module(std::string_view path);
 
 enum class AdapterForm : std::uint8_t {

@@ -40,7 +40,7 @@ struct CommandLine {
   Options options = {};
   std::optional<std::size_t> program = {};  // its position; empty for the image's entrypoint
   std::optional<ShellCall> shell = {};      // empty unless the call has a place for more flags
-  Variables variables = {};                 // including the assignments in a shell's text
+  Variables variables = {};                 // They include the assignments in a shell's text.
   // The version comes from the tag of the engine's official image. A tag such as `latest` counts as
   // the newest known version, and is not pinned.
   std::optional<EngineVersion> version = {};

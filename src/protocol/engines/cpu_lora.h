@@ -37,8 +37,8 @@ struct RunningVllm {
 // if its version says so, or if it has their block size on a machine without a GPU.
 [[nodiscard]] std::string cpu_lora_warning(const RunningVllm& engine);
 
-// The same for a container without accelerators. The image's name must say that it is vLLM for
-// CPUs, and its tag must be a version with the fault.
+// Returns the same warning for a container without accelerators. The image's name must say that it
+// is vLLM for CPUs, and its tag must be a version with the fault.
 [[nodiscard]] std::string cpu_image_warning(std::string_view image);
 
 }  // namespace dynamod::engines

@@ -68,7 +68,7 @@ struct VersionHistory {
   const char* route = "";       // answers with a member "version"
   std::string_view image = {};  // the repository whose tags are versions
   EngineVersion assumed = {};   // if the version is not known
-  EngineVersion newest = {};    // that the rules were compared with
+  EngineVersion newest = {};    // The rules were compared with versions up to this one.
   std::span<const Change> changes = {};
 };
 

@@ -40,7 +40,7 @@ struct SlotModel {
 };
 
 struct SlotCost {
-  std::uint64_t batch_slots = 0;       // that the engine reserves
+  std::uint64_t batch_slots = 0;       // The engine reserves this many.
   std::uint64_t batch_slot_bytes = 0;  // A slot takes this much on each GPU.
   // An adapter of the largest rank on all selected linear layers takes this much, summed over the
   // processes of all ranks.

@@ -20,7 +20,8 @@ enum class SlotTrait : std::uint8_t {
   kExpertsFollowMlp,     // gate_up_proj and down_proj select the experts, which have no own name
   // Any model gets slots for embed_tokens and lm_head, even if its class does not declare them.
   kVocabularyOfAnyModel,
-  kVocabularyOnRequest,    // only if a flag or a target asks for those two
+  // embed_tokens and lm_head get slots only if a flag or a target asks for them.
+  kVocabularyOnRequest,
   kDoublesVocabulary,      // if both of those are selected, each has its buffers twice
   kShardsHead,             // a tensor-parallel rank has only its own rows of lm_head
   kSkipsSmallLayers,       // it has no slots for routers, or for the gates of linear attention
@@ -37,7 +38,7 @@ enum class SlotTrait : std::uint8_t {
 struct SlotFlags {
   std::string_view host;
   std::string_view batch;
-  std::uint32_t batch_default;  // including the base model's slot, if it takes one
+  std::uint32_t batch_default;  // It includes the base model's slot, if that takes one.
 };
 
 // The rank limit of an engine that is given none.

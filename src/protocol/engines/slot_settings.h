@@ -24,7 +24,7 @@ struct SlotSettings {
   // These three are 0 if their flag is not given.
   std::uint32_t rank = 0;
   std::uint32_t expert_rank = 0;
-  std::uint32_t batch_slots = 0;          // including the base model's, if it takes one
+  std::uint32_t batch_slots = 0;          // It includes the base model's slot, if that takes one.
   std::vector<std::string> targets = {};  // empty for all modules
   std::uint32_t tensor_ranks = 1;
   std::uint32_t pipeline_ranks = 1;

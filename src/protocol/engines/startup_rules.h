@@ -69,7 +69,7 @@ struct Conflict {
 
 // What LoRA needs with these settings, beyond EngineTraits::lora_flags, unless it is given.
 [[nodiscard]] std::vector<Flag> further_lora_flags(const CommandLine& line);
-// The same for variables. `line` has its LoRA flags.
+// Returns the variables that LoRA needs with these settings. `line` has its LoRA flags.
 [[nodiscard]] std::vector<Flag> further_lora_variables(const CommandLine& line);
 
 }  // namespace dynamod::engines

@@ -40,7 +40,7 @@ std::size_t skip_json_blanks(std::string_view json, std::size_t at) {
   return std::min(json.find_first_not_of(" \t\r\n", at), json.size());
 }
 
-// The string, list or object that starts at `start`. Of another value, its first byte.
+// Returns the string, list or object that starts at `start`, or the first byte of any other value.
 std::string_view value_from(std::string_view json, std::size_t start) {
   std::size_t at = start;
   std::size_t depth = 0;
@@ -143,8 +143,8 @@ class PromptWalk {
     std::size_t start = 0;
     std::string_view parent_key = {};
     std::string_view key = {};                            // Names the member that is being read.
-    std::optional<std::string_view> type = std::nullopt;  // once it was needed
-    std::optional<std::string_view> role = std::nullopt;  // likewise
+    std::optional<std::string_view> type = std::nullopt;  // It is read on first use.
+    std::optional<std::string_view> role = std::nullopt;  // It is read on first use.
   };
 
   // Null outside all objects, and inside one whose members are the client's own.

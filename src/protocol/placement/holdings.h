@@ -96,8 +96,8 @@ struct HoldingsUpdate {
   bool is_ready = false;     // the engine answers
   bool is_draining = false;  // the pod is terminating: it serves, and loads nothing new
   Slots slots = {};
-  std::uint32_t requests = 0;       // including those for the base model
-  std::uint32_t kept_adapters = 0;  // including those without a UID, which `copies` leaves out
+  std::uint32_t requests = 0;       // It includes those for the base model.
+  std::uint32_t kept_adapters = 0;  // It includes those without a UID, which `copies` leaves out.
 
   std::vector<std::string> capabilities = {};  // Only a snapshot has these; see capabilities.h.
   // A snapshot has all copies, and any other update only those that have changed.

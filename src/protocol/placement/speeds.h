@@ -23,8 +23,8 @@ inline constexpr Speeds kDefaultSpeeds{.prefill_bytes_per_second = 64'000,
                                        .load = std::chrono::milliseconds(200),
                                        .download = std::chrono::milliseconds(500)};
 
-// For each member, the median of the workers that have measured it, or else that of `otherwise`. Of
-// two middle values it is the faster.
+// Returns for each member the median of the workers that have measured it, or else the value in
+// `otherwise`. If there are two middle values, it takes the faster.
 [[nodiscard]] Speeds median_speeds(std::span<const Speeds> reported, const Speeds& otherwise);
 
 // For each member, the reported value if it is clearly different from the median, and else the

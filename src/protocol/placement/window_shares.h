@@ -28,7 +28,7 @@ inline constexpr Duration kShareLifetime = std::chrono::seconds(2);
 inline constexpr std::size_t kSharingGatewaysMax = 128;
 
 struct GatewayDemand {
-  std::string gateway = {};    // up to 64 bytes
+  std::string gateway = {};    // It has at most 64 bytes.
   std::uint32_t requests = 0;  // running or queued
 };
 

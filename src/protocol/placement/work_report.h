@@ -29,9 +29,9 @@ struct WorkReport {
   std::uint32_t queued_loads = 0;
   Duration delay = {};  // The next first token is overdue by this much.
   Speeds speeds = {};
-  KeyChanges blocks = {};                    // that the engine has probably cached
+  KeyChanges blocks = {};                    // The engine has probably cached these.
   KeyChanges files = {};                     // These identify the versions on the disk.
-  std::vector<std::uint64_t> sessions = {};  // that had a request since the last update
+  std::vector<std::uint64_t> sessions = {};  // These had a request since the last update.
 
   friend bool operator==(const WorkReport&, const WorkReport&) = default;
 };

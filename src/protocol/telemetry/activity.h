@@ -144,10 +144,10 @@ struct TenantActivity {
 struct Activity {
   WallTime since = {};                   // when the gateway started
   std::vector<BaseActivity> bases = {};  // all that it serves
-  RecentRequests unnamed = {};           // those that ended before they had a known model
+  RecentRequests unnamed = {};           // These ended before they had a known model.
   // Those of `unnamed` again, for up to 100 names that it does not serve, or not to that client.
   std::vector<ModelActivity> unknown = {};
-  std::vector<TenantActivity> tenants = {};  // up to 100
+  std::vector<TenantActivity> tenants = {};  // There are at most 100.
 
   friend bool operator==(const Activity&, const Activity&) = default;
 };

@@ -32,8 +32,9 @@ struct EngineReport {
   // It does not answer, and is not merely starting: it has served, or runs outside the pod.
   bool is_down = false;
   bool refuses_connections = false;
-  std::uint32_t waiting = 0;             // Counts the requests in the engine's own queue.
-  std::uint32_t without_batch_slot = 0;  // there and in the agent's: they wait only for a slot
+  std::uint32_t waiting = 0;  // Counts the requests in the engine's own queue.
+  // Counts the requests in the engine's and the agent's queues that wait only for a slot.
+  std::uint32_t without_batch_slot = 0;
   std::optional<std::uint32_t> kv_cache_percent = {};
   std::optional<std::uint32_t> running = {};  // absent if the engine does not say
 

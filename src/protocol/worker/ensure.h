@@ -22,7 +22,7 @@ struct EnsureRequest {
   lora::SourceTerms terms = {};
   Duration hold = {};                   // how long the agent waits for the load before it answers
   std::vector<std::string> peers = {};  // See LoadRequest.
-  std::string known_digest = {};        // likewise
+  std::string known_digest = {};        // See LoadRequest.
   // The copy is loaded beside the model's accepted version, and does not replace it.
   bool is_canary = true;
   bool is_check = false;  // see placement::kCheckHeader
@@ -43,7 +43,7 @@ struct EnsureOutcome {
   Kind kind = Kind::kRefused;
   // It explains kRefused and kFailed.
   lora::EndpointReason reason = lora::EndpointReason::kLoadFailed;
-  std::string message = {};  // likewise; fit for a status
+  std::string message = {};  // It explains kRefused and kFailed, and is fit for a status.
   std::string digest = {};   // It is set with kLoaded, if the agent reported it.
   Lack lacks = Lack::kNothing;
   bool has_engine_died = false;  // during this load

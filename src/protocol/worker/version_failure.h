@@ -22,7 +22,7 @@ inline constexpr Duration kFailureListedFor = std::chrono::minutes(5);
 // operator asked for with POST /v1/loras is reported in AdapterReport instead.
 struct VersionFailure {
   placement::Version version = {};  // The request named this version.
-  bool is_load = false;             // else the engine failed a request
+  bool is_load = false;             // If it is false, the engine failed a request.
   // A lora::EndpointReason. A full cache disk is CapacityExceeded. For a request it is LoadFailed
   // (a 5xx), Unreachable (the engine dropped it) or Timeout (the engine stalled).
   std::string reason = {};

@@ -17,7 +17,8 @@ namespace dynamod::dashboard {
 namespace {
 
 constexpr std::string_view kModelsPrefix = "/api/models/";
-constexpr Duration kRecordsLimit = std::chrono::seconds(5);  // then the details come without them
+// After this, the details are sent without the records.
+constexpr Duration kRecordsLimit = std::chrono::seconds(5);
 // A page asks for details more often than this, and listing events is costly for an API server.
 constexpr Duration kRecordsLifetime = std::chrono::seconds(7);
 constexpr std::size_t kCachedRecordsMax = 64;

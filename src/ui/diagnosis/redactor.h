@@ -17,8 +17,9 @@ namespace dynamod::diagnosis {
 
 // Which values of variables and arguments are also removed from free text.
 enum class Suspects : std::uint8_t {
-  kCredentials,  // those whose name suggests a credential, and the passwords and queries of URIs
-  kLongValues,   // It adds any other value that is long enough to be a credential.
+  // It selects values whose name suggests a credential, and the passwords and queries of URIs.
+  kCredentials,
+  kLongValues,  // It adds any other value that is long enough to be a credential.
 };
 
 class Redactor {
@@ -34,8 +35,9 @@ class Redactor {
   // placeholder.
   [[nodiscard]] std::string text(std::string_view input);
 
-  // Without managedFields and the values of variables and headers. Annotations and arguments keep
-  // their values only if these are known to be harmless. Messages go through text().
+  // Returns the document without managedFields and the values of variables and headers. Annotations
+  // and arguments keep their values only if these are known to be harmless. Messages go through
+  // text().
   [[nodiscard]] json::value document(json::value value);
 
  private:

@@ -26,7 +26,7 @@ class AddJudge {
 // that need attention come first and the others are counted.
 [[nodiscard]] std::string progress_bars(const view::Model& model, std::size_t rows);
 
-// The same for a log.
+// Reports the progress of a model as lines for a log.
 class ProgressSteps {
  public:
   // One line for each step since the last call. With many workers, a step is a tenth of them.

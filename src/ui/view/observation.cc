@@ -173,7 +173,8 @@ void note_outdated_statuses(const Observation& observation, std::vector<Model>& 
   }
 }
 
-// Likewise after the last holder has gone. A running operator corrects that within moments.
+// A status also stays ready after the last holder has gone. A running operator corrects that within
+// moments.
 void note_lost_copies(Model& model) {
   if (model.health != Health::kReady || !model.is_lora || model.policy == "OnDemand" ||
       model.ready_endpoints == 0 || !model.copies.empty())

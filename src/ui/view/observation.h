@@ -32,9 +32,10 @@ struct Reading {
 
   State state = State::kNotAsked;
   std::string problem = {};
-  std::optional<WorkerList> list = {};               // A worker that answered has one.
-  std::deque<GatewaySample> samples = {};            // Only a gateway has these.
-  std::optional<telemetry::Activity> activity = {};  // likewise, from release 0.3.0 on
+  std::optional<WorkerList> list = {};     // A worker that answered has one.
+  std::deque<GatewaySample> samples = {};  // Only a gateway has these.
+  // Only a gateway has it, from release 0.3.0 on.
+  std::optional<telemetry::Activity> activity = {};
   // Only a worker has one, also in state kRejected.
   std::optional<telemetry::EngineReport> engine = {};
   std::optional<worker::ServedNames> served = {};  // Only a frontend has these.

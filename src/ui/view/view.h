@@ -215,8 +215,9 @@ struct Connection {
   };
 
   State state = State::kLoading;
-  std::string message = {};                // the cause and the next step
-  std::optional<WallTime> data_from = {};  // unless connected: when the data was last current
+  std::string message = {};  // the cause and the next step
+  // Unless connected, this is when the data was last current.
+  std::optional<WallTime> data_from = {};
 
   friend bool operator==(const Connection&, const Connection&) = default;
 };

@@ -31,7 +31,7 @@ struct ConfigFile {
 
   // The section `[header]` with the keys that it inherits from `[DEFAULT]`.
   [[nodiscard]] std::optional<ConfigSection> find(std::string_view header) const;
-  // The same for `[kind name]`, in which the name may be quoted.
+  // Finds the section `[kind name]` in the same way. The name may be quoted.
   [[nodiscard]] std::optional<ConfigSection> find(std::string_view kind,
                                                   std::string_view name) const;
 };

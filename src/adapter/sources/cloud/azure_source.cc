@@ -111,7 +111,7 @@ Async<CloudSource::Authorized> AzureSource::authorize(Query query) {
 }
 
 CloudSource::Refusal AzureSource::read_refusal(std::string_view body) const {
-  const S3Refusal refused = parse_s3_refusal(body);  // the same elements
+  const S3Refusal refused = parse_s3_refusal(body);  // Azure's errors have the same elements.
   if (refused.code.empty()) return {};
   // Further lines have the request's ID and time.
   const std::string sentence = refused.message.substr(0, refused.message.find('\n'));

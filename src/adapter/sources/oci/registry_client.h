@@ -21,7 +21,7 @@ struct RegistryRequest {
   std::string subject;  // starts the message of an error
   std::string method = "GET";
   std::string path = {};             // It is relative to "/v2/<repository>/".
-  std::optional<Url> location = {};  // instead of `path`: an upload URL that the registry returned
+  std::optional<Url> location = {};  // An upload URL that the registry returned replaces `path`.
   http::Headers headers = {};
   // Called for each attempt. A request with a body follows no redirect.
   std::function<Async<std::unique_ptr<http::Body>>()> body = {};

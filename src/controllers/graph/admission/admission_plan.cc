@@ -31,7 +31,7 @@ using kinds::DynamoGraphDeployment;
 
 // What one component, or the list of claims, is rendered to.
 struct Part {
-  std::string key;  // the same in the new and the stored spec
+  std::string key;  // It is the same in the new and the stored spec.
   std::string path;
   Result<std::vector<Wanted>> objects;
 };

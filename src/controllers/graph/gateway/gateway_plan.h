@@ -17,15 +17,17 @@ struct GatewayPlan {
   std::string graph = {};
   std::vector<std::string> base_models = {};  // sorted
   std::string frontend_url = {};              // "" unless the workers are Dynamo's
-  kube::Labels variables = {};       // likewise; unlike a flag, an older gateway ignores one
+  // Only Dynamo's workers need these. Unlike a flag, an older gateway ignores a variable.
+  kube::Labels variables = {};
   bool has_generations = false;      // Its workers have a minted suffix.
   bool has_versioned_names = false;  // Dynamo's workers use versioned names.
   json::array trace_variables = {};
   std::optional<std::int32_t> replicas = {};  // empty leaves them to an autoscaler
   std::string tls_secret = {};
   std::string api_keys_secret = {};
-  json::object resources = {};                 // empty for the defaults
-  std::vector<std::string> pull_secrets = {};  // those of the workers, which run the same image
+  json::object resources = {};  // empty for the defaults
+  // They are those of the workers, which run the same image.
+  std::vector<std::string> pull_secrets = {};
   std::string restart_id = {};
   GatewayArgs args = {};
   std::vector<std::string> secrets = {};  // Flags that name files need these. They are sorted.

@@ -11,7 +11,7 @@ namespace dynamod::controllers::graph {
 
 // Adds a variable with a literal value, unless the container has one of that name.
 void default_variable(json::object& container, std::string_view name, std::string_view value);
-// Likewise with the value of a field of the pod, such as status.podIP.
+// Works like default_variable(), with the value of a field of the pod, such as status.podIP.
 void default_field_variable(json::object& container, std::string_view name, std::string_view path);
 
 // Whether the agent can read the engine's variable `name` from the same source: a `valueFrom` or

@@ -28,7 +28,7 @@ void limit_cache(const json::object& pod_spec, json::object& agent);
 // If the kubelet creates the cache's directory on the node, adds an init container that makes it
 // writable for a group, and adds the pod to that group. `agent` is a copy of the agent's container.
 void share_host_cache(json::object& pod_spec, const json::object& agent);
-// The same for the volume of managed weights.
+// Works like share_host_cache(), for the volume of managed weights.
 void share_host_weights(json::object& pod_spec, const json::object& agent);
 
 // What the user must do for the volume, one sentence each.

@@ -21,11 +21,12 @@ enum class AdapterServer : std::uint8_t {
 // Returns "" if nothing is missing or can be added.
 std::string add_missing_flags(json::object& container, const engines::CommandLine& line,
                               AdapterServer server);
-// Likewise for variables. `line` is read after the flags were added.
+// Adds the variables that LoRA needs, unless the container has them. `line` is read after the flags
+// were added.
 void add_missing_variables(json::object& container, const engines::CommandLine& line,
                            AdapterServer server);
-// Likewise for the flag with which a gateway can count cached tokens, unless the line may decide
-// it.
+// Adds the flag with which a gateway can count cached tokens, unless the line may decide it.
+// Returns the flag, or "" if it was not added.
 [[nodiscard]] std::string add_cache_report_flag(json::object& container,
                                                 const engines::CommandLine& line);
 

@@ -11,7 +11,8 @@ namespace dynamod::controllers::graph {
 
 // Whether the engine's version may be one that does not start with these settings and LoRA.
 [[nodiscard]] bool may_refuse_lora(const engines::CommandLine& line);
-// Likewise with loading at run time.
+// Whether the engine's version may be one that does not start with these settings and loading at
+// run time.
 [[nodiscard]] bool may_refuse_runtime_loading(const engines::CommandLine& line);
 
 // The startup conflict, also if it is only possible, and all other restrictions. One sentence each.

@@ -23,7 +23,7 @@ inline constexpr std::string_view kFollowerLabel = "dynamod.dev/follower";
 
 enum class GroupMember : std::uint8_t {
   kLeader,    // loads adapters for all pods of its group
-  kFollower,  // only holds their files
+  kFollower,  // It only holds the adapters' files.
   kEndpoint,  // loads adapters for itself
 };
 

@@ -73,7 +73,7 @@ class Trials {
   Services services_;
   Enqueue enqueue_;
   std::map<kube::ObjectKey, std::map<Track, RunPtr>> runs_;
-  std::map<QueueKey, Queue> queues_;  // only those with calls
+  std::map<QueueKey, Queue> queues_;  // A queue exists only while it has calls.
   TaskGroup tasks_;
 };
 

@@ -45,8 +45,9 @@ enum class Routing : std::uint8_t {
 };
 
 struct PlacementView {
-  std::size_t copies = 0;                  // Each group should keep this many.
-  std::vector<std::uint64_t> groups = {};  // those with workers; see WorkerView::group
+  std::size_t copies = 0;  // Each group should keep this many.
+  // Lists the groups that have workers; see WorkerView::group.
+  std::vector<std::uint64_t> groups = {};
   Routing routing = Routing::kUnknown;
   std::optional<Obstacle> obstacle = {};  // shared by the base model's models of this policy
   std::optional<Obstacle> shortage = {};  // why fewer copies are assigned

@@ -14,15 +14,16 @@ namespace dynamod::controllers::model {
 
 // This process's attempts to resolve a source in the spec, under its current terms.
 struct Resolution {
-  std::string revision = {};             // The last success returned it; "" if there was none.
-  std::string digest = {};               // likewise, if the terms have a digest or trust
+  std::string revision = {};  // The last success returned it; "" if there was none.
+  std::string digest = {};    // The last success returned it, if the terms have a digest or trust.
   std::optional<Failure> failure = {};   // it stays while the next attempt runs
   std::optional<SteadyTime> since = {};  // The time of the first attempt.
   SteadyTime next_at = {};      // The next attempt is due then, after a back-off or the interval.
   std::int64_t generation = 0;  // The spec had this generation at the last attempt.
-  std::string asked_request = {};     // SourceView::request at the last attempt
-  std::string answered_request = {};  // the same, once a revision or a failure is known
-  bool is_running = false;            // an attempt is queued or in flight
+  std::string asked_request = {};  // SourceView::request at the last attempt
+  // It copies asked_request once a revision or a failure is known.
+  std::string answered_request = {};
+  bool is_running = false;  // an attempt is queued or in flight
 };
 
 // A request that an agent find the revision to which a source currently points.

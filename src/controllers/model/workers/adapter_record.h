@@ -50,7 +50,7 @@ struct AdapterRecord {
   std::uint64_t last_ticket = 0;
   Phase phase = Phase::kIdle;
   bool listed = false;
-  bool is_in_list = false;      // only while WorkerQueue applies a list
+  bool is_in_list = false;      // It is meaningful only while WorkerQueue applies a list.
   bool vanished = false;        // it left the list although nothing unloaded it
   bool unload_may_run = false;  // an unload got no answer
 
@@ -124,7 +124,7 @@ using RecordEvent =
 
 struct RetryTimes {
   Duration failed = std::chrono::seconds(30);            // Dynamo documents this interval.
-  Duration unreachable_first = std::chrono::seconds(1);  // then doubled, up to `failed`
+  Duration unreachable_first = std::chrono::seconds(1);  // It doubles up to `failed`.
   double spread = 0.1;  // jitter, so that workers that failed together do not retry together
 };
 

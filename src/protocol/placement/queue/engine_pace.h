@@ -112,7 +112,7 @@ class EnginePace {
 
   SteadyTime answered_at_ = SteadyTime::min();
   SteadyTime silent_since_ = SteadyTime::max();  // requests have run since then without an answer
-  bool tries_small_batch_ = false;               // because of that silence
+  bool tries_small_batch_ = false;               // That silence has caused this attempt.
   SteadyTime next_try_at_ = SteadyTime::min();
 
   PauseWatch pause_;

@@ -44,7 +44,8 @@ struct Ending {
   };
 
   Kind kind = Kind::kOther;
-  std::uint64_t output_tokens = 0;  // so far; 0 if it has none or they are unknown
+  // Counts the output so far; 0 if there is none or it is unknown.
+  std::uint64_t output_tokens = 0;
 };
 
 // Implements start-time fair queueing, with tokens as the unit of service: the tenant that has had
@@ -131,7 +132,7 @@ class FairQueue {
   struct Shedding {
     std::size_t overloaded_tenants = 0;
     std::size_t capped_tenants = 0;   // Counts the tenants whose cap holds back waiting requests.
-    std::size_t capped_requests = 0;  // those requests
+    std::size_t capped_requests = 0;  // Counts the requests that are held back.
   };
 
   // A handle is valid until remove(). Its `id` is unique.
@@ -230,7 +231,7 @@ class FairQueue {
   std::list<Entry> waiting_;       // They are in order of arrival.
   std::list<Entry> running_;
   std::list<Entry> released_;
-  Tenants tenants_;  // those with requests
+  Tenants tenants_;  // Only tenants with requests have an entry.
   Adapters adapters_;
   EnginePace pace_;
   double level_ = 0;  // the service at which tenants start

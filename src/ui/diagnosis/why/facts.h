@@ -15,7 +15,7 @@ namespace dynamod::diagnosis {
 // The answer to GET /v1/loras through a port-forward, for a worker that the operator cannot reach.
 struct WorkerProbe {
   std::uint16_t port = 0;                        // the one that the operator calls
-  std::optional<std::uint16_t> answers_on = {};  // that port, or another of the pod's
+  std::optional<std::uint16_t> answers_on = {};  // It is `port`, or another port of the pod.
 };
 
 struct ModelFacts {

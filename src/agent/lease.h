@@ -38,8 +38,8 @@ struct CarriedRequest {
   Duration hold = kHoldDefault;         // how long it may wait for a load
   lora::SourceTerms terms = {};         // their digest is that of `version`
   bool is_canary = false;               // `version` serves beside the model's stable one
-  std::vector<std::string> peers = {};  // as in worker::LoadRequest
-  std::string known_digest = {};        // likewise
+  std::vector<std::string> peers = {};  // See worker::LoadRequest.
+  std::string known_digest = {};        // See worker::LoadRequest.
   bool is_check = false;                // see placement::kCheckHeader
   std::string tenant = {};              // "" without an API key
   std::uint32_t weight = 1;

@@ -182,14 +182,14 @@ class EngineSlots {
   ChangeBudget budget_;
   ProbeGate probe_gate_;
 
-  LoadTurns turns_;  // of the calls of place()
+  LoadTurns turns_;  // Orders the calls of place().
   Broadcast turn_ended_;
   bool wants_slot_ = false;  // the call whose turn it is waits for one
   CurrentLoad current_;
   std::set<const Resident*> awaiting_name_;
   std::set<const LoadWaiters*> awaiting_slot_;
   bool spares_idle_copy_ = false;      // see EvictionPlan
-  bool lacks_idle_slot_ = false;       // likewise
+  bool lacks_idle_slot_ = false;       // See EvictionPlan.
   std::set<std::uint64_t> preempted_;  // serials of residents
   std::optional<SteadyTime> short_since_;
 

@@ -15,13 +15,14 @@ inline constexpr unsigned kGroupSizeMax = 256;
 
 struct GroupSettings {
   unsigned size = 1;
-  unsigned rank = 0;           // 0 is the leader
-  std::string leader = {};     // HOST or HOST:PORT
-  std::string followers = {};  // the same, with "{rank}"; "" for a LeaderWorkerSet's names
+  unsigned rank = 0;        // 0 is the leader
+  std::string leader = {};  // HOST or HOST:PORT
+  // It is like `leader`, with "{rank}"; "" selects a LeaderWorkerSet's names.
+  std::string followers = {};
 };
 
-// By rank; empty if the size is 1, and only the leader for a follower. `port` applies to hosts
-// without one. Errors name the flag.
+// Returns the members' URLs in the order of their ranks: none if the size is 1, and only the
+// leader's for a follower. `port` applies to hosts without one. Errors name the flag.
 [[nodiscard]] Result<std::vector<Url>> group_members(const GroupSettings& settings,
                                                      std::uint16_t port);
 

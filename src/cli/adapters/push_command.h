@@ -10,13 +10,13 @@ namespace dynamod::cli {
 struct PushFlags {
   std::string directory;
   std::string target;
-  // Of the DynamoModel; "" for the default.
+  // These describe the DynamoModel. "" selects the default.
   std::string name;
   std::string namespace_name;
   std::string model_name;
   std::string base_model;
   std::string secret;
-  CheckFlags check;  // only those of add_engine_flags()
+  CheckFlags check;  // Only the flags of add_engine_flags() are set.
 };
 
 void add_push_flags(Command& command, PushFlags& flags);

@@ -19,17 +19,17 @@ inline constexpr int kExitWrongUsage = 2;
 enum class ValueType : std::uint8_t {
   kText,
   kSwitch,    // --wait, --wait=false
-  kBoolean,   // the same, and also --wait false
-  kInteger,   // from `minimum` to `maximum`
-  kNumber,    // the same, with a fraction
+  kBoolean,   // It is like kSwitch, and also accepts --wait false.
+  kInteger,   // The value lies between `minimum` and `maximum`.
+  kNumber,    // It is like kInteger, but may have a fraction.
   kDuration,  // "90s"
 };
 
 enum class Repeats : std::uint8_t {
   kNo,          // the last value counts
   kEachFlag,    // one value for each time that the flag is given
-  kYes,         // and a flag takes all words up to the next flag
-  kWithCommas,  // and a value may hold several
+  kYes,         // A flag may repeat, and takes all words up to the next flag.
+  kWithCommas,  // A flag may repeat, and one value may hold several, separated by commas.
   kAfterDashes  // a positional argument that takes all words after "--"
 };
 
@@ -57,7 +57,8 @@ struct Argument {
   std::int64_t minimum = 0;
   std::int64_t maximum = INT32_MAX;
   Completes completes = Completes::kNothing;
-  std::string implied = {};   // if set, the flag needs "=" before a value, and means this without
+  // If it is set, a value needs "=" before it, and the bare flag means this.
+  std::string implied = {};
   std::string variable = {};  // an environment variable that the flag overrides
   Repeats repeats = Repeats::kNo;
   bool is_shared = false;    // the commands below accept it too

@@ -14,15 +14,16 @@
 namespace dynamod::cli {
 
 struct CheckedAdapter {
-  unsigned rank = 0;        // that the engine must allow
+  unsigned rank = 0;        // The engine must allow this rank.
   std::string digest = {};  // "sha256:..."; "" without CheckDepth::kWeights
   std::vector<std::string> notes = {};
   std::set<std::string> targets = {};  // its modules, as --lora-target-modules names them
 };
 
 enum class CheckDepth : std::uint8_t {
-  kHeader,   // the config, and the names and shapes of the tensors
-  kWeights,  // also their values; the files stay in the cache, where the agents find them
+  kHeader,  // the config, and the names and shapes of the tensors
+  // Their values are checked too. The files stay in the cache, where the agents find them.
+  kWeights,
 };
 
 class AdapterChecker {

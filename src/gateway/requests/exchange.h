@@ -58,7 +58,7 @@ struct Exchange {
 
   [[nodiscard]] bool has_sent_head() const { return keep_alive && keep_alive->has_sent_head(); }
 
-  http::Request request;          // without its body, once that is read
+  http::Request request;          // Its body is removed once it has been read.
   const inference::Route* route;  // null unless the path is an engine's
   RequestRecord record;
   TenantPtr tenant;          // null if the gateway has no keys
@@ -68,7 +68,7 @@ struct Exchange {
   http::Reservation body_memory;
   http::BufferedBody body;
   bool is_body_dropped = false;
-  std::optional<inference::BodyField> model_field;  // only in front of Dynamo
+  std::optional<inference::BodyField> model_field;  // It is set only in front of Dynamo.
   bool asks_for_workers = false;                    // See inference::BodyEdit.
 
   std::string required_digest;  // "" if the client requires none

@@ -107,7 +107,7 @@ int apply_rank(const Manifest& manifest) {
   return kind == "Namespace" ? 1 : 2;
 }
 
-// The same for all versions of one object.
+// Returns a key that is the same for all API versions of one object.
 std::string identity_of(const json::object& object, std::string_view default_namespace) {
   const std::string_view api_version = text_in(object, "apiVersion");
   const std::string_view ns = text_at(object, "metadata.namespace");
@@ -136,7 +136,7 @@ Result<> add_manifests(const std::string& file, std::string_view bytes, Manifest
 }
 
 void order_manifests(Manifests& manifests, std::string_view default_namespace) {
-  std::map<std::string, std::string> files;  // by identity
+  std::map<std::string, std::string> files;  // Maps an object's identity to its file.
   std::map<int, std::vector<Manifest>> ranks;
   for (Manifest& manifest : std::exchange(manifests.objects, {})) {
     const auto [known, is_first] =

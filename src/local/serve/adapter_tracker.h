@@ -22,8 +22,9 @@ class AdapterTracker {
  public:
   struct Changes {
     std::vector<FoundAdapter> settled = {};  // returned again until done() is called
-    std::vector<FoundAdapter> busy = {};  // the same, for files that keep changing for kSettleTime
-    std::vector<std::string> gone = {};   // names; each is returned once
+    // These keep changing for kSettleTime, and are returned like `settled`.
+    std::vector<FoundAdapter> busy = {};
+    std::vector<std::string> gone = {};  // names; each is returned once
   };
 
   [[nodiscard]] Changes update(const AdapterSearch& search, SteadyTime now);
@@ -42,7 +43,7 @@ class AdapterTracker {
     std::optional<FoundAdapter> done = {};
   };
 
-  std::map<std::string, Entry> entries_;  // by name
+  std::map<std::string, Entry> entries_;  // The key is the adapter's name.
 };
 
 // Between the writes of one save, the files belong to two checkpoints. The pause between saves is

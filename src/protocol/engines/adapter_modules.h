@@ -56,7 +56,8 @@ struct ModelTypes {
 };
 
 [[nodiscard]] std::span<const ModuleRule> all_module_rules();
-// In the order in which they apply. Empty types select the rules that hold for every model.
+// Returns the rules in the order in which they apply. Empty types select the rules that hold for
+// every model.
 [[nodiscard]] std::vector<const ModuleRule*> module_rules(EngineKind engine, EngineVersion version,
                                                           const ModelTypes& types);
 [[nodiscard]] std::vector<ModuleRename> module_renames(EngineKind engine, const ModelTypes& types);
@@ -69,12 +70,13 @@ struct ModelTypes {
 [[nodiscard]] std::vector<std::string_view> fixed_targets(EngineKind engine, EngineVersion version);
 // The name in that list for an entry of a config's target_modules: "qkv_proj" for "k_proj".
 [[nodiscard]] std::string_view target_of_entry(std::string_view entry);
-// The same for the module of a tensor, for which the engine knows a few more names.
+// Returns the name in that list for the module of a tensor, for which the engine knows a few more
+// names.
 [[nodiscard]] std::string_view target_of_module(std::string_view path);
 
 enum class AdapterForm : std::uint8_t {
   kClassificationHead,
-  kBias,               // of lora_B; it is loaded and ignored
+  kBias,               // lora_B has a bias, which is loaded and ignored.
   kOtherExpertLayout,  // fused where the model expects a pair for each expert, or the reverse
   kSharedExperts,      // one factor for all experts of a layer
 };

@@ -26,7 +26,8 @@ inline constexpr CpuLoraFault kCpuLoraFault{.versions = {.before = EngineVersion
                                             .corrected_label = "dynamod_cpu_lora"};
 
 struct RunningVllm {
-  std::string_view version = {};  // as it reports it; "" for a Dynamo worker, which does not
+  // vLLM reports it. It is "" for a Dynamo worker, which reports none.
+  std::string_view version = {};
   bool has_cpu_block_size = false;
   bool is_corrected = false;
   bool may_have_gpu = true;  // false if its machine is known to have none
@@ -36,8 +37,8 @@ struct RunningVllm {
 // if its version says so, or if it has their block size on a machine without a GPU.
 [[nodiscard]] std::string cpu_lora_warning(const RunningVllm& engine);
 
-// The same for a container without accelerators. The image's name must say that it is vLLM for
-// CPUs, and its tag must be a version with the fault.
+// Returns the same warning for a container without accelerators. The image's name must say that it
+// is vLLM for CPUs, and its tag must be a version with the fault.
 [[nodiscard]] std::string cpu_image_warning(std::string_view image);
 
 }  // namespace dynamod::engines

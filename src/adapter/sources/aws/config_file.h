@@ -24,14 +24,14 @@ struct ConfigValue {
 using ConfigSection = std::map<std::string, ConfigValue, std::less<>>;
 
 struct ConfigFile {
-  // By the text between the brackets.
+  // The key is the text between the brackets.
   std::map<std::string, ConfigSection, std::less<>> sections = {};
   // The first line that botocore would refuse, counted from 1; 0 if there is none.
   std::size_t first_bad_line = 0;
 
   // The section `[header]` with the keys that it inherits from `[DEFAULT]`.
   [[nodiscard]] std::optional<ConfigSection> find(std::string_view header) const;
-  // The same for `[kind name]`, in which the name may be quoted.
+  // Finds the section `[kind name]` in the same way. The name may be quoted.
   [[nodiscard]] std::optional<ConfigSection> find(std::string_view kind,
                                                   std::string_view name) const;
 };

@@ -21,11 +21,12 @@ enum class AdapterServer : std::uint8_t {
 // Returns "" if nothing is missing or can be added.
 std::string add_missing_flags(json::object& container, const engines::CommandLine& line,
                               AdapterServer server);
-// Likewise for variables. `line` is read after the flags were added.
+// Adds the variables that LoRA needs, unless the container has them. `line` is read after the flags
+// were added.
 void add_missing_variables(json::object& container, const engines::CommandLine& line,
                            AdapterServer server);
-// Likewise for the flag with which a gateway can count cached tokens, unless the line may decide
-// it.
+// Adds the flag with which a gateway can count cached tokens, unless the line may decide it.
+// Returns the flag, or "" if it was not added.
 [[nodiscard]] std::string add_cache_report_flag(json::object& container,
                                                 const engines::CommandLine& line);
 
@@ -38,7 +39,7 @@ void add_missing_variables(json::object& container, const engines::CommandLine& 
 [[nodiscard]] std::vector<std::string> flag_warnings(const engines::CommandLine& line,
                                                      AdapterServer server);
 
-// For an engine behind a gateway that loads adapters of its own; one sentence or none.
+// Returns one warning if an engine behind a gateway loads adapters of its own, and otherwise none.
 [[nodiscard]] std::vector<std::string> static_adapter_warnings(const engines::CommandLine& line);
 
 }  // namespace dynamod::controllers::graph

@@ -101,7 +101,7 @@ class EnginePace {
   Average token_seconds_;
   Average small_batch_token_seconds_;
   double token_seconds_min_ = 0;    // A small batch cannot be quicker than this.
-  std::size_t measured_batch_ = 0;  // of the latest run in token_seconds_
+  std::size_t measured_batch_ = 0;  // The batch size of the latest run in token_seconds_.
   Average answer_seconds_;
   Average answers_per_second_;
   Duration long_answer_ = {};
@@ -112,7 +112,7 @@ class EnginePace {
 
   SteadyTime answered_at_ = SteadyTime::min();
   SteadyTime silent_since_ = SteadyTime::max();  // requests have run since then without an answer
-  bool tries_small_batch_ = false;               // because of that silence
+  bool tries_small_batch_ = false;               // That silence has caused this attempt.
   SteadyTime next_try_at_ = SteadyTime::min();
 
   PauseWatch pause_;

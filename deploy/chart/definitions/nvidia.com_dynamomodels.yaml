@@ -153,7 +153,7 @@ spec:
                     type: array
                     items:
                       type: string
-                    description: URI prefixes that the source, its redirects and its symbolic links must stay under, in addition to the source policy. Needs an agent newer than 0.2.
+                    description: URI prefixes that the source, its redirects and its symbolic links must stay under, in addition to the source policy. Needs an agent of release 0.3.0 or later.
                 required:
                 - uri
                 description: Where the files are. Required for a lora; for a base model, used once a workload names it in dynamod.dev/weights.
@@ -238,7 +238,7 @@ spec:
                         type: array
                         items:
                           type: string
-                        description: URI prefixes that the source, its redirects and its symbolic links must stay under, in addition to the source policy. Needs an agent newer than 0.2.
+                        description: URI prefixes that the source, its redirects and its symbolic links must stay under, in addition to the source policy. Needs an agent of release 0.3.0 or later.
                     required:
                     - uri
                     description: Where to get the canary version from.
@@ -602,7 +602,7 @@ spec:
                           description: The worker's pod.
                         reason:
                           type: string
-                          description: Its step or its failure, in one word.
+                          description: The current step of the worker, or the reason for its failure.
                         sourceBytes:
                           type: integer
                           format: int64

@@ -5,8 +5,9 @@
 //
 //   kRestoring -> kIdle -> kResolving -> kIdle -> kFetching -> kConfirming -> kIdle
 //
-// A failure leads back to kIdle, and to another attempt after a pause. A worker never changes to
-// other content, because its engine may have started.
+// A failure leads back to kIdle, and to another attempt after a pause. Once the files are linked,
+// the worker never changes to other content, because its engine may have started. The engine waits
+// for the agent's startup probe (weights_server.h), which succeeds only then.
 #pragma once
 
 #include <atomic>

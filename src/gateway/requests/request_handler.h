@@ -1,6 +1,7 @@
 // The entry point of every client request in the gateway. Start here to follow a request: the
 // gateway finds its model (router.h), chooses a worker (routing/balancer.h), and sends it to that
 // worker's agent (agent/carrier/carrier.h), which loads the adapter if needed and calls the engine.
+// In front of Dynamo, the request goes to its frontend instead (frontend/frontend_dispatcher.h).
 #pragma once
 
 #include <memory>
@@ -22,6 +23,7 @@ namespace dynamod::gateway {
 // 2. scan_body() and on_body() find the model, choose its version, and edit the body. A request
 //    that refers to a stored response is tied to the worker that stores it.
 // 3. Attempts (attempts/attempts.h) sends the request until it is answered or a limit is reached.
+//    While a stream waits, KeepAlive may already send its head.
 // 4. on_answer() sets the response headers, and hands the exchange to relay() (answer_body.h).
 // A phase that answers the request itself skips to the last one. The handler never returns an
 // Error: every failure becomes a response in the error format of the client's API.

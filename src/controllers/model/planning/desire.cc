@@ -128,9 +128,10 @@ void desire_last_good(const ModelWorld& world, const Goal& goal, std::span<Endpo
   }
 }
 
-// An update is not accepted while one role or graph cannot load it. The others then have to answer
-// with the last good version too. If they have no copy of it left, for example because their spares
-// were idle, one worker in each goes back to it. pace() keeps it there while the update is paused.
+// An update is not accepted while one role or graph is still loading it, or fails to. The others
+// then have to answer with the last good version too. If they have no copy of it left, for example
+// because their spares were idle, one worker in each goes back to it. It then waits for its turn
+// again.
 void desire_common_version(const ModelWorld& world, std::span<EndpointPlan> endpoints,
                            SteadyTime now) {
   const ModelVersion& good = *world.history.last_good;
@@ -138,20 +139,22 @@ void desire_common_version(const ModelWorld& world, std::span<EndpointPlan> endp
   if (!accepted || accepted->model_name != world.name() || accepted->source_hash != good.source ||
       kinds::is_served_on_demand(world.model->spec, accepted))
     return;
-  std::set<std::uint64_t> failing;
+  std::set<std::uint64_t> trying;
   std::set<std::uint64_t> updated;
   std::set<std::uint64_t> answering;
   for (const EndpointPlan& one : endpoints) {
     if (!one.is_in_rollout() || !one.worker.traits.holds_versions) continue;
-    const bool is_restored = one.adapter.running && one.adapter.running->falls_back;
-    if (one.has_failed()) failing.insert(one.worker.group);
+    const auto& running = one.adapter.running;
+    const bool is_restored = running && running->falls_back;
+    if (one.has_failed() || (running && running->loads() && !is_restored))
+      trying.insert(one.worker.group);
     if (one.loaded == Loaded::kWanted) updated.insert(one.worker.group);
     if (is_restored || may_answer(world, one, *accepted)) answering.insert(one.worker.group);
   }
   const auto is_stuck = [&](std::uint64_t group) {
     return !updated.contains(group) && answering.contains(group);
   };
-  if (std::ranges::none_of(failing, is_stuck)) return;
+  if (std::ranges::none_of(trying, is_stuck)) return;
   for (EndpointPlan& one : endpoints) {
     const auto& failed = one.adapter.failed_fallback;
     const bool backs_off =

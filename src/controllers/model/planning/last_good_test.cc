@@ -147,6 +147,64 @@ TEST(PlanLastGood, BehindAGatewayOnlyACopyOfTheAcceptedVersionServes) {
   }
 }
 
+EndpointBuilder in_role(EndpointBuilder endpoint, std::uint64_t group) {
+  return endpoint.with([group](TestEndpoint& view) {
+    view.group = group;
+    view.traits.holds_versions = view.traits.has_gateway = true;
+  });
+}
+
+ModelBuilder accepting_good() {
+  return lora("x").with([](kinds::DynamoModel& model) {
+    model.status.accepted = {.model_name = "x", .source_hash = source_hash(kGoodUri)};
+  });
+}
+
+TEST(PlanLastGood, EachRoleKeepsTheAcceptedVersionWhileAnotherLacksTheNewOne) {
+  const EndpointBuilder updated = worker("w-1").lists("x", kBadUri);
+  const EndpointBuilder failing = refusing("w-1").lists("x", kGoodUri);
+  const EndpointBuilder waiting = worker("w-1").lists("x", kGoodUri);
+  const EndpointBuilder loading =
+      worker("w-1").lists("x", kGoodUri).runs(Operation::Kind::kReload, "x", kBadUri);
+  const auto spare = [](const std::string& source) {
+    return std::vector{DemandReport{.pod_uid = "w-0-uid", .source = source}};
+  };
+
+  const struct {
+    EndpointBuilder other_role;
+    std::vector<DemandReport> spares;
+    bool returns;
+  } cases[] = {{failing, {}, true},
+               {loading, {}, true},
+               {failing, spare(source_hash("s3://b/older")), true},
+               {failing, spare(source_hash(kGoodUri)), false},
+               {failing, spare(""), false},
+               {waiting, {}, false},
+               {updated, {}, false}};
+
+  for (const auto& one : cases) {
+    ModelWorld world =
+        failed_update({in_role(worker("w-0").lists("x", kBadUri), 1), in_role(one.other_role, 2)},
+                      accepting_good());
+    world.demand = one.spares;
+    EXPECT_EQ(loads_text(world).contains("w-0 good"), one.returns) << &one - cases;
+  }
+}
+
+TEST(PlanLastGood, APublishedModelWithKeptCopiesPausesWhenOneRoleFails) {
+  const ModelBuilder model = accepting_good()
+                                 .annotated(std::string(kinds::kPublisherAnnotation), "trainer")
+                                 .seen("w-0", "Loaded");
+  const EndpointBuilder first = in_role(worker("w-0").lists("x", kGoodUri), 1);
+  for (const std::uint64_t group : {1U, 2U}) {
+    ModelWorld world =
+        failed_update({first, in_role(refusing("w-1").lists("x", kGoodUri), group)}, model);
+    world.placement = PlacementView{.copies = 1, .groups = {1}, .replaces_in_place = true};
+    if (group == 2) world.placement->groups.push_back(group);
+    EXPECT_EQ(loads_text(world).contains("w-0 x"), group == 1);
+  }
+}
+
 TEST(PlanLastGood, AnUpdateThatIsTakenBackReportsAFailedResolve) {
   const EndpointBuilder downloading =
       worker("w-0")

@@ -39,8 +39,7 @@ class Pacer {
     }
     if (goal_.mode != Mode::kActive) return;
     await_handovers(world_, goal_, all_, now_);
-    // Workers have read a published version already, and its load leaves the old one serving.
-    if (is_published(*world_.model) && world_.placement && world_.placement->replaces_in_place) {
+    if (updates_at_once()) {
       for (EndpointPlan& one : all_) {
         if (one.due() != Step::kNone)
           wake_at(one.recheck_at, now_.steady + std::chrono::seconds(1));
@@ -52,6 +51,15 @@ class Pacer {
   }
 
  private:
+  // Workers have read a published version already, and its load leaves the old one serving. That
+  // lasts only until the old copy is idle, unless requests can load it again. So roles and graphs
+  // that depend on kept copies are paced as usual, and keep a version in common.
+  [[nodiscard]] bool updates_at_once() const {
+    const auto& placement = world_.placement;
+    return is_published(*world_.model) && placement && placement->replaces_in_place &&
+           (is_on_demand(*world_.model) || placement->groups.size() <= 1);
+  }
+
   // Returns when the endpoint entered the state that `is_in_state` tests, according to the stored
   // status. Returns the current time if the status does not show that state.
   [[nodiscard]] SteadyTime since(const CopyPlan& copy, const auto& is_in_state) const {

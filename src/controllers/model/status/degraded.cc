@@ -47,15 +47,20 @@ Obstacle explain(std::string_view reason, const Failure& failure, std::string_vi
           fmt::format("{}: {}; {}", to_string(failure.reason), message_with_pod(failure), cure)};
 }
 
-std::optional<Obstacle> check_finding(const ModelWorld& world, const CheckResult& check) {
+std::optional<Obstacle> check_finding(const ModelWorld& world, const ModelPlan& plan) {
   using State = CheckResult::State;
+  const CheckResult& check = plan.check;
   const std::string_view cure = cure_for(check.failure.reason);
   switch (check.state) {
     case State::kPassing:
       break;
     case State::kUnknown: {
       std::optional<Obstacle> stored = stored_cause(world, kinds::kDegradedCondition);
-      return stored && stored->reason != kinds::Reason::kUpdateFailed ? stored : std::nullopt;
+      if (!stored || stored->reason == kinds::Reason::kUpdateFailed) return std::nullopt;
+      // For kept copies, this reason comes from lost_copies(), and holds only while spares answer.
+      const bool is_of_spares = stored->reason == kinds::Reason::kSomeLoadsFailing &&
+                                !kinds::is_served_on_demand(world.model->spec, plan.accepted);
+      return is_of_spares ? std::nullopt : stored;
     }
     case State::kSomeLoadsFailing:
       return explain(to_string(kinds::Reason::kSomeLoadsFailing), check.failure,
@@ -214,7 +219,7 @@ std::optional<Obstacle> degradation(const ModelWorld& world, const ModelPlan& pl
   if (!found) found = lost_copies(world, plan, status);
   const bool has_lost_copies = found.has_value();
   if (!found) found = unpaired_roles(world, plan);
-  if (!found) found = check_finding(world, plan.check);
+  if (!found) found = check_finding(world, plan);
   if (!found || !(has_lost_copies || kinds::is_outage(found->reason))) {
     if (auto update = failed_update(world, plan, status)) found = std::move(update);
   }

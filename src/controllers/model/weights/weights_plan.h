@@ -5,6 +5,7 @@
 // the source. Once no agent's first answer is awaited, the first result becomes the pin, if all
 // agents know its weights::Rule and it has any digest that the spec requires. If the listing yields
 // no digest, the first complete download supplies it. Later edits of the spec do not move the pin.
+// A restored object lists the revision in its pin annotation, if that was made for the same spec.
 #pragma once
 
 #include <optional>

@@ -66,7 +66,7 @@ WorkerQueue::Incarnation WorkerQueue::next_incarnation(SteadyTime now) const {
   for (const auto& [name, record] : state_.records) {
     if (!record.has_call() || now - record.since >= kPodStatusLag) continue;
     const Operation& call = *record.current;
-    next.earlier_calls.emplace(name, call.call_id);
+    next.earlier_calls.emplace(name, EarlierCall{.call_id = call.call_id});
     if (downloads_unlocked(call)) next.downloads.emplace(call.uri, call.call_id);
   }
   return next;
@@ -163,8 +163,8 @@ bool WorkerQueue::finish(const Operation& started, const worker::Outcome& outcom
   if (download != state_.downloads.end() && download->second == started.call_id)
     state_.downloads.erase(download);
   const auto earlier = state_.earlier_calls.find(started.name);
-  if (earlier != state_.earlier_calls.end() && earlier->second == started.call_id)
-    state_.earlier_calls.erase(earlier);
+  if (earlier != state_.earlier_calls.end() && earlier->second.call_id == started.call_id)
+    earlier->second.last_ticket = ticket_;
   AdapterRecord* record = find_call(started);
   if (record == nullptr) return false;
   state_.amended.erase(started.name);
@@ -202,6 +202,8 @@ WorkerQueue::ListChange WorkerQueue::listed(std::uint64_t epoch, std::uint64_t t
     if (apply(record, list, now).changed) change.names.push_back(name.str());
     if (is_blank(record, now, inherited_until_)) records.erase(entry);
   }
+  std::erase_if(state_.earlier_calls,
+                [ticket](const auto& call) { return call.second.last_ticket < ticket; });
   std::ranges::sort(change.names);
   return change;
 }

@@ -36,7 +36,8 @@ class WorkerQueue {
   // The worker is older than this process, whose predecessor's loads may run for `load_limit`.
   void inherit(SteadyTime now, Duration load_limit);
   // Returns true for a new incarnation, which discards all records and the results still to come.
-  // A recent call may have reached the new container, so its name and URI wait until it returns.
+  // A recent call may have reached the new container, so its URI waits until it returns, and its
+  // name until the list after that.
   bool update(WorkerIdentity identity, SteadyTime now);
 
   // Queues the operation. It replaces a queued one for the same name, and keeps that one's turn.
@@ -130,13 +131,19 @@ class WorkerQueue {
     using is_transparent = void;
   };
 
+  // A call that began before the restart was reported, and may have reached the new container.
+  struct EarlierCall {
+    std::uint64_t call_id = 0;
+    std::uint64_t last_ticket = UINT64_MAX;  // Once it has returned, later lists show its effect.
+  };
+
   // Everything that a restart of the worker invalidates.
   struct Incarnation {
     boost::unordered_flat_map<Text, AdapterRecord, NameHash, std::equal_to<>> records;
     std::deque<Text> waiting;                            // queued or cancelled; may repeat
     std::array<std::size_t, kPhaseCount> by_phase = {};  // kIdle is not counted; see apply()
     std::map<Text, std::uint64_t> downloads;  // the ID of the call in flight, by URI
-    std::map<Text, std::uint64_t, std::less<>> earlier_calls;  // by name; see update()
+    std::map<Text, EarlierCall, std::less<>> earlier_calls;  // The key is the name.
     std::size_t resident = 0;
     std::optional<Failure> contact;  // why lists fail, once models have been told
     worker::PrefixCacheLedger prefix_cache;

@@ -248,6 +248,8 @@ TEST_F(WorkerQueueTest, ACallThatMayHaveReachedTheNewContainerIsNotRepeatedWhile
   EXPECT_FALSE(start(order(Operation::Kind::kLoad, "same-uri")));
   EXPECT_TRUE(start(order(Operation::Kind::kLoad, "other", "s3")));
   queue_.finish(*first, kLost, now_, 1h);
+  EXPECT_TRUE(view().load.may_run()) << "no list has shown its effect";
+  list({});
   EXPECT_FALSE(view().failed);
   EXPECT_FALSE(view().load.may_run());
   EXPECT_EQ(queue_.start_next(now_).value().name, "x");

@@ -155,9 +155,9 @@ EndpointBuilder in_role(EndpointBuilder endpoint, std::uint64_t group) {
 }
 
 ModelBuilder accepting_good() {
-  return lora("x").with([](kinds::DynamoModel& model) {
-    model.status.accepted = {.model_name = "x", .source_hash = source_hash(kGoodUri)};
-  });
+  kinds::DynamoModel model = lora("x").get();
+  model.status.accepted = {.model_name = "x", .source_hash = source_hash(kGoodUri)};
+  return ModelBuilder(model);
 }
 
 TEST(PlanLastGood, EachRoleKeepsTheAcceptedVersionWhileAnotherLacksTheNewOne) {

@@ -127,7 +127,10 @@ TEST_P(ReadinessSim, AModelServesForAsLongAsASpareAnswers) {
   for (int i = 0; i < 20 && holders.size() != 2; ++i) {
     if (i > 0) models.remove(name);
     name = "m" + std::to_string(i);
+    set_disks_full(true);
+    kubelets.running().front()->volume().is_full = false;
     weights = serve(name, kOnDemandOnly);
+    set_disks_full(false);
     models.set_placement(name, replicas(1));
     run_for(5s);
     holders = kubelets.running();

@@ -174,27 +174,26 @@ TEST_P(RoleReadinessSim, DifferentFilesAreAnOutageOnlyIfNoVersionIsOnBothRoles) 
   expect_failure_then_recovery([&] { models.request_reconcile("m"); });
 }
 
-// One role loads the update, and the other has no room for it. Without requests, the first role's
-// spare of the accepted version expires.
-TEST_P(RoleReadinessSim, AnIdleModelStillServesAfterItsUpdateHasFailedInOneRole) {
+// After the scale-up, one role loads only the update, and the other has no room for it.
+TEST_P(RoleReadinessSim, AModelServesAgainAfterItsUpdateHasFailedInOneRole) {
   const std::string weights = serve("m", kOnEveryWorker);
   ASSERT_TRUE(eventually([&] { return is_ready_with("m", weights); }, 10s));
-  probes.is_paused = true;
-  models.set_placement("m", replicas(1));
-  run_for(30s);
+  models.set_placement("m", replicas(0));
+  run_for(20s);
   for (WorkerPod* pod : kubelets.running())
     pod->volume().is_full = pod->is_prefill == (GetParam() % 2 == 0);
   models.update_source("m");
-  run_for(4min);
-  const SteadyTime asked = now();
-  probes.is_paused = false;
+  models.set_placement("m", replicas(1));
+  run_for(15s);
+
+  const SteadyTime scaled = now();
   run_for(kReportLimit);
-  expect_served("m", asked, weights);
+  expect_served("m", scaled, weights);
   EXPECT_TRUE(is_degraded(models.get("m")));
   EXPECT_TRUE(kinds::assess(models.get("m")).serves);
   set_disks_full(false);
   EXPECT_TRUE(eventually([&] { return is_ready_with("m", models.latest_digest("m")); }, 2min));
-  expect_served("m", asked);
+  expect_served("m", scaled);
 }
 
 DYNAMOD_SIM_WORKLOAD(RoleReadinessSim);

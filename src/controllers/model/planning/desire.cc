@@ -129,9 +129,9 @@ void desire_last_good(const ModelWorld& world, const Goal& goal, std::span<Endpo
 }
 
 // An update is not accepted while one role or graph is still loading it, or fails to. The others
-// then have to answer with the last good version too. If they have no copy of it left, for example
-// because their spares were idle, one worker in each goes back to it. It then waits for its turn
-// again.
+// then have to answer with the last good version too. A worker normally keeps that as a spare, but
+// not after a scale-up or an eviction. If no copy is left, one worker in each goes back to it,
+// and then waits for its turn again.
 void desire_common_version(const ModelWorld& world, std::span<EndpointPlan> endpoints,
                            SteadyTime now) {
   const ModelVersion& good = *world.history.last_good;

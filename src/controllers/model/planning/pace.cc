@@ -51,9 +51,9 @@ class Pacer {
   }
 
  private:
-  // Workers have read a published version already, and its load leaves the old one serving. That
-  // lasts only until the old copy is idle, unless requests can load it again. So roles and graphs
-  // that depend on kept copies are paced as usual, and keep a version in common.
+  // Workers have read a published version already, and its load leaves the old one serving. An old
+  // copy that is evicted stays away unless requests can load it. So roles and graphs that depend on
+  // kept copies are paced as usual, which leaves them a version in common.
   [[nodiscard]] bool updates_at_once() const {
     const auto& placement = world_.placement;
     return is_published(*world_.model) && placement && placement->replaces_in_place &&

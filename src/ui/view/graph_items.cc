@@ -11,6 +11,7 @@
 #include "kinds/worker/dynamo_pod.h"
 #include "kinds/worker/worker_port.h"
 #include "protocol/weights/pod_contract.h"
+#include "ui/view/model_health.h"
 #include "ui/view/pod_start.h"
 #include "ui/view/symptom_items.h"
 

@@ -7,6 +7,7 @@
 #include "controllers/model/planning/plan_parts.h"
 #include "controllers/model/planning/trial_round.h"
 #include "kinds/model/canary_validation.h"
+#include "kinds/model/reasons.h"
 #include "kinds/model/serving.h"
 #include "kube/condition.h"
 #include "protocol/lora/load_failure.h"

@@ -82,8 +82,11 @@ TEST_P(ScaleToZeroSim, ThePreviousVersionOfAFormerOnDemandModelAnswers) {
   expect_previous_version("m", weights);
 }
 
+// No request loads the model first, because that copy would answer again after the change.
 TEST_P(ScaleToZeroSim, AChangeOfPolicyUnderSuspendIsNotReady) {
-  serve("m", kOnDemandOnly);
+  probes.is_paused = true;
+  models.create("m", kOnDemandOnly);
+  ASSERT_TRUE(settles(10s));
   scale_to_zero("m");
   models.edit("m", [](kinds::DynamoModelSpec& spec) {
     spec.suspend = true;

@@ -87,6 +87,12 @@ CopyPlan& copy_for_clients(const ModelWorld& world, EndpointPlan& endpoint) {
   return endpoint;
 }
 
+// Returns whether a load of the last good version has failed here, and its retry is not due yet.
+bool fallback_backs_off(const AdapterView& adapter, const ModelVersion& good, SteadyTime now) {
+  const auto& failed = adapter.failed_fallback;
+  return failed && failed->operation.source == good.source && failed->retry_at > now;
+}
+
 // Workers that hold nothing get the last good version, if the update has failed there or is paused.
 void desire_last_good(const ModelWorld& world, const Goal& goal, std::span<EndpointPlan> endpoints,
                       SteadyTime now) {
@@ -115,7 +121,7 @@ void desire_last_good(const ModelWorld& world, const Goal& goal, std::span<Endpo
                           !copy.adapter.listed && !copy.adapter.running &&
                           obstacle_to(world, one.view, copy.name, good) == CopyState::kMissing;
     if (!one.needs_last_good || copy.desired == Desired::kNothing) continue;
-    if (failed && failed->operation.source == good.source && failed->retry_at > now) {
+    if (fallback_backs_off(copy.adapter, good, now)) {
       one.failed_fallback = &*failed;
       continue;
     }
@@ -156,9 +162,7 @@ void desire_common_version(const ModelWorld& world, std::span<EndpointPlan> endp
   };
   if (std::ranges::none_of(trying, is_stuck)) return;
   for (EndpointPlan& one : endpoints) {
-    const auto& failed = one.adapter.failed_fallback;
-    const bool backs_off =
-        failed && failed->operation.source == good.source && failed->retry_at > now;
+    const bool backs_off = fallback_backs_off(one.adapter, good, now);
     if (one.is_in_rollout() && one.worker.traits.holds_versions && one.is_ready() && !backs_off &&
         answering.insert(one.worker.group).second)
       one.desired = Desired::kLastGood;

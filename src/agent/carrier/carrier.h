@@ -52,12 +52,15 @@ struct CarrierOptions {
 // Takes each request through these steps:
 // 1. It reads the body within a memory budget, and checks that `model` agrees with the headers.
 // 2. It leases a copy of the wanted version (demand/leases.h), which may wait for a load.
-// 3. It waits for the request's turn in the fair queue (queue/admission.h).
+// 3. If the request runs the model, it waits for its turn in the fair queue (queue/admission.h).
+//    That wait is part of the answer's limit, not of the hold, and ends with a 504 at that limit.
+//    If another load needs the copy's slot meanwhile, the request returns to step 2.
 // 4. It sends the request under the engine's name for the copy (rules.h).
 // 5. It relays the answer under the client's name (answer.h).
 // If this worker cannot serve the request, the response is a placement::Refusal, from which a
 // gateway decides whether to try another. The carrier itself retries once at most, and only a
-// request that the engine has not run.
+// request that the engine has not run, if LeaseSource::recheck() finds that the engine is not ready
+// or has lost the copy.
 //
 // The lease is held until the answer's body has ended or is destroyed. Cancelling handle(), or
 // destroying the body, closes the request to the engine.

@@ -18,9 +18,11 @@ inline constexpr std::size_t kHeldRequestsMax = 1024;
 // another worker is tried. If no worker can take the request, it is held: it waits for a change in
 // the router, up to the hold limit. If a worker has already answered with an error, the client gets
 // that instead, unless RetryPolicy::waits_despite_error() is true. Time in a queue or in an engine
-// does not count towards the limit, and a dropped connection restarts it. The model is looked up
-// again after each round, so the request follows a new version, and a canary that no worker can
-// take falls back to the stable version.
+// does not count towards the limit, and a dropped connection restarts it.
+//
+// The model is looked up again after each round, so the request follows a new version, unless
+// KeepAlive has sent a head. An unforced canary that no worker can take falls back to the stable
+// version, except after an engine's error or a refusal for overload, which go to the client.
 //
 // The client sees no byte of an upstream's answer before the loop ends, so a retry never repeats
 // output.

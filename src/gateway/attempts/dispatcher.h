@@ -47,7 +47,8 @@ class Dispatcher : protected CallObserver {
  public:
   ~Dispatcher() override = default;
   // Makes one attempt, or returns the Shortage that prevents it. An agent may hold the request for
-  // a load until `hold_end`. Everything that `query` refers to must outlive the call.
+  // a load until `hold_end`. Everything that `query` refers to must outlive the call. After
+  // Shortage::kTurn, the caller must wait on Exchange::ticket and then call this again.
   [[nodiscard]] virtual Task<AttemptOrShortage> attempt(WorkerQuery query, SteadyTime hold_end) = 0;
 
  protected:

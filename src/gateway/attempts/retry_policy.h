@@ -52,13 +52,16 @@ class RetryPolicy {
   // Returns the limit that ends the request, or kNone if it may continue.
   [[nodiscard]] Limit reached_limit() const;
 
+  // Returns true if an agent knows the model as deleted. No other worker is asked for this version.
   [[nodiscard]] bool is_revoked() const { return count(AttemptResult::kRevoked) > 0; }
 
   [[nodiscard]] bool has_missed_load() const {
     return count(AttemptResult::kLoadFailed) + count(AttemptResult::kStillLoading) > 0;
   }
 
-  // Returns true if the request should be held although it has an error to pass on.
+  // Returns true if the request should be held although it has an error to pass on. It waits for
+  // the retry budget only after kDied. It waits for a worker if one was unreachable or refused it
+  // since the last pause, and may yet succeed where another has broken or failed to load.
   [[nodiscard]] bool waits_despite_error(Shortage shortage) const;
   // Returns the restrictions on the next attempt. The caller adds what it knows of the request.
   [[nodiscard]] WorkerQuery query() const;

@@ -52,16 +52,17 @@ class UpstreamClient {
   UpstreamClient& operator=(const UpstreamClient&) = delete;
   ~UpstreamClient();
 
-  // Both return once the body has begun. Errors: kUnavailable if nothing was sent, kTimeout after
-  // the answer limit, kCancelled after cut(), and kMayHaveArrived for any other failure. Only
-  // call_worker() sends the token; its error is kUnauthorized if the agent refuses it. `observer`
-  // outlives the call.
+  // Both unwrap a staged answer, and return when a stream's first event begins or another body is
+  // buffered. Errors: kUnavailable if nothing was sent, kTimeout after the answer limit, kCancelled
+  // after cut(), and kMayHaveArrived for any other failure. Only call_worker() sends the token; its
+  // error is kUnauthorized if the agent refuses it. `observer` outlives the call.
   [[nodiscard]] Async<Answer> call_worker(WorkerPtr worker, http::Request request,
                                           CallObserver* observer = nullptr);
   [[nodiscard]] Async<Answer> call(Url peer, http::Request request, CallObserver* observer);
 
   // Passes the rest of an answer to `take`, like http::pour(), but fails if the worker is lost or
-  // the gateway stops. `body` must outlive the call, and `worker` may be null.
+  // the gateway stops. A lost worker's answer goes on until it too has been silent for
+  // kAgentSilenceLimit. `body` must outlive the call, and `worker` may be null.
   [[nodiscard]] Async<bool> pour(const Worker* worker, http::Body* body, http::Taker take);
 
   // Runs `waiting`, and ends it with kCancelled if cut() is called.

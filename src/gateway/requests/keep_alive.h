@@ -16,6 +16,7 @@ struct Exchange;
 // A timer sends the comments, so the attempt loop continues meanwhile and may still change workers.
 // If the answer has not begun, the first comment needs a response head, which commits the gateway
 // to status 200 and to one version. A later failure reaches the client as an error event.
+// So unless --stream-keep-alive is given, the timer sends no head while the request is held.
 class KeepAlive {
  public:
   // Returns null unless the request asks for an event stream and its server can send a head early.

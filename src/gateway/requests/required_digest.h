@@ -30,6 +30,7 @@ inline constexpr Duration kReplicaLagMax = std::chrono::seconds(2);
                               std::string name);
 
 // Returns the version of exchange.target that may have the required digest, or a 409 if none can.
+// It takes the place of version_for(), so the client's version header does not affect the choice.
 [[nodiscard]] std::expected<VersionChoice, ApiError> version_with_digest(const Exchange& exchange,
                                                                          Upstream upstream);
 

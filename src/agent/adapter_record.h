@@ -6,8 +6,12 @@
 //   unload:   Unloading -> WritingResult
 //   restore:  Restoring -> WritingResult
 //
-// A new version is fetched, verified and journaled before the engine is touched, and success is
-// reported only when it is durable.
+// A new version is fetched, verified and journaled before the engine is touched. The reply reports
+// success only when the result is durable. If that write fails, the reply is an error, but the
+// adapter stays loaded and listed, and the write is retried.
+//
+// A load of content that is already served is fetched, but not loaded again. A load of the served
+// version also succeeds if its source cannot be read.
 #pragma once
 
 #include <cstdint>
@@ -80,7 +84,7 @@ enum class Outcome : std::uint8_t {
 // version too, the agent stops keeping it.
 enum class Replacement : std::uint8_t {
   kInPlace,     // the old version is unloaded first
-  kSideBySide,  // the old version serves until the new one is loaded
+  kSideBySide,  // With versioned names, the old version serves until the new one is loaded.
 };
 
 // What an operator adds to a load; see worker::LoadRequest.
@@ -174,7 +178,9 @@ struct EngineCopy {
   std::string digest = {};  // It is "" if the directory is outside the cache.
 };
 
-// The engine's list has arrived. `copy` is empty if it lacks the name.
+// The engine's list has arrived. `copy` is empty if it lacks the name. A running agent restores a
+// missing adapter from its cache. At startup it does so only if the journal shows an unfinished
+// change or restore. Otherwise it forgets the adapter, and the operator must load it again.
 struct Observed {
   std::optional<EngineCopy> copy = {};
   bool at_startup = false;  // the first list that this process sees

@@ -21,7 +21,8 @@ class Effects {
       : clock_(clock), faults_(faults), storage_(storage), engine_(engine), journal_(journal) {}
 
   // Performs the effect of record.phase, which must not be kIdle or kFetching. A failure is
-  // returned inside the event.
+  // returned inside the event. A load that the engine does not answer counts as successful if the
+  // engine's list then identifies that version.
   [[nodiscard]] Task<RecordEvent> perform(std::string name, AdapterRecord record);
 
  private:

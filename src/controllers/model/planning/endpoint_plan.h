@@ -160,7 +160,8 @@ void desire(const ModelWorld& world, const Goal& goal, std::span<EndpointPlan> e
             SteadyTime now);
 // Blocks each call that has to wait, and sets `recheck_at` if time alone can end the wait.
 // `is_rolling_out` means that the next annotation has Applied::from, so copies may come from a
-// previous source.
+// previous source. That annotation already tells a restarted operator to expect loads, so a load of
+// the wanted version then gets kStatusWrite only on a pod that a placed model's status omits.
 void pace(const ModelWorld& world, const Goal& goal, bool is_rolling_out,
           std::span<EndpointPlan> endpoints, PlanTime now);
 // Returns one operation for each copy that needs a call and is not blocked. A load names the peers

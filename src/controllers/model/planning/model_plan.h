@@ -47,6 +47,15 @@ struct Agenda {
 };
 
 // The decisions of one reconcile. It has references into its ModelWorld, which must outlive it.
+//
+// The controller carries it out in this order, and a failed write ends the reconcile:
+//   1. It starts the agenda's calls.
+//   2. It records a replaced source (history_recorder.h).
+//   3. It writes the annotations and adds the finalizer, unless the object has changed meanwhile.
+//   4. It queues the actions.
+//   5. It writes the status or schedules that write. At the end of a deletion, it instead records
+//      the pending unloads on the pods and removes the finalizer.
+//   6. It records the events. They wait for a scheduled status only if changes_health() is true.
 struct ModelPlan {
   Goal goal = {};
   Agenda agenda = {};

@@ -23,7 +23,8 @@ struct Holders {
 [[nodiscard]] PeerHints hints_for(const Holders& holders, const WorkerView& worker);
 
 // Whether an edit depends on a copy that a request may have loaded since the agents' last lists:
-// for its digest in the history, or as the peer of a new copy.
+// for its digest in the history, or as the peer of a new copy. The controller then waits briefly
+// for new lists and restarts the reconcile, at most once for each generation.
 [[nodiscard]] bool needs_fresh_lists(const ModelWorld& world);
 
 }  // namespace dynamod::controllers::model

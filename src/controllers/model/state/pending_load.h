@@ -18,7 +18,10 @@ class PendingLoad {
     kUnobserved,
     kNone,        // the last load has ended
     kInFlight,    // a call of this process waits for its answer
-    kUnanswered,  // a load was sent and its result is unknown
+    // A load was sent and its result is unknown. This ends at the deadline or with the answer to a
+    // later load, but not when the adapter is listed. An agent that reports no call for the name
+    // brings the deadline forward.
+    kUnanswered,
   };
 
   PendingLoad() = default;

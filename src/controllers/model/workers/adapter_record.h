@@ -7,6 +7,11 @@
 //       | | a later list        answer      v                              v    v
 //       | +-------------- Confirming <------+------------- answer ------- Loading
 //       +--------------------------------- start load ---------------------^
+//
+// Failed calls also pass through Confirming. The end of a call triggers a list, and only that list
+// triggers a reconcile. If it contradicts a successful answer, the call counts as failed. Nothing
+// here retries: the planner submits the operation again. Superseded and ContactLost abandon a call,
+// and return to Idle without waiting for its answer.
 #pragma once
 
 #include <cstdint>

@@ -29,6 +29,7 @@ namespace dynamod::adapter {
 // A file that receives no data for this long is reported as a failure, but its download continues.
 inline constexpr Duration kTransferStallLimit = std::chrono::seconds(30);
 // For this long after a peer has failed, reports ask the operator not to name it as an origin.
+// A peer that is only busy has not failed.
 inline constexpr Duration kBadPeerAvoidedFor = std::chrono::seconds(60);
 
 // Converts digests to a file list. The entries have no locators, so no source can read them.

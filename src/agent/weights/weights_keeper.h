@@ -26,7 +26,8 @@
 
 namespace dynamod::agent {
 
-// How often the files are checked for writes, and the cache's holds are renewed.
+// How often the files are checked for writes, and the cache's holds are renewed. Neither happens
+// during an attempt.
 inline constexpr Duration kWeightsCheckPeriod = std::chrono::seconds(5);
 
 class WeightsKeeper {
@@ -38,7 +39,8 @@ class WeightsKeeper {
     Log& log;
     Offload& offload;
     adapter::ModelStore& store;
-    // Called with the directory of the engine's own model and its name, once that is verified.
+    // Called with the directory of the engine's own model and its name, once that is verified and
+    // before the keeper is ready. It is called again after changed files have been verified again.
     std::function<void(std::string directory, std::string model_name)> on_served;
   };
 
@@ -49,9 +51,12 @@ class WeightsKeeper {
   // again.
   [[nodiscard]] Async<> run();
   // Accepts an order and returns the current progress without waiting. Repeating an order is
-  // harmless; one for other content interrupts the running attempt. Once files have been linked
-  // into the hub cache, an order that pins other content fails with kPinConflict, and the files
-  // stay. The caller sets `can_copy`.
+  // harmless. A refusal, or a change of the source, the revision or the conditions for the files,
+  // interrupts the running attempt; a new digest or new origins do not. The pause after a failure
+  // ends with such a change, with a new `retry`, and when orders begin to name holders.
+  //
+  // Once files have been linked into the hub cache, an order that pins other content fails with
+  // kPinConflict, and the files stay. The caller sets `can_copy`.
   [[nodiscard]] weights::Report apply(weights::Order order);
 
   // Returns whether the verified files are in the hub cache. It may be called from any thread.

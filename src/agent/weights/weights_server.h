@@ -1,6 +1,7 @@
 // The agent's HTTP routes for base weights. It runs one WeightsKeeper for each model that the pod
 // names, passes the operator's orders to them, and serves files to peers. The startup probe
-// succeeds only when every keeper is ready. Other requests go to the next handler.
+// succeeds only when every keeper is ready. An order that is invalid, or is for a model that the
+// pod does not name, is answered with 400. Other requests go to the next handler.
 //
 // It does not authenticate callers: put it behind a token check, or turn copying off.
 #pragma once

@@ -18,8 +18,9 @@
 namespace dynamod::weights {
 
 // A claim is a file that a worker is to read from the source. So that workers that start later
-// share the reading, it claims only this many bytes, or this many files beyond those that it can
-// read at once. Either lasts until its next order.
+// share the reading, it claims only about this many bytes, or this many files beyond those that it
+// can read at once, whichever is more. Either keeps it busy until its next order. It claims no more
+// than an even share of the files among the workers that lack some.
 inline constexpr std::uint64_t kClaimedBytesMax = std::uint64_t{4} << 30;
 inline constexpr std::size_t kSpareClaims = 2;
 
@@ -50,13 +51,15 @@ class FileBoard {
   explicit FileBoard(std::size_t files) : supplies_(files) {}
 
   // `files` are as in Report, with the claims of an order that is on its way. A worker with another
-  // number of files, such as none, is removed.
+  // number of files, such as none, is removed. An idle worker may also be assigned the files that
+  // a worker which `is_behind` has claimed.
   void set(const std::string& address, std::string_view files, bool is_behind = false);
 
   [[nodiscard]] bool empty() const { return workers_.empty(); }
 
   // Returns where the worker at `address` should get each file. `report` is its latest, and `seed`
   // spreads workers over the holders. It records nothing: follow it with note_claims() and set().
+  // The report's bad peers are ignored, and a new claim requires Report::can_read.
   [[nodiscard]] Origins assign(const std::string& address, const Report& report,
                                std::uint64_t seed) const;
   // Returns the addresses of a few other workers that have every file.

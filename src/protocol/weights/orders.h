@@ -86,7 +86,8 @@ struct Origins {
 // States everything that the operator wants of one agent for one base model.
 struct Order {
   std::string name = {};  // Names the DynamoModel.
-  // Why the worker gets no weights. If it is set, no other member but the name is.
+  // Why the worker gets no weights. If it is set, no other member but the name is. The agent stops
+  // fetching, keeps what its engine already has, and does not repeat the refusal in its Report.
   std::string refusal = {};
   std::string uid = {};
   std::string model_name = {};
@@ -99,8 +100,9 @@ struct Order {
   bool is_served = false;  // it is the engine's model, and no draft model
   // The engine may get the model's Python files, because the source policy requires a signature.
   bool allows_code = false;
-  std::string retry = {};                 // a new value ends the pause after a failure
-  std::vector<std::string> holders = {};  // a few peers that have all files
+  std::string retry = {};  // a new value ends the pause after a failure
+  // These few peers have all files. They can supply the list of files while the source is down.
+  std::vector<std::string> holders = {};
   Origins origins = {};
   // Agents of release 0.3.0 ignore the rest.
   Rule rule = Rule::kKnownFiles;  // It applies until there is a pin.

@@ -24,7 +24,8 @@
 
 namespace dynamod::controllers::model {
 
-// After this long without an answer, a worker's files are assigned to others.
+// When a call fails and the last answer is at least this old, the worker's report is dropped and
+// its files are assigned to others. A call that hangs fails only at the WorkerClient's timeout.
 inline constexpr Duration kWeightsSilenceLimit = std::chrono::seconds(10);
 
 class WeightsFleet : public std::enable_shared_from_this<WeightsFleet> {

@@ -2,10 +2,11 @@
 // and status.weights. Pure.
 //
 // The pin makes all workers run the same bytes. Until there is one, the orders ask agents to list
-// the source. Once no agent's first answer is awaited, the first result becomes the pin, if all
-// agents know its weights::Rule and it has any digest that the spec requires. If the listing yields
-// no digest, the first complete download supplies it. Later edits of the spec do not move the pin.
-// A restored object lists the revision in its pin annotation, if that was made for the same spec.
+// the source. Once no agent's first answer is awaited, the first result by pod name becomes the
+// pin, if all agents know its weights::Rule and it has any digest that the spec requires. If the
+// listing yields no digest, the first complete download supplies it. Later edits of the spec do not
+// move the pin. A restored object lists the revision in its pin annotation, if that was made for
+// the same spec.
 #pragma once
 
 #include <optional>
@@ -19,8 +20,8 @@
 
 namespace dynamod::controllers::model {
 
-// The weights that a pod asks for. They are read from its containers' environment variables, which
-// unlike annotations cannot change while the pod exists.
+// The weights that a pod asks for. They are read from its containers' environment variables and
+// its engine's command, which unlike annotations cannot change while the pod exists.
 struct WeightsRequest {
   std::vector<weights::Reference> references = {};
   std::string engine_model = {};     // "" if it is not known
@@ -61,7 +62,9 @@ struct WeightsWorld {
 };
 
 struct WeightsWorkerPlan {
-  weights::Order order = {};  // WeightsFleet adds the holders and origins when it sends it.
+  // WeightsFleet sets `holders`, `origins`, `pod`, `ended_pods` and `resolve_after_seconds` when it
+  // sends the order.
+  weights::Order order = {};
   WeightsState state = {};
 };
 
@@ -74,8 +77,9 @@ struct WeightsPlan {
   std::vector<WeightsWorkerPlan> workers = {};  // parallel to WeightsWorld::workers
 };
 
-// Returns an order for every worker. A starting worker that must not get the files, for example
-// because the model is missing or its source is denied, gets an order with only the refusal.
+// Returns an order for every worker. A worker that must not get the files gets an order with only
+// the refusal, which also becomes its state. A worker that already has files (Report::held) keeps
+// the state that it reports, and is refused only if the model is missing, unusable or denied.
 [[nodiscard]] WeightsPlan plan_weights(const WeightsWorld& world);
 
 // Returns how long after the last write the new status may be written, or nothing if the change is

@@ -4,7 +4,11 @@
 //
 // Each reconcile takes the agents' latest reports from a WeightsFleet, calls plan_weights(), stores
 // the result, and gives the fleet the new orders. The pin is stored before an order carries it, so
-// no worker gets content that a restarted operator would not know about.
+// no worker gets content that a restarted operator would not know about. If a write to the model
+// fails, the fleet keeps its previous orders.
+//
+// Last, it updates each pod's weights::kPodCondition, which covers all models that the pod names.
+// Unless one of them has failed, it first waits for a call to the pod's agent about each.
 #pragma once
 
 #include <functional>
@@ -25,7 +29,8 @@
 namespace dynamod::controllers::model {
 
 // Its keys name DynamoModels. A model that a pod names is reconciled even if it does not exist, so
-// that the pod's condition can say so. A finalizer keeps a pinned model while a workload names it.
+// that the pod's condition can say so. A finalizer keeps a pinned model while a workload, or a pod
+// that has not ended, names it.
 class WeightsReconciler final : public runtime::Reconciler {
  public:
   // The services must outlive the reconciler.

@@ -15,6 +15,9 @@ class Agent {
  public:
   Agent(const Adapters::Services& services, AdaptersOptions options);
 
+  // Reads the journal and starts polling the engine. It fails if the journal cannot be read, or has
+  // the format of a newer release. A damaged journal counts as empty. The copies that it described
+  // are then reported without a source, or become spares if their names are versioned.
   [[nodiscard]] Async<> start() { return adapters_.start(); }
 
   // Call on SIGTERM, while the server still runs. It refuses new requests, waits for those in

@@ -1,6 +1,11 @@
 // The first step of a reconcile. The Observer collects what is known about one model into a
 // ModelWorld, which is the planner's input. It reads only memory (the informers' caches and the
 // workers' latest lists), so it never waits, and it ignores the event that caused the reconcile.
+//
+// Reconciles begin once the models are listed. The first lists of pods and of adapters are awaited
+// only for a limited time, so a world may have a discovery failure or workers that have not
+// answered yet. Up to kReconcilesAtOnce (model_operator.cc) models are reconciled concurrently, so
+// the caches and the Placer can change at every await.
 #pragma once
 
 #include <map>

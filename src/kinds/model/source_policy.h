@@ -1,5 +1,8 @@
 // The administrator's rules on where models may come from and who must have signed them, for the
 // cluster and for each namespace. Pure.
+//
+// Admission rejects a lora whose new or changed source breaks these rules. A base model gets only a
+// warning, because its source is not read until a workload names it.
 #pragma once
 
 #include <functional>

@@ -162,6 +162,15 @@ void desire(const ModelWorld& world, const Goal& goal, std::span<EndpointPlan> e
 // `is_rolling_out` means that the next annotation has Applied::from, so copies may come from a
 // previous source. That annotation already tells a restarted operator to expect loads, so a load of
 // the wanted version then gets kStatusWrite only on a pod that a placed model's status omits.
+//
+// Outside a rollout, a load gets kStatusWrite if the stored status shows the same container as
+// Loaded or Unloading, or if it omits the pod. An omitted pod is no obstacle before the first
+// status, or for an All model with at least kLargeStatusEndpoints. The controller writes the status
+// and then reconciles again at once, which sends the load.
+//
+// A rollout normally reloads a quarter of the workers at a time, and at least one. It waits for
+// loads on empty workers, and pauses while the new version fails on any worker. If no agent has the
+// version yet, one reads the source, and those that can copy from it wait for up to 5 minutes.
 void pace(const ModelWorld& world, const Goal& goal, bool is_rolling_out,
           std::span<EndpointPlan> endpoints, PlanTime now);
 // Returns one operation for each copy that needs a call and is not blocked. A load names the peers

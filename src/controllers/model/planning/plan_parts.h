@@ -37,8 +37,10 @@ void plan_resolve(const ModelWorld& world, const Goal& goal, SteadyTime now, Age
                                             SteadyTime now, Agenda& agenda);
 
 // Returns the next status.accepted, which is the version that gateways serve, or nothing if they
-// must not serve the model. During an update the stored version stays until the new one can serve
-// in its place. accepted.cc lists the rules.
+// must not serve the model. A first version does not wait for any copy. It is accepted as soon as
+// it has the revision and the verified digest that it needs, if any, so an accepted model may not
+// be ready. During an update the stored version normally stays until the new one has as many ready
+// copies as the old one, and at least one. accepted.cc lists the rules.
 [[nodiscard]] std::optional<kinds::AcceptedVersion> accepted_version(const ModelWorld& world,
                                                                      const ModelPlan& plan);
 

@@ -1,6 +1,11 @@
 // An Operation is a request to one worker to load, reload or unload one adapter. The planner
 // creates it, the worker's queue holds it, and the worker pool sends it. A failure comes back to
 // the next plan as a FailedOperation.
+//
+// A queued operation is not dropped when a later plan omits it. A later operation for the same name
+// replaces it, and the controller cancels a queued load if the model is halted or its source's
+// terms have changed. A stock worker gets one load of a URI at a time, except for file:// URIs,
+// which it does not download.
 #pragma once
 
 #include <algorithm>

@@ -26,7 +26,9 @@ class PendingLoad {
 
   PendingLoad() = default;
 
-  // `deadline` is when every load of an earlier process has ended.
+  // `deadline` is when every load of an earlier process has ended. For a stock worker, that is
+  // WorkerPoolOptions::load_limit after this process first saw it. For an agent that lists its
+  // running calls it is only kCallTransit after that, because the list then shows such a load.
   static PendingLoad unobserved(SteadyTime deadline) { return {State::kUnobserved, deadline}; }
 
   static PendingLoad in_flight() { return {State::kInFlight, {}}; }

@@ -1,6 +1,12 @@
 // Limits the bytes that large statuses write to etcd, which stores the whole object for each write.
 // Changes of a few endpoints are merged while the workers keep changing, and written once they
 // stop. Pure: the caller passes the time.
+//
+// A status is paced only once it is due. It is due at once if a call or a user's request waits for
+// it, or if the generation, the routing, or a condition's status or reason changes. Mere progress,
+// such as a new message or one more ready endpoint, waits for the controller's status_period. A
+// first status that lacks only loads waits 100 ms, because they may end by then. The budgets never
+// delay a status that a call waits for, or the first Ready status of a generation.
 #pragma once
 
 #include <cstddef>

@@ -2,6 +2,10 @@
 // that may read its source; see copies/copy_rules.h. The store owns one ModelTransfer for each
 // model, so a retry keeps the progress of earlier attempts. Unless noted, calls must be made on the
 // store's event loop.
+//
+// A required signature is checked whenever the source is listed, before any weights are downloaded.
+// It supplies the SHA-256 that each file must have. Without a listing, those come only from a copy
+// that was read under the same signers.
 #pragma once
 
 #include <map>

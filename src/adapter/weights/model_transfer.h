@@ -51,8 +51,8 @@ class ModelTransfer {
     std::function<void(const std::string& address, const Error& error)> on_peer_failure;
   };
 
-  // `clock` outlives the transfer. It verifies, reads or copies up to `files_at_once` files at a
-  // time.
+  // `clock` outlives the transfer. It verifies or copies up to `files_at_once` files at a time.
+  // Beside the copies, it reads up to weights::Origins::reads_at_once files from the source.
   ModelTransfer(Clock& clock, std::size_t files_at_once)
       : clock_(clock), files_at_once_(files_at_once) {}
 

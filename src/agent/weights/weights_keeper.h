@@ -7,7 +7,13 @@
 //
 // A failure leads back to kIdle, and to another attempt after a pause. Once the files are linked,
 // the worker never changes to other content, because its engine may have started. The engine waits
-// for the agent's startup probe (weights_server.h), which succeeds only then.
+// for the agent's startup probe (weights_server.h), which succeeds only then. A later refusal or
+// failed attempt leaves the keeper ready.
+//
+// Fetched files whose digest is not the pinned one fail with kDigestMismatch. They are removed
+// unless another pod uses them, so the next attempt fetches the whole model again. The pause after
+// that failure grows from 15 seconds to 6 hours. After others it grows from 1 second to 30 seconds,
+// or to 5 minutes for kDownloadFailed.
 #pragma once
 
 #include <atomic>

@@ -1,7 +1,9 @@
 // Where a worker takes each file that it lacks. Pure.
 //
 // A file comes from a peer that has verified it. If there is none, one worker reads it from the
-// source, and the others wait for that worker. So a cold fleet costs the source one download.
+// source, and the others wait for that worker. So the workers on one FileBoard normally cost the
+// source one download. A worker without Report::can_copy shares no board, and reads every file from
+// the source itself. A file is also read again if its reader is slow, or if copying it fails.
 #pragma once
 
 #include <cstddef>

@@ -98,9 +98,12 @@ struct Order {
   Pin pin = {};
   bool is_pinned = false;
   bool is_served = false;  // it is the engine's model, and no draft model
-  // The engine may get the model's Python files, because the source policy requires a signature.
+  // The engine may get the model's Python files, because the source policy has `signers`. A
+  // signature under the model's own key is not enough, even if the policy requires one.
   bool allows_code = false;
-  std::string retry = {};  // a new value ends the pause after a failure
+  // This is the model's annotation dynamod.dev/reconcile. A new value ends the pause after a
+  // failure.
+  std::string retry = {};
   // These few peers have all files. They can supply the list of files while the source is down.
   std::vector<std::string> holders = {};
   Origins origins = {};

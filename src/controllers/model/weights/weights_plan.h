@@ -3,10 +3,13 @@
 //
 // The pin makes all workers run the same bytes. Until there is one, the orders ask agents to list
 // the source. Once no agent's first answer is awaited, the first result by pod name becomes the
-// pin, if all agents know its weights::Rule and it has any digest that the spec requires. If the
-// listing yields no digest, the first complete download supplies it. Later edits of the spec do not
-// move the pin. A restored object lists the revision in its pin annotation, if that was made for
-// the same spec.
+// pin, if all reporting agents know its weights::Rule and it has any digest that the spec requires.
+// If the listing yields no digest, the first complete download supplies it. A restored object lists
+// the revision in its pin annotation, if that was made for the same spec.
+//
+// A pinned revision or digest never changes, so other weights need a new DynamoModel. If the pinned
+// fields of the spec are edited, the status reports kPinConflict, and the orders follow the spec in
+// the pin annotation. New workers thus still get the pinned files.
 #pragma once
 
 #include <optional>
@@ -78,8 +81,18 @@ struct WeightsPlan {
 };
 
 // Returns an order for every worker. A worker that must not get the files gets an order with only
-// the refusal, which also becomes its state. A worker that already has files (Report::held) keeps
-// the state that it reports, and is refused only if the model is missing, unusable or denied.
+// the refusal, which also becomes its state. The first of these reasons that applies is used:
+//
+//   1. kPinConflict: the spec was edited, and the pin annotation does not have the pinned spec.
+//   2. kWeightsNotFound: the model does not exist, or its spec cannot provide weights.
+//   3. kSourceDenied: the source policy forbids the source.
+//   4. kPinConflict: some worker already has other content than the pinned one.
+//   5. kWeightsMismatch: this pod's engine could not start from the model's name, revision or
+//      files, or the pod names two models with the same modelName.
+//   6. kDigestMismatch: this pod names another digest than the pinned one.
+//
+// A worker that already has files (Report::held) keeps the state that it reports, and is refused
+// only in the first three cases.
 [[nodiscard]] WeightsPlan plan_weights(const WeightsWorld& world);
 
 // Returns how long after the last write the new status may be written, or nothing if the change is

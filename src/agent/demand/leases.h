@@ -29,8 +29,9 @@ enum class CheckResult : std::uint8_t { kPassed, kFailed, kDropped };
 
 // A request whose version is loaded gets its lease without suspending. Any other is held, either
 // for a kept copy that is on its way or for a load by DemandLoader, which all requests for that
-// version share. Only a request that carries the source's URI can start a load. A request that
-// names a version never gets a copy that does not match it, however stale its gateway's view is.
+// version share. Only a request that carries the source's URI can start a load, but one without it
+// also waits for a load that is running. A request that names a version never gets a copy that does
+// not match it, however stale its gateway's view is.
 class Leases final : public LeaseSource {
  public:
   // All outlive the object.

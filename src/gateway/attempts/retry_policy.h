@@ -20,7 +20,10 @@ inline constexpr unsigned kFailedLoadsMax = 3;
 // One agent may lag behind a rotation of keys, but a bad token is refused by all.
 inline constexpr unsigned kDeniedAttemptsMax = 3;
 
-// If no attempt succeeds, the client gets the last error of the highest rank.
+// If no attempt succeeds, the client gets the last error of the highest rank. If a Limit ends the
+// request, the gateway's own error replaces that one unless it is from a kBroken or kDied attempt.
+// Errors are forgotten when the version changes, and a refusal for overload after a pause or
+// another kind of failure.
 enum class ErrorRank : std::uint8_t { kNone, kAgent, kEngine, kDeletion };
 
 // Describes how one kind of failed attempt is reported, and how it restricts the next attempt.

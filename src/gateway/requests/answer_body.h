@@ -13,6 +13,10 @@ namespace dynamod::gateway {
 // If the upstream fails, an event stream gets an error event, and any body ends with an error, so a
 // truncated answer never looks complete. Destroying the body closes the upstream request, and ends
 // the assignments and the exchange. `upstream` must outlive the body.
+//
+// Nothing is retried from here on. If the worker breaks off or sends an engine's error as an event,
+// the assignments end with kInterrupted instead of kAnswered. A timeout, the gateway's shutdown and
+// a client that leaves do not count against the worker.
 [[nodiscard]] http::Response relay(UpstreamClient& upstream, Answer answer,
                                    std::unique_ptr<Exchange> exchange);
 

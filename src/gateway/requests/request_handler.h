@@ -28,6 +28,10 @@ namespace dynamod::gateway {
 // A phase that answers the request itself skips to the last one. The handler never returns an
 // Error: every failure becomes a response in the error format of the client's API.
 // Health checks and the routes of publishing/trainer_routes.h bypass all four phases.
+//
+// Two short waits lie outside the phases. Until SharedState::is_synced is set, a request waits up
+// to 2 s before on_head(), which answers 503 if it is still not set. Between scan_body() and
+// on_body(), a request may wait for a newly published model; see required_digest.h.
 class RequestHandler final : public http::Handler {
  public:
   // `context` and `transport` belong to this thread. `shared` and `transport` must outlive the

@@ -21,7 +21,9 @@
 
 namespace dynamod::gateway {
 
-// What an attempt means for the retry budget.
+// Says what an attempt means for the RetryBudget. A request's first attempt is kNewRequest, which
+// adds to the budget. An attempt that follows a kBroken or kDied one is kRetry, which spends from
+// it. Any other is kFree.
 enum class Charge : std::uint8_t { kNewRequest, kFree, kRetry };
 
 // Describes which workers may take a request's next attempt.

@@ -26,8 +26,8 @@ dynamod_layer(controllers/model
     workers/worker_pool_test.cc workers/worker_port_test.cc workers/worker_queue_test.cc
     planning/canary_plan_test.cc planning/handover_test.cc planning/last_good_test.cc planning/peers_test.cc
     planning/plan_test.cc planning/source_plan_test.cc planning/tracking_test.cc planning/trials_test.cc
-    status/model_gauges_test.cc status/pruned_status_test.cc status/report_test.cc status/status_pacing_test.cc
-    status/status_size_test.cc status/writes_test.cc
+    status/degraded_test.cc status/model_gauges_test.cc status/pruned_status_test.cc status/report_test.cc
+    status/status_pacing_test.cc status/status_size_test.cc status/writes_test.cc
     placement/copies_test.cc placement/substitutes_test.cc placement/fleet_test.cc
     gate/adapter_gate_test.cc
     debts_test.cc model_service_test.cc

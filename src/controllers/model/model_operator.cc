@@ -7,6 +7,7 @@
 #include "base/with_timeout.h"
 #include "controllers/model/state/debt_record.h"
 #include "kinds/group_pod.h"
+#include "kinds/model/serving.h"
 #include "protocol/lora/base_model.h"
 
 namespace dynamod::controllers::model {
@@ -83,10 +84,7 @@ void ModelOperator::connect() {
            caches_.models.contact().state == runtime::Contact::State::kConnected &&
            caches_.models.count(kByUid, uid) == 0;
   });
-  pool_.on_failures([this](const std::string& uid) {
-    for (const ModelPtr& model : caches_.models.by_index(kByUid, uid))
-      models_.queue().add(model->metadata.key());
-  });
+  pool_.on_demand_change([this](const DemandChange& change) { demand_changed(change); });
   caches_.models.on_change(
       [this](const ModelPtr& before, const ModelPtr& now) { model_changed(before, now); });
   caches_.pods.on_change(
@@ -191,6 +189,18 @@ void ModelOperator::pod_changed(const PodPtr& before, const PodPtr& now) {
     served_changed(pod.metadata.ns);
   if (now && !debts_of(*now).empty()) debts_.queue().add(now->metadata.key());
   if (now && reports_adapters(*now)) gates_.queue().add(now->metadata.key());
+}
+
+// A spare copy may be all that answers for a model with kept copies, so the status depends on it.
+// The copies of a model that is served on demand come and go all the time, and change no condition.
+void ModelOperator::demand_changed(const DemandChange& change) {
+  for (const ModelPtr& model : caches_.models.by_index(kByUid, change.model_uid)) {
+    if (change.has_other_failures) {
+      models_.queue().add(model->metadata.key());
+    } else if (!kinds::is_served_on_demand(model->spec, model->status.accepted)) {
+      models_.queue().add_after(model->metadata.key(), kPartialNewsPause);
+    }
+  }
 }
 
 void ModelOperator::wake_slug(const std::string& slug, Duration delay) {

@@ -62,6 +62,7 @@ class ModelOperator {
   Async<> watch_contact();
   void model_changed(const ModelPtr& before, const ModelPtr& now);
   void pod_changed(const PodPtr& before, const PodPtr& now);
+  void demand_changed(const DemandChange& change);
   void wake_slug(const std::string& slug, Duration delay = Duration::zero());
   void enqueue(const kube::ObjectKey& model, Priority priority);
   void served_changed(const std::string& name_space);

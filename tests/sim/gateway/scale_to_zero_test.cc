@@ -98,6 +98,22 @@ TEST_P(ScaleToZeroSim, AChangeOfPolicyUnderSuspendIsNotReady) {
   EXPECT_FALSE(kinds::assess(model).serves);
 }
 
+// The operator may learn of the copy only after its last reconcile for the edit.
+TEST_P(ScaleToZeroSim, ACopyThatARequestLoadedServesAfterAChangeUnderSuspend) {
+  const std::string weights = serve("m", kOnDemandOnly);
+  scale_to_zero("m");
+  models.edit("m", [](kinds::DynamoModelSpec& spec) {
+    spec.suspend = true;
+    spec.placement = kOnDemandOnly;
+  });
+  run_for(15s);
+  const SteadyTime begun = now();
+  run_for(5s);
+  expect_served("m", begun, weights);
+  EXPECT_TRUE(kinds::assess(models.get("m")).serves);
+  EXPECT_TRUE(is_degraded(models.get("m")));
+}
+
 TEST_P(ScaleToZeroSim, OnlyTheNewVersionAnswersAfterAGoodUpdateAtZero) {
   (void)update_at_zero("m", Content::kGood);
   models.set_placement("m", replicas(1));

@@ -18,6 +18,8 @@ namespace {
 
 using lora::EndpointReason;
 
+constexpr std::string_view kOnlySparesServe = "only copies that may be evicted still serve it";
+
 std::string_view cure_for(EndpointReason reason) {
   switch (reason) {
     case EndpointReason::kSourceChanged:
@@ -172,11 +174,17 @@ std::optional<Obstacle> lost_copies(const ModelWorld& world, const ModelPlan& pl
     failure = {EndpointReason::kSuspended,
                fmt::format("no worker {} the accepted version", has_spares ? "keeps" : "holds")};
   }
-  if (!failure) return std::nullopt;
-  const std::string_view cure = cure_for(failure->reason);
-  if (!has_spares) return explain(to_string(kinds::Reason::kLoadsFailing), *failure, cure);
-  return explain(to_string(kinds::Reason::kSomeLoadsFailing), *failure,
-                 fmt::format("only copies that may be evicted still serve it; {}", cure));
+  if (failure) {
+    const std::string_view cure = cure_for(failure->reason);
+    if (!has_spares) return explain(to_string(kinds::Reason::kLoadsFailing), *failure, cure);
+    return explain(to_string(kinds::Reason::kSomeLoadsFailing), *failure,
+                   fmt::format("{}; {}", kOnlySparesServe, cure));
+  }
+  // No load fails where no worker was assigned a copy. Without spares, Ready says all about that.
+  if (!has_spares || !world.placement || !world.placement->shortage) return std::nullopt;
+  const Obstacle& shortage = *world.placement->shortage;
+  return Obstacle{word_of(kinds::Reason::kSomeLoadsFailing),
+                  fmt::format("{}: {}; {}", shortage.reason, kOnlySparesServe, shortage.message)};
 }
 
 // Reports that prefill and decode workers have no digest in common, which a request needs. After a
@@ -217,10 +225,10 @@ std::optional<Obstacle> degradation(const ModelWorld& world, const ModelPlan& pl
   if (!plan.accepted) return std::nullopt;
   std::optional<Obstacle> found = sick_holders(world, plan);
   if (!found) found = lost_copies(world, plan, status);
-  const bool has_lost_copies = found.has_value();
+  const bool lacks_usable_copy = found.has_value();
   if (!found) found = unpaired_roles(world, plan);
   if (!found) found = check_finding(world, plan);
-  if (!found || !(has_lost_copies || kinds::is_outage(found->reason))) {
+  if (!found || !(lacks_usable_copy || kinds::is_outage(found->reason))) {
     if (auto update = failed_update(world, plan, status)) found = std::move(update);
   }
   const std::optional<Obstacle> stored = stored_cause(world, kinds::kDegradedCondition);

@@ -10,7 +10,6 @@
 #include "controllers/model/status/status_size.h"
 #include "kinds/model/assessment.h"
 #include "kinds/model/reasons.h"
-#include "kinds/model/serving.h"
 
 namespace dynamod::controllers::model {
 
@@ -23,7 +22,6 @@ using kube::ConditionStatus;
 constexpr std::string_view kScaleSelectorLabel = "dynamod.dev/model-uid";
 // Flux reads this condition and not CanaryReady, and would otherwise call the model current.
 constexpr std::string_view kReconcilingCondition = "Reconciling";
-constexpr Duration kSpareCopyRecheck = std::chrono::seconds(5);
 
 std::int32_t copies_in_largest_group(const ModelWorld& world) {
   std::map<std::uint64_t, std::int32_t> copies;
@@ -221,13 +219,6 @@ ModelReport report_model(const ModelWorld& world, const ModelPlan& plan, PlanTim
         (plan.goal.mode != Mode::kDeleting && world.placement && world.placement->is_provisional);
   }
   if (!report.premature) announce(world, plan, ready, now, report);
-  // A spare copy may be all that answers or pairs the roles, and its unload starts no reconcile.
-  const bool may_depend_on_spares =
-      kube::is_condition_true(status.conditions, kinds::kContentDiffersCondition) ||
-      (kube::is_condition_true(status.conditions, kinds::kDegradedCondition) &&
-       !kinds::is_served_on_demand(world.model->spec, status.accepted));
-  if (!world.demand.empty() && may_depend_on_spares)
-    wake_at(report.recheck_at, now.steady + kSpareCopyRecheck);
   // Messages are shortened last, so that events have the whole text. Those of an invalid spec are
   // never shortened, because the user must read all its problems.
   const auto& rejection = world.canary.rejection;

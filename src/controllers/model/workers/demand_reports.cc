@@ -1,6 +1,7 @@
 // Compares each list with the one before.
 #include "controllers/model/workers/demand_reports.h"
 
+#include <algorithm>
 #include <tuple>
 
 namespace dynamod::controllers::model {
@@ -24,7 +25,7 @@ auto failures_in(const std::vector<DemandReport>& reports) {
 
 }  // namespace
 
-std::vector<std::string> DemandReports::set(const Text& pod_uid, const worker::ListOutcome& list) {
+std::vector<DemandChange> DemandReports::set(const Text& pod_uid, const worker::ListOutcome& list) {
   std::map<std::string, std::vector<DemandReport>> now;  // The key is the model's UID.
   if (const auto before = models_by_pod_.extract(pod_uid)) {
     for (const std::string& uid : before.mapped()) now[uid];
@@ -38,10 +39,11 @@ std::vector<std::string> DemandReports::set(const Text& pod_uid, const worker::L
     if (calls_for_check(failure, reason))
       now[version.uid].push_back({pod_uid, version.source, version.revision, "", reason});
   }
-  std::vector<std::string> changed;
+  std::vector<DemandChange> changed;
   for (auto& [uid, reports] : now) {
     std::vector<DemandReport>& stored = reports_[{uid, pod_uid}];
-    if (failures_in(stored) != failures_in(reports)) changed.push_back(uid);
+    if (!std::ranges::is_permutation(stored, reports))
+      changed.push_back({uid, failures_in(stored) != failures_in(reports)});
     stored = std::move(reports);
     if (stored.empty()) {
       reports_.erase({uid, pod_uid});

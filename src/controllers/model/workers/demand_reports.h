@@ -12,10 +12,19 @@
 
 namespace dynamod::controllers::model {
 
+// A model for which an agent lists other copies or failures than it did before.
+struct DemandChange {
+  std::string model_uid = {};
+  bool has_other_failures = false;  // If this is false, only the loaded copies differ.
+
+  friend bool operator==(const DemandChange&, const DemandChange&) = default;
+};
+
 class DemandReports {
  public:
-  // Replaces what the pod has reported. Returns the UIDs of the models whose failures have changed.
-  std::vector<std::string> set(const Text& pod_uid, const worker::ListOutcome& list);
+  // Replaces what the pod has reported, and returns the differences. The order of a list and the
+  // wording of a failure are no difference.
+  std::vector<DemandChange> set(const Text& pod_uid, const worker::ListOutcome& list);
 
   [[nodiscard]] std::vector<DemandReport> find(const std::string& model_uid) const;
 

@@ -372,8 +372,8 @@ Async<> WorkerPool::list_once(WorkerPtr worker) {
 }
 
 void WorkerPool::note_demand(const Worker& worker, const worker::ListOutcome& list) {
-  for (const std::string& uid : demand_.set(worker.queue.identity().pod_uid, list)) {
-    if (on_failures_) on_failures_(uid);
+  for (const DemandChange& change : demand_.set(worker.queue.identity().pod_uid, list)) {
+    if (on_demand_change_) on_demand_change_(change);
   }
 }
 

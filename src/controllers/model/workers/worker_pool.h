@@ -58,9 +58,10 @@ class WorkerPool {
     is_gone_ = std::move(is_gone);
   }
 
-  // Called when an agent begins or ceases to list a failure of the model.
-  void on_failures(std::function<void(const std::string& model_uid)> changed) {
-    on_failures_ = std::move(changed);
+  // `changed` is called when an agent begins or ceases to list a failure of a model, or a copy that
+  // is not a kept one.
+  void on_demand_change(std::function<void(const DemandChange&)> changed) {
+    on_demand_change_ = std::move(changed);
   }
 
   [[nodiscard]] std::vector<DemandReport> demand_of(const std::string& model_uid) const {
@@ -136,7 +137,7 @@ class WorkerPool {
   WorkerPoolOptions options_;
   OnChange on_change_;
   std::function<bool(const std::string&)> is_gone_;
-  std::function<void(const std::string&)> on_failures_;
+  std::function<void(const DemandChange&)> on_demand_change_;
   DemandReports demand_;
   ListedNames listed_names_;
   std::map<Text, WorkerPtr> workers_;          // by pod uid

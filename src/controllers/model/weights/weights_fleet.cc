@@ -93,6 +93,7 @@ void WeightsFleet::set_pods(const std::vector<std::shared_ptr<const kube::Pod>>&
       if (member->origin != member->address->origin()) post(*member, "");
       member->origin = member->address->origin();
       member->heard_at = services_.clock.now();
+      member->failing_since.reset();
       wake(*member);
     }
     if (!member->address) member->view.contact.message = kube::unready_text(*pod);
@@ -159,7 +160,7 @@ Duration WeightsFleet::pause_of(const Member& member) const {
   // A running worker has work again after its agent's restart, and for a restored object.
   const weights::Order& order = member.plan->order;
   const bool is_offering = !member.files.empty() && !order.pin.digest.empty();
-  if (has_files(member) && (is_offering || !order.refusal.empty()))
+  if (has_files(member) && !member.failing_since && (is_offering || !order.refusal.empty()))
     return starting_ > 0 ? kOrderPauseOfHolder : kOrderPauseAtRest;
   const bool is_working = report && !has_files(member) && order.refusal.empty() &&
                           (report->can_read || !weights::is_failure(report->reason));
@@ -202,6 +203,7 @@ Task<> WeightsFleet::send_order(std::shared_ptr<Member> member) {
     std::ranges::copy_if(last->silent_pods, std::back_inserter(order.ended_pods),
                          services_.has_ended);
   const worker::WorkerAddress address(*member->address, member->pod->metadata.ns);
+  const SteadyTime sent_at = services_.clock.now();
   Result<weights::Report> report =
       co_await services_.workers.order_weights(address, std::move(order));
   const bool is_news = !member->is_asked || !report || *report != member->view.report;
@@ -212,16 +214,20 @@ Task<> WeightsFleet::send_order(std::shared_ptr<Member> member) {
     post(*member, member->view.report->files);
     member->view.asked_hash = std::move(source_hash);
     member->heard_at = services_.clock.now();
+    member->failing_since.reset();
   } else {
-    note_silence(*member, report.error());
+    note_silence(*member, report.error(), sent_at);
   }
   if (is_news && !member->is_gone) services_.on_news();
 }
 
-void WeightsFleet::note_silence(Member& member, const Error& error) {
+void WeightsFleet::note_silence(Member& member, const Error& error, SteadyTime sent_at) {
   using enum weights::Reason;
+  // The time since the last answer says nothing, because a worker at rest is called rarely.
+  const SteadyTime since = member.failing_since.value_or(std::max(sent_at, member.heard_at));
+  member.failing_since = since;
   const bool is_answer = error.kind == Error::Kind::kNotFound;
-  if (!is_answer && services_.clock.now() < member.heard_at + kWeightsSilenceLimit) return;
+  if (!is_answer && services_.clock.now() < since + kWeightsSilenceLimit) return;
   member.view.report.reset();
   post(member, "");
   if (is_answer) {
@@ -229,6 +235,9 @@ void WeightsFleet::note_silence(Member& member, const Error& error) {
         kAgentRequired, "its agent does not manage base weights: give it the operator's version"};
   } else if (error.kind == Error::Kind::kForbidden) {
     member.view.contact = {kAgentDenied, error.message};
+  } else if (error.kind == Error::Kind::kBadRequest) {
+    member.view.contact = {kUnreachable,
+                           lora::worker_text("its agent answers with an error: " + error.message)};
   } else {
     member.view.contact = {kUnreachable,
                            lora::worker_text("its agent does not answer: " + error.message)};

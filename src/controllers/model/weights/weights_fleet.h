@@ -24,8 +24,9 @@
 
 namespace dynamod::controllers::model {
 
-// When a call fails and the last answer is at least this old, the worker's report is dropped and
-// its files are assigned to others. A call that hangs fails only at the WorkerClient's timeout.
+// When every call to a worker has failed for this long, its report is dropped and its files are
+// assigned to others. A call that hangs fails only at the WorkerClient's timeout. An agent that
+// lacks the route is reported as AgentRequired at once.
 inline constexpr Duration kWeightsSilenceLimit = std::chrono::seconds(10);
 
 class WeightsFleet : public std::enable_shared_from_this<WeightsFleet> {
@@ -40,7 +41,8 @@ class WeightsFleet : public std::enable_shared_from_this<WeightsFleet> {
   };
 
   // Workers exchange files only if they have the same ServiceAccount, model UID and number of
-  // files. The first matters because an agent accepts only tokens of its own ServiceAccount.
+  // files. The first matters because an agent accepts only tokens of its own ServiceAccount. A
+  // worker without Report::can_copy joins no board.
   using BoardKey = std::tuple<std::string, std::string, std::size_t>;
 
   // One pod, and the state of the calls to its agent.
@@ -54,6 +56,8 @@ class WeightsFleet : public std::enable_shared_from_this<WeightsFleet> {
     std::string files = {};  // the reported state of each file, plus the last order's claims
     bool is_asked = false;   // at least one call has returned or failed
     SteadyTime heard_at = {};
+    // While calls fail, this is when the first of them was sent.
+    std::optional<SteadyTime> failing_since = {};
     std::uint32_t repeats = 0;  // Counts the calls since the order or the agent changed.
     bool is_gone = false;
     bool is_due = false;
@@ -88,7 +92,7 @@ class WeightsFleet : public std::enable_shared_from_this<WeightsFleet> {
   // Sets the member's files, also on its board.
   void post(Member& member, std::string files);
   void count_members();
-  void note_silence(Member& member, const Error& error);
+  void note_silence(Member& member, const Error& error, SteadyTime sent_at);
   [[nodiscard]] Duration pause_of(const Member& member) const;
 
   Services services_;

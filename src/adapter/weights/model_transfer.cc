@@ -364,10 +364,10 @@ Async<std::string> ModelTransfer::receive(Attempt attempt, TaskGroup* tasks, Rem
   Result<> prepared = co_await offload(attempt.offload, std::move(prepare));
   if (!prepared) co_return std::unexpected(as_disk_error(std::move(prepared).error()));
   if (remote.file.size == 0) co_return agreed_sha256(remote.file, sha256_hex(""));
-  const DownloadServices services{attempt.offload, *tasks, attempt.downloads};
+  const DownloadServices services{attempt.offload, *tasks, attempt.downloads, as_volume_error};
   Result<std::string> sha256 =
       co_await download(services, std::move(remote), std::move(path), attempt.options);
-  if (sha256 || sha256.error().kind != Error::Kind::kTooLarge) co_return sha256;
+  if (sha256 || !is_volume_error(sha256.error())) co_return sha256;
   co_return std::unexpected(as_disk_error(std::move(sha256).error()));
 }
 

@@ -107,6 +107,23 @@ TEST_P(Transfers, TheFilesOfADeadReaderGoToAnother) {
   EXPECT_THAT(weights().message, HasSubstr("w-0"));
 }
 
+TEST_P(Transfers, AWorkerAtRestIsUnreachableOnlyAfterRepeatedFailures) {
+  using Kind = testing::SimFault::Kind;
+  const std::string address = address_of(add_pod());
+  ASSERT_TRUE(all_start());
+  ASSERT_TRUE(reaches("Verified"));
+  cluster.run_for(1min);
+  const std::size_t writes = cluster.status_writes();
+  cluster.net.set_fault(address, {.kind = Kind::kRefuse, .times = 2});
+  cluster.run_for(2min);
+  EXPECT_EQ(cluster.status_writes(), writes);
+
+  cluster.net.set_fault(address, {.kind = Kind::kAnswer, .answer = {500, "text/plain", "no", ""}});
+  cluster.run_for(45s);
+  EXPECT_EQ(weights().reason, "Unreachable");
+  EXPECT_THAT(weights().message, HasSubstr("answers with an error"));
+}
+
 TEST_P(Transfers, ANewWorkerStartsWhileTheSourceIsDown) {
   add_pods(1);
   ASSERT_TRUE(all_start());
@@ -164,6 +181,23 @@ TEST_P(Transfers, AFileThatChangesAfterItsDownloadIsFetchedAgain) {
   ASSERT_TRUE(adapter::write_small(
       partial + adapter::list_folder(partial)->front() + "/config.json", "[]"));
   EXPECT_TRUE(all_start());
+}
+
+// A download follows no link, so a link stands for a file that the disk cannot create. It stays in
+// place only if it looks like the rest of a download that has a checksum.
+TEST_P(Transfers, AnErrorOfTheDiskIsNotBlamedOnTheSource) {
+  bucket.web.has_digests = true;
+  add_pod();
+  ASSERT_TRUE(
+      cluster.run_until([this] { return bucket.shard_bytes > all_shard_bytes() / 4; }, 1min));
+  const std::string partial = volume_of("w-0") + "/partial/";
+  const std::string folder = partial + adapter::list_folder(partial)->front() + "/";
+  for (const auto& [name, content] : files) {
+    if (std::filesystem::exists(folder + name)) continue;
+    std::filesystem::create_symlink("nowhere", folder + name);
+    ASSERT_TRUE(adapter::write_small(folder + name + ".parts", ""));
+  }
+  EXPECT_TRUE(reaches("VolumeFailed"));
 }
 
 TEST_P(Transfers, AKilledAgentResumes) {

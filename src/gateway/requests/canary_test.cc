@@ -185,6 +185,16 @@ TEST_F(GatewayCanaryTest, AVersionThatDoesNotExistIsAnError) {
   EXPECT_EQ(counts("canary"), "none");
 }
 
+TEST_F(GatewayCanaryTest, TheAgentIsNotToldOfACanaryThatARequiredDigestOverrules) {
+  start();
+  http::Request request = forcing("canary");
+  request.headers.add("x-dynamod-require-digest", "sha256:" + std::string(64, '1'));
+  (void)send(std::move(request));
+  ASSERT_FALSE(worker_.seen.empty());
+  EXPECT_EQ(last_sent("x-dynamod-source"), sha256_hex(uri_of("a")));
+  EXPECT_EQ(last_sent("x-dynamod-version"), "");
+}
+
 TEST_F(GatewayCanaryTest, TheStableVersionAnswersIfTheCanaryCannot) {
   start();
   for (const Reply& reply : {refusal(502, "failed"), refusal(503, "loading"), refusal(429, "busy"),

@@ -83,6 +83,9 @@ void add_carry_headers(http::Headers& headers, const Target& target, Fetch fetch
   if (!model.terms.empty()) headers.add(std::string(placement::kTermsHeader), model.terms.str());
   if (target.is_canary()) {
     headers.set(placement::kVersionHeader, std::string(placement::kCanaryVersion));
+  } else {
+    // A required digest can overrule the client's header, which the agent would still believe.
+    headers.remove(placement::kVersionHeader);
   }
   if (fetch == Fetch::kAllowed && !model.uri.empty()) add(placement::kUriHeader, model.uri);
   headers.add(std::string(placement::kHoldHeader),

@@ -238,7 +238,8 @@ class RolloutCommand {
         "{} {}: {}\nTo find the cause:\n  {}", rollout::object_name(model_),
         has_failed ? "has failed" : "is not done", waited.progress.text, command({"why"}));
     const rollout::WayBack way = has_failed ? rollout::way_back(model_) : rollout::WayBack::kNone;
-    if (is_undoing_) {
+    // No other revision helps while the model is suspended.
+    if (is_undoing_ && !model_.spec.suspend) {
       message +=
           "\nTo choose another revision for --to-revision:\n  " + command({"rollout", "history"});
     } else if (way == rollout::WayBack::kAbort) {

@@ -129,6 +129,23 @@ def test_undo_ignores_a_change_of_the_interval_and_never_suggests_itself(plugin)
     assert "rollout undo" not in failed
 
 
+def test_an_undo_of_a_suspended_model_takes_effect_when_it_is_resumed(plugin):
+    def suspend(value):
+        plugin.kubectl("patch", "dynamomodel", "paused", "--type=merge", "-p", json.dumps({"spec": {"suspend": value}}))
+
+    plugin.add_model("paused", plugin.adapter("paused-1", "pirate"))
+    plugin.wait_ready("paused")
+    old = digest(plugin, "paused")
+    update(plugin, "paused", plugin.adapter("paused-2", "robot"))
+    plugin.dynamo("rollout", "status", "paused")
+    suspend(True)
+    failed = plugin.dynamo("rollout", "undo", "paused", status=1).stderr
+    assert "spec.suspend" in failed
+    assert "another revision" not in failed
+    suspend(False)
+    eventually(lambda: digest(plugin, "paused") == old, "the first version")
+
+
 def test_wrong_usage_needs_no_change(plugin):
     plugin.add_model("steady", plugin.adapter("steady"))
     plugin.dynamo("canary", "set", "steady", status=2)

@@ -16,8 +16,8 @@ class PendingLoad {
     // This process has not seen the end of any load. An earlier process may have sent one; only the
     // stored objects tell (witness.h).
     kUnobserved,
-    kNone,        // the last load has ended
-    kInFlight,    // a call of this process waits for its answer
+    kNone,      // the last load has ended
+    kInFlight,  // a call of this process waits for its answer
     // A load was sent and its result is unknown. This ends at the deadline or with the answer to a
     // later load, but not when the adapter is listed. An agent that reports no call for the name
     // brings the deadline forward.

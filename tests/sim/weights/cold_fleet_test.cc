@@ -193,9 +193,11 @@ TEST_P(Transfers, AnErrorOfTheDiskIsNotBlamedOnTheSource) {
   const std::string partial = volume_of("w-0") + "/partial/";
   const std::string folder = partial + adapter::list_folder(partial)->front() + "/";
   for (const auto& [name, content] : files) {
-    if (std::filesystem::exists(folder + name)) continue;
-    std::filesystem::create_symlink("nowhere", folder + name);
-    ASSERT_TRUE(adapter::write_small(folder + name + ".parts", ""));
+    const std::filesystem::path path = folder + name;
+    if (std::filesystem::exists(path)) continue;
+    std::filesystem::create_directories(path.parent_path());
+    std::filesystem::create_symlink("nowhere", path);
+    ASSERT_TRUE(adapter::write_small(path.string() + ".parts", ""));
   }
   EXPECT_TRUE(reaches("VolumeFailed"));
 }

@@ -150,8 +150,15 @@ TEST_P(ReadinessSim, AModelServesForAsLongAsASpareAnswers) {
   EXPECT_EQ(models.get(name).status.total_endpoints, 0);
   EXPECT_TRUE(is_degraded(models.get(name)));
   EXPECT_TRUE(kinds::assess(models.get(name)).serves);
+  const auto is_down = [&] { return !kinds::assess(models.get(name)).serves; };
+
+  // A stalled worker lists the same copies as before.
+  holders[1]->engine().routes().set(Ailment::kHung);
+  EXPECT_TRUE(eventually(is_down, 2min + kReportLimit));
+  holders[1]->engine().routes().set(Ailment::kNone);
+  EXPECT_TRUE(eventually([&] { return !is_down(); }, kReportLimit));
   kubelets.crash(*holders[1], Containers::kEngine);
-  EXPECT_TRUE(eventually([&] { return !kinds::assess(models.get(name)).serves; }, kReportLimit));
+  EXPECT_TRUE(eventually(is_down, kReportLimit));
 }
 
 DYNAMOD_SIM_WORKLOAD(ReadinessSim);

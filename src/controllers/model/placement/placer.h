@@ -108,6 +108,7 @@ class Placer {
   [[nodiscard]] std::vector<std::size_t> rebuild(PlacedBase& base);
   void report_warnings(PlacedBase& base, std::vector<MemberWarning> warnings);
   void enqueue_listed(const PlacedBase& base, const WorkerView& worker);
+  void enqueue_with_spares(const Text& pod_uid);
   void enqueue_indexed(const std::string& policy, Priority priority);
   Async<> await_frontends();
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "controllers/model/placement/placer.h"
+#include "kinds/model/serving.h"
 #include "kinds/worker/dynamo_pod.h"
 
 namespace dynamod::controllers::model {
@@ -179,7 +180,9 @@ std::vector<std::size_t> Placer::rebuild(PlacedBase& base) {
       enqueue_(model, Priority::kNormal);
   };
   for (const WorkerView& worker : before.workers()) {
-    if (!base.fleet.index_of(worker.pod_uid)) enqueue_models_on(worker.pod_uid);
+    if (base.fleet.index_of(worker.pod_uid)) continue;
+    enqueue_models_on(worker.pod_uid);
+    enqueue_with_spares(worker.pod_uid);
   }
   std::vector<std::size_t> opened;
   for (std::size_t i = 0; i < base.fleet.workers().size(); ++i) {
@@ -192,6 +195,7 @@ std::vector<std::size_t> Placer::rebuild(PlacedBase& base) {
                             old->needs_every_copy == worker.needs_every_copy;
     if (worker.is_usable() && !was_usable) opened.push_back(i);
     enqueue_listed(base, worker);
+    enqueue_with_spares(worker.pod_uid);
   }
   // A generation serves or stops as a whole, which concerns the copies on its other workers too.
   const bool generations_changed = (before.has_generations() || base.fleet.has_generations()) &&
@@ -227,6 +231,16 @@ void Placer::enqueue_listed(const PlacedBase& base, const WorkerView& worker) {
     for (const ModelPtr& model :
          services_.caches.models.by_index(kBySlug, slug_key(base.key, name.str()))) {
       if (is_placed(*model)) enqueue_(model->metadata.key(), Priority::kNormal);
+    }
+  }
+}
+
+// A spare answers only while its worker is usable, and the ledger does not know spares.
+void Placer::enqueue_with_spares(const Text& pod_uid) {
+  for (const std::string& uid : services_.pool.demand_on(pod_uid)) {
+    for (const ModelPtr& model : services_.caches.models.by_index(kByUid, uid)) {
+      if (!kinds::is_served_on_demand(model->spec, model->status.accepted))
+        enqueue_(model->metadata.key(), Priority::kNormal);
     }
   }
 }

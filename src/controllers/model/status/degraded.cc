@@ -181,7 +181,13 @@ std::optional<Obstacle> lost_copies(const ModelWorld& world, const ModelPlan& pl
                    fmt::format("{}; {}", kOnlySparesServe, cure));
   }
   // No load fails where no worker was assigned a copy. Without spares, Ready says all about that.
-  if (!has_spares || !world.placement || !world.placement->shortage) return std::nullopt;
+  const auto is_assigned = [&](bool prefills) {
+    return std::ranges::any_of(plan.endpoints, [&](const EndpointPlan& one) {
+      return one.worker.prefills() == prefills && one.view.should_hold;
+    });
+  };
+  if (!has_spares || !world.placement || !world.placement->shortage || in_each_role(is_assigned))
+    return std::nullopt;
   const Obstacle& shortage = *world.placement->shortage;
   return Obstacle{word_of(kinds::Reason::kSomeLoadsFailing),
                   fmt::format("{}: {}; {}", shortage.reason, kOnlySparesServe, shortage.message)};

@@ -26,8 +26,9 @@ DemandReport spare_of(const std::string& uri) {
 }
 
 // Stores the status. Returns the reason of Degraded, and whether the views say that it serves.
-std::string store_when_full(Scene& scene) {
+std::string store_when_full(Scene& scene, bool has_loading_copy = false) {
   ModelWorld world = scene.world();
+  if (has_loading_copy) world.endpoints.push_back(worker("w-0").get());
   world.history.record.emplace().served = true;
   world.placement->copies = 1;
   world.placement->shortage = Obstacle{"CapacityExceeded", "Every worker is full"};
@@ -53,6 +54,12 @@ TEST(LostCopies, OnlyAUsableSpareOfTheAcceptedVersionServes) {
     scene.workers[2].traits.is_sick = one.is_sick;
     EXPECT_EQ(store_when_full(scene), one.state) << &one - cases;
   }
+}
+
+TEST(LostCopies, AShortageIsNoFailureWhileAnAssignedCopyLoads) {
+  Scene scene = without_kept_copy();
+  scene.demand = {spare_of("s3://b/x")};
+  EXPECT_THAT(store_when_full(scene, true), ::testing::Not(::testing::HasSubstr("Failing")));
 }
 
 TEST(LostCopies, TheConditionEndsWithTheLastSpareOrWithANewKeptCopy) {

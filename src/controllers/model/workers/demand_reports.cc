@@ -62,4 +62,9 @@ std::vector<DemandReport> DemandReports::find(const std::string& model_uid) cons
   return found;
 }
 
+std::set<std::string> DemandReports::models_on(const Text& pod_uid) const {
+  const auto found = models_by_pod_.find(pod_uid);
+  return found == models_by_pod_.end() ? std::set<std::string>() : found->second;
+}
+
 }  // namespace dynamod::controllers::model

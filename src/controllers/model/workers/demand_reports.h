@@ -27,6 +27,8 @@ class DemandReports {
   std::vector<DemandChange> set(const Text& pod_uid, const worker::ListOutcome& list);
 
   [[nodiscard]] std::vector<DemandReport> find(const std::string& model_uid) const;
+  // Returns the UIDs of the models for which the pod lists something.
+  [[nodiscard]] std::set<std::string> models_on(const Text& pod_uid) const;
 
  private:
   // The key is the model's UID and the pod's UID.

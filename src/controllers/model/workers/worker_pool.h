@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -66,6 +67,10 @@ class WorkerPool {
 
   [[nodiscard]] std::vector<DemandReport> demand_of(const std::string& model_uid) const {
     return demand_.find(model_uid);
+  }
+
+  [[nodiscard]] std::set<std::string> demand_on(const Text& pod_uid) const {
+    return demand_.models_on(pod_uid);
   }
 
   // Null if the worker is not here. Valid until the next await.

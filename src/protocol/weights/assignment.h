@@ -61,7 +61,7 @@ class FileBoard {
 
   // Returns where the worker at `address` should get each file. `report` is its latest, and `seed`
   // spreads workers over the holders. It records nothing: follow it with note_claims() and set().
-  // The report's bad peers are ignored, and a new claim requires Report::can_read.
+  // The report's bad peers are avoided, and a new claim requires Report::can_read.
   [[nodiscard]] Origins assign(const std::string& address, const Report& report,
                                std::uint64_t seed) const;
   // Returns the addresses of a few other workers that have every file.

@@ -1,8 +1,12 @@
 // Names, their precedence and near matches, and what is read from a DynamoModel.
 #include "gateway/catalogue/catalogue.h"
 
+#include <tuple>
+
 #include <fmt/format.h>
 #include <gmock/gmock.h>
+
+#include "base/text/hash.h"
 
 namespace dynamod::gateway {
 namespace {
@@ -71,6 +75,21 @@ TEST(ReadModel, HasAFailureOnlyIfWaitingWillNotHelp) {
             .value();
     TextPool texts;
     EXPECT_EQ(read_model(object.as_object(), texts)->failure.view(), failure) << status;
+  }
+}
+
+TEST(ReadModel, AFailedUpdateIsNoFailureOfTheVersionThatStillHasCopies) {
+  for (const auto& [accepted_uri, outdated, failure] : {std::tuple("s3://b/old", 1, ""),
+                                                        {"s3://b/old", 0, "SourceNotFound"},
+                                                        {"s3://b/new", 1, "SourceNotFound"}}) {
+    const json::value object =
+        decode_json(fmt::format(R"({{"spec":{{"modelType":"lora","source":{{"uri":"s3://b/new"}}}},
+            "status":{{"accepted":{{"modelName":"a","sourceHash":"{}"}},"outdatedEndpoints":{},
+            "endpoints":[{{"reason":"SourceNotFound"}}]}}}})",
+                                sha256_hex(accepted_uri), outdated))
+            .value();
+    TextPool texts;
+    EXPECT_EQ(read_model(object.as_object(), texts)->failure.view(), failure) << outdated;
   }
 }
 

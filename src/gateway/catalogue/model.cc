@@ -158,7 +158,11 @@ std::optional<Model> read_model(const json::object& object, TextPool& texts) {
     model.uri = has_same_uri ? spec.source->uri : uri_from_history(metadata, model.version.source);
   }
   model.observed_generation = integer_in(status, "observedGeneration");
-  if (model.observed_generation == integer_in(metadata, "generation")) {
+  // The failures are then those of an update. The operator replaces a lost copy of the accepted
+  // version, so waiting does help.
+  const bool serves_previous =
+      model.is_accepted && serving.stable.source == nullptr && fields.outdated_endpoints > 0;
+  if (!serves_previous && model.observed_generation == integer_in(metadata, "generation")) {
     model.failure = texts.get(failure_in(status));
   }
   const json::object& annotations = object_in(metadata, "annotations");

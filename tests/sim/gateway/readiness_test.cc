@@ -101,6 +101,20 @@ TEST_P(ReadinessSim, KeptCopiesMoveOffAStalledWorker) {
   expect_served("m", moved);
 }
 
+TEST_P(ReadinessSim, RequestsWaitForThePreviousVersionWhenItsOnlyHolderCrashes) {
+  const std::string weights = serve("m", replicas(1));
+  models.update_source("m", Content::kMissing);
+  ASSERT_TRUE(eventually([&] { return is_degraded(models.get("m")); }, kReportLimit));
+  run_for(5s);
+  const auto pods = kubelets.running();
+  WorkerPod& holder = **std::ranges::find_if(
+      pods, [](WorkerPod* pod) { return !pod->engine().mock().held().empty(); });
+  const SteadyTime crashed = now();
+  kubelets.crash(holder, Containers::kBoth);
+  run_for(40s);
+  expect_served("m", crashed, weights);
+}
+
 TEST_P(ReadinessSim, AnOutageWritesOnceForEachChangeOfState) {
   constexpr std::size_t kModels = 20;
   probes.is_paused = true;

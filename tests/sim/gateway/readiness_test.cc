@@ -111,6 +111,8 @@ TEST_P(ReadinessSim, RequestsWaitForThePreviousVersionWhenItsOnlyHolderCrashes) 
       pods, [](WorkerPod* pod) { return !pod->engine().mock().held().empty(); });
   const SteadyTime crashed = now();
   kubelets.crash(holder, Containers::kBoth);
+  // This request comes before the status has changed.
+  EXPECT_EQ(traffic.ask(*gateways.front(), "m"), weights);
   run_for(40s);
   expect_served("m", crashed, weights);
 }

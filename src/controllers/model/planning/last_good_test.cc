@@ -107,6 +107,13 @@ TEST(PlanLastGood, LeavesNothingThatTheNextProcessWouldTakeForTheWantedSource) {
   EXPECT_TRUE(decide(claimed, kPlanTime).awaits_witness);
 }
 
+TEST(PlanLastGood, TheStatusSaysLoadingAsSoonAsTheLoadIsPlanned) {
+  const ModelWorld world = failed_update({refusing("w-0")});
+  ASSERT_EQ(loads_text(world), "w-0 good");
+  const auto status = report_model(world, decide(world, kPlanTime), kPlanTime, {}).status;
+  EXPECT_EQ(status.endpoints.at(0).reason, "Loading");
+}
+
 TEST(PlanLastGood, TheStatusCallsTheCopyOutdatedAndNamesItsSource) {
   const ModelWorld world = failed_update({restored("w-0", Duration::zero())});
   const auto status = report_model(world, decide(world, kPlanTime), kPlanTime, {}).status;

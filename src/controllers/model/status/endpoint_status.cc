@@ -20,6 +20,7 @@ using enum lora::EndpointReason;
 using Explanation = Failure;  // a reason and a message
 
 constexpr const char* kLoadingText = "the worker is loading the adapter";
+constexpr const char* kFallbackText = "the worker is loading the last good version";
 constexpr const char* kContradictionText =
     "the agent confirmed the load, but reports another revision or other checks";
 
@@ -42,9 +43,7 @@ std::string progress_text(const worker::AdapterReport& told) {
 
 Explanation explain_operation(const CopyPlan& copy) {
   const AdapterView& adapter = copy.adapter;
-  Explanation text{kLoading, adapter.running->falls_back
-                                 ? "the worker is loading the last good version"
-                                 : kLoadingText};
+  Explanation text{kLoading, adapter.running->falls_back ? kFallbackText : kLoadingText};
   // An unload that waits behind a load stays Loading, which tells the next process of that load.
   if (!adapter.running->loads() && adapter.load != PendingLoad::in_flight())
     return {kUnloading, "the worker is unloading an adapter of this name"};
@@ -205,6 +204,11 @@ Explanation explain(const ModelWorld& world, const ModelPlan& plan, const Endpoi
     return explain_unload(one, {kUnloading, "the copy is no longer needed here"});
 
   Explanation text = explain_state(world, one, seen);
+  // A gateway takes a failure on every endpoint to mean that no copy will come, and ends the
+  // requests that wait for one.
+  if (one.desired == Desired::kLastGood && !one.adapter.failed_fallback &&
+      (one.blocker == Blocker::kNone || one.blocker == Blocker::kStatusWrite))
+    text = {kLoading, kFallbackText};
   if (one.covered_by != nullptr) {
     text = {kCoveredByPeer, "has no LoRA handlers; " + one.covered_by->pod_name.str() +
                                 " of its group serves the adapter"};

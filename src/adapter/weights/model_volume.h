@@ -2,6 +2,9 @@
 // model from eviction; these functions release the holds of pods that have ended, and explain a
 // lack of space. All calls block.
 //
+// A hold ends at a clean stop, when the operator reports that its pod has ended, when a new pod
+// takes that pod's name, or after its agent has been silent for a day.
+//
 // Beside an agent's holds, the file `pod-1` has its pod's NAMESPACE/NAME/UID.
 #pragma once
 

@@ -22,17 +22,19 @@ inline constexpr std::size_t kHeldRequestsMax = 1024;
 //
 // A request is not held if waiting cannot help. That is the case if its model is scaled to zero
 // (503), if it has failed and cannot be loaded on demand (502), if no engine isolates its tenant
-// (403), or if the worker that stores its previous response cannot get the adapter (404).
+// (403), or if the worker that stores its previous response cannot get the adapter (404, after
+// half a second, because that worker may be replacing its copy).
 //
 // After a refusal for overload, one more worker is tried. If there is none or it also refuses, the
 // client gets the refusal. A request waits in a GatewayQueue for at most the answer limit. It gets
 // a 429 after that, and also if that queue or the room for held requests is full.
 //
-// The model is looked up again after each round, so the request follows a new version, unless
-// KeepAlive has sent a head. That head also turns a canary into a forced one. An unforced canary
-// gets half of the hold limit, and falls back to the stable version if no worker can take it. It
-// does not fall back at a RetryPolicy::Limit, after a refusal for overload, or if the saved error
-// is from a kBroken attempt and none of its loads has failed or outlasted the hold.
+// The model is looked up again after each round, so the request follows a new version. If KeepAlive
+// has sent a head, a new version ends the request instead. That head also turns a canary into a
+// forced one. An unforced canary gets half of the hold limit, and falls back to the stable version
+// if no worker can take it. It does not fall back at a RetryPolicy::Limit, after a refusal for
+// overload, or if the saved error is from a kBroken attempt and none of its loads has failed or
+// outlasted the hold.
 //
 // The client sees no byte of an upstream's answer before the loop ends, so a retry never repeats
 // output.

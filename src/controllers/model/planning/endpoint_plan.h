@@ -171,6 +171,8 @@ void desire(const ModelWorld& world, const Goal& goal, std::span<EndpointPlan> e
 // A rollout normally reloads a quarter of the workers at a time, and at least one. It waits for
 // loads on empty workers, and pauses while the new version fails on any worker. If no agent has the
 // version yet, one reads the source, and those that can copy from it wait for up to 5 minutes.
+// They do not wait for a `file:` source, or once a load has failed. A published model that is
+// replaced in place updates all workers at once, unless it keeps copies in several roles or graphs.
 void pace(const ModelWorld& world, const Goal& goal, bool is_rolling_out,
           std::span<EndpointPlan> endpoints, PlanTime now);
 // Returns one operation for each copy that needs a call and is not blocked. A load names the peers

@@ -101,7 +101,7 @@ class Engine {
   // asleep_error(), without reaching it.
   [[nodiscard]] virtual Task<bool> is_asleep() { co_return false; }
 
-  // With Traits::has_frontend.
+  // Returns how the frontend knows this worker. It applies only with Traits::has_frontend.
   [[nodiscard]] virtual Task<placement::DynamoInstance> find_instance() {
     co_return placement::DynamoInstance();
   }

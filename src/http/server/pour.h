@@ -20,11 +20,11 @@ enum class Flow : std::uint8_t { kGoOn, kPause };
 // An Error ends the body with it. It gets no empty piece, and must not destroy the body.
 using Taker = std::function<Result<Flow>(std::string_view bytes)>;
 
-// A body that can.
+// A body that can pass its bytes to a Taker as they arrive.
 class PouringBody : public Body {
  public:
   [[nodiscard]] virtual Async<bool> pour(Taker take) = 0;
-  // By way of pour().
+  // Returns the next piece, which it reads with pour().
   [[nodiscard]] Async<std::optional<std::string>> next() override;
 
   // Whether its first bytes have arrived, so that a head can go out together with them.

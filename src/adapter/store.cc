@@ -322,7 +322,7 @@ Async<> Store::fly(FlightPtr flight) {
   }
   Result<Fetched> fetched =
       std::move(ended).value_or(fail(Error::Kind::kCancelled, "the download was stopped"));
-  const bool content = !fetched && fetched.error().kind == Error::Kind::kInvalid;
+  const bool content = !fetched && source_reason(fetched.error()) == lora::Reason::kInvalidAdapter;
   if (content && names_its_content(flight->snapshot)) {
     refused_.put(flight->key, fetched.error());
   }

@@ -97,6 +97,7 @@ Task<std::optional<Fetched>> Store::copy_from_peers(Job job, ContentRead like,
     auto source = std::make_shared<PeerSource>(services_.clock, *options_.peers.transport,
                                                parse_url(peer).value_or(Url()), token, query);
     Result<Fetched> fetched = co_await copy_from(job, std::move(source), watch);
+    if (!fetched && fetched.error().cause == Error::Cause::kDiskFailed) break;  // No peer can help.
     if (options_.peers.report) {
       options_.peers.report(peer, fetched ? Result<>() : std::unexpected(fetched.error()));
     }

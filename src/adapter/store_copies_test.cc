@@ -73,7 +73,7 @@ TEST_F(StoreCopiesTest, ARollbackDoesNotWaitLongForASourceThatHangs) {
   const auto asked = loop.await(store->resolve_for(
       kUri, {.terms = {.digest = digest}, .listing_limit = std::chrono::seconds(20)}));
   ASSERT_FALSE(asked);
-  EXPECT_EQ(to_string(source_reason(asked.error().kind)), "SourceUnavailable");
+  EXPECT_EQ(to_string(source_reason(asked.error())), "SourceUnavailable");
   EXPECT_TRUE(loop.await(store->resolve_for(kUri, {.owner = "uid", .terms = {.digest = digest}})));
   EXPECT_LE(loop.now() - began, std::chrono::seconds(21));
 }
@@ -101,7 +101,7 @@ TEST_F(StoreCopiesTest, WithoutTimeForAListingOnlyTheCacheAnswers) {
   };
   EXPECT_TRUE(loop.await(store->resolve_for(kUri, pin)));
   pin.owner = "new";
-  EXPECT_EQ(source_reason(loop.await(store->resolve_for(kUri, pin)).error().kind),
+  EXPECT_EQ(source_reason(loop.await(store->resolve_for(kUri, pin)).error()),
             lora::EndpointReason::kSourceUnavailable);
 }
 

@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "adapter/adapter_fixture.h"
+#include "adapter/cache/private_content.h"
 #include "adapter/sources/file_source.h"
 #include "testing/real_loop.h"
 #include "testing/sim_loop.h"
@@ -52,6 +53,39 @@ TEST_F(StoreTest, CopiesAnAdapterSoThatItOutlivesItsSource) {
   std::filesystem::remove_all(at("a"));
   EXPECT_EQ(*store->cache().verify(fetched->adapter), "");
   EXPECT_THAT(*list_folder(at("cache/partial")), IsEmpty());
+}
+
+// A link to nothing gives the error of a missing source, and a loop that of an unavailable one.
+TEST_F(StoreTest, AnErrorOfTheCacheIsNotBlamedOnTheSource) {
+  char content = '\1';
+  for (const std::string part : {"partial", "about", "adapters", "sources", "holds"}) {
+    for (const std::string& target : {std::string("nowhere"), part}) {
+      SCOPED_TRACE(part + " leads to " + target);
+      const std::string source = at(part + target);
+      write_adapter(source, {.content = ++content});
+      std::filesystem::rename(at("cache/" + part), at("saved"));
+      std::filesystem::create_symlink(target, at("cache/" + part));
+      const auto fetched = fetch("file://" + source);
+      ASSERT_FALSE(fetched);
+      EXPECT_EQ(to_string(source_reason(fetched.error())), "VolumeFailed");
+
+      std::filesystem::remove(at("cache/" + part));
+      std::filesystem::rename(at("saved"), at("cache/" + part));
+      EXPECT_TRUE(fetch("file://" + source));
+    }
+  }
+}
+
+TEST_F(StoreTest, AnErrorOfALocalSourceIsNotBlamedOnTheCache) {
+  write_adapter(at("a"));
+  std::filesystem::remove(at("a/adapter_config.json"));
+  std::filesystem::create_symlink("nowhere", at("a/adapter_config.json"));
+  std::filesystem::create_symlink("loop", at("loop"));
+  for (const bool is_private : {false, true}) {
+    if (is_private) ASSERT_TRUE(mark_cache_private(at("cache")));
+    EXPECT_EQ(to_string(source_reason(fetch("file://" + at("a")).error())), "SourceNotFound");
+    EXPECT_EQ(to_string(source_reason(fetch("file://" + at("loop")).error())), "SourceUnavailable");
+  }
 }
 
 TEST_F(StoreTest, SameContentIsOneAdapterAndNewContentAnother) {

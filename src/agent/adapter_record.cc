@@ -249,7 +249,7 @@ class Machine {
 
   // An adapter stays when its source cannot be read, but bad new content at the source is reported.
   void on_fetch_error(const Error& error) {
-    const Reason reason = adapter::source_reason(error.kind);
+    const Reason reason = adapter::source_reason(error);
     Refusal refusal{reason, "Failed to download LoRA: Download failed: " + error.message,
                     adapter::source_cause(error)};
     if (error.kind == Error::Kind::kCancelled) {  // no failure of the adapter, so it is not listed
@@ -282,7 +282,7 @@ class Machine {
   }
 
   void after_intent(const Result<>& written) {
-    if (!written) return abandon_next({Reason::kLoadFailed, written.error().message});
+    if (!written) return abandon_next({Reason::kVolumeFailed, written.error().message});
     const bool has_old = record_.held && record_.presence != Presence::kLost;
     const bool unloads_first = has_old && change_.replacement == Replacement::kInPlace;
     record_.phase = unloads_first ? Phase::kUnloadingOld : Phase::kLoading;
@@ -389,7 +389,7 @@ class Machine {
     if (written || outcome == Outcome::kNone || is_failure(outcome)) return;
     const bool was_unload = outcome == Outcome::kUnloaded || outcome == Outcome::kWasAbsent;
     change_.outcome = was_unload ? Outcome::kUnloadFailed : Outcome::kLoadFailed;
-    change_.refusal = {Reason::kLoadFailed,
+    change_.refusal = {Reason::kVolumeFailed,
                        fmt::format("LoRA '{}' was {}, but the agent could not record it: {}", name_,
                                    was_unload ? "unloaded" : "loaded", written.error().message)};
   }

@@ -98,6 +98,12 @@ TEST_F(JournalOnDisk, FormatOneIsMigratedAtTheStart) {
   EXPECT_THAT(text(), StartsWith("{\"format\":2}\n{\"name\":\"a\""));
 }
 
+TEST_F(JournalOnDisk, AFailedWriteFailsALoadAsAFaultOfTheVolume) {
+  load("a", uri("one"));
+  std::filesystem::remove(path());
+  EXPECT_THAT(load("b", uri("one")), HasSubstr("VolumeFailed"));
+}
+
 TEST_F(JournalOnDisk, AFailedWriteIsReportedAndRetried) {
   load("a", uri("one"));
   std::filesystem::remove(path());

@@ -50,6 +50,7 @@ struct Error {
     kSecretContent,  // Its keys or its prefixes do not fit.
     kDiskFull,
     kSlots,
+    kDiskFailed,  // A disk has failed for another reason than a lack of space.
   };
 
   Kind kind = Kind::kInternal;

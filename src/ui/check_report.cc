@@ -100,7 +100,7 @@ std::string check_json(const std::string& uri, const adapter::Fetched& fetched) 
 
 std::string check_json(const std::string& uri, const Error& error) {
   json::array problems;
-  problems.push_back(problem(adapter::source_reason(error.kind), error.message));
+  problems.push_back(problem(adapter::source_reason(error), error.message));
   return encode_json(json::object{
       {"ok", false}, {"uri", lora::redact_uri(uri)}, {"problems", std::move(problems)}});
 }

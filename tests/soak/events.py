@@ -164,12 +164,18 @@ class Events:
         self._models.for_each(self._models.finish_update, updated)
 
     def disk_full(self):
+        self._spoil_disk("is full", _FILL)
+
+    def disk_fails(self):
+        self._spoil_disk("is read-only", 'mount --bind -o ro "$1" "$1"')
+
+    def _spoil_disk(self, state, script):
         pod = self._choose(self._fleet.workers())
         pid = pod.dynamod() or pod.engine()
         downloads = "/dynamod/adapters/partial" if pod.dynamod() else os.readlink(f"/proc/{pid}/cwd") + "/adapters"
         inside = ["nsenter", f"--target={pid}", "--mount", "--root"]
-        with self._adding_a_model() as add, self._fault(f"the disk of {pod.name} is full"):
-            subprocess.run([*inside, "sh", "-ec", _FILL, "sh", downloads], check=True)
+        with self._adding_a_model() as add, self._fault(f"the disk of {pod.name} {state}"):
+            subprocess.run([*inside, "sh", "-ec", script, "sh", downloads], check=True)
             add()
             subprocess.run([*inside, "umount", "--lazy", downloads], check=True)
 

@@ -66,6 +66,7 @@ class Event(StrEnum):
     WORKER_FAILS = "worker-fails"
     WORKER_HANGS = "worker-hangs"
     DISK_FULL = "disk-full"
+    DISK_FAILS = "disk-fails"
     STORE_DOWN = "store-down"
     API_DOWN = "api-down"
 

@@ -455,7 +455,7 @@ spec:
                       description: Why it is or is not ready, in one word.
                     cause:
                       type: string
-                      description: What is behind a reason that has several remedies, such as Rule, Credentials or DiskFull.
+                      description: The specific cause of the reason, such as Rule, Credentials or DiskFull.
                     message:
                       type: string
                       description: The details of the reason, in the worker's own words, shortened and redacted.
@@ -511,6 +511,9 @@ spec:
               selector:
                 type: string
                 description: For the scale subresource. It selects no pod, because autoscalers that select the same pods disable each other.
+              servedBySpares:
+                type: boolean
+                description: True if the endpoints cannot serve the model, but spare copies do. Those may be evicted.
               sourceCause:
                 type: string
                 description: Why the check of the source, or else of the canary's, has failed. The values are those of an endpoint's cause.
@@ -589,7 +592,7 @@ spec:
                           description: How much of the model is on the worker's volume.
                         cause:
                           type: string
-                          description: What is behind the reason, such as Rule or Credentials.
+                          description: The specific cause of the reason, such as Rule or Credentials.
                         message:
                           type: string
                           description: What it waits for, or the cause of its failure.

@@ -27,15 +27,18 @@ constexpr unsigned kFolderMode = 0777;  // less the umask, as the standard libra
 
 std::unexpected<Error> disk_error(std::string_view verb, const std::string& path, int code) {
   auto kind = Error::Kind::kUnavailable;
-  std::string_view advice;
+  std::string message = fmt::format("{} {}: {}", verb, path, std::generic_category().message(code));
   if (code == ENOENT || code == ENOTDIR) kind = Error::Kind::kNotFound;
   if (code == EACCES || code == EPERM) kind = Error::Kind::kForbidden;
   if (code == ENOSPC || code == EDQUOT || code == EFBIG) {
-    kind = Error::Kind::kTooLarge;
-    advice = ": free some space, or give the cache a larger volume or another directory";
+    message += ": free some space, or give the cache a larger volume or another directory";
+    return fail(Error::Kind::kTooLarge, std::move(message));
   }
-  return fail(
-      kind, fmt::format("{} {}: {}{}", verb, path, std::generic_category().message(code), advice));
+  return fail_on_disk(kind, std::move(message));
+}
+
+std::unexpected<Error> fail_on_disk(Error::Kind kind, std::string message) {
+  return std::unexpected(Error{kind, std::move(message), std::nullopt, Error::Cause::kDiskFailed});
 }
 
 Result<DiskFile> DiskFile::open(const std::string& path) {
@@ -49,7 +52,7 @@ Result<DiskFile> DiskFile::adopt(const std::string& path, UniqueFd file) {
   struct stat status{};
   if (::fstat(file.get(), &status) != 0) return disk_error("read", path, errno);
   if (!S_ISREG(status.st_mode)) {
-    return fail(Error::Kind::kInvalid, fmt::format("read {}: it is no plain file", path));
+    return fail_on_disk(Error::Kind::kInvalid, fmt::format("read {}: it is no plain file", path));
   }
   return DiskFile(path, std::move(file));
 }
@@ -162,8 +165,8 @@ Result<std::string> read_small(const std::string& path, std::size_t size_bytes_m
   const auto most = std::min<std::uint64_t>(std::max(size + 1, kLeast), size_bytes_max + 1);
   TRY(std::string data, file.read(0, static_cast<std::size_t>(most)));
   if (data.size() > size_bytes_max) {
-    return fail(Error::Kind::kInvalid,
-                fmt::format("read {}: it has more than {} bytes", path, size_bytes_max));
+    return fail_on_disk(Error::Kind::kInvalid,
+                        fmt::format("read {}: it has more than {} bytes", path, size_bytes_max));
   }
   return data;
 }

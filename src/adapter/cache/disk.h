@@ -14,9 +14,22 @@
 namespace dynamod::adapter {
 
 // Errors: kNotFound, kForbidden, kTooLarge when the disk or its quota is full, kUnavailable else;
-// each names the path.
+// each names the path. Sources fail with the same kinds, so all but kTooLarge have the cause
+// kDiskFailed.
 [[nodiscard]] std::unexpected<Error> disk_error(std::string_view verb, const std::string& path,
                                                 int code);
+
+// Returns an error of the cache's disk that has no error number.
+[[nodiscard]] std::unexpected<Error> fail_on_disk(Error::Kind kind, std::string message);
+
+// Removes the cause kDiskFailed. Use it for the path of a file:// source, whose errors must not be
+// blamed on the cache.
+template <class T>
+[[nodiscard]] Result<T> blame_source(Result<T> result) {
+  if (!result && result.error().cause == Error::Cause::kDiskFailed)
+    result.error().cause = Error::Cause::kUnknown;
+  return result;
+}
 
 class DiskFile {
  public:

@@ -40,7 +40,7 @@ Result<> check_outside_private_cache(const std::string& root,
   std::error_code error;
   if (!std::filesystem::exists(root + kPrivateMark, error) && !error) return {};
   for (const std::string& path : paths) {
-    TRY(const bool is_inside, leads_into_cache(root, path));
+    TRY(const bool is_inside, blame_source(leads_into_cache(root, path)));
     if (!is_inside) continue;
     return fail_forbidden(
         Error::Cause::kRule,

@@ -13,7 +13,7 @@ namespace dynamod::adapter {
 [[nodiscard]] Result<> mark_cache_private(const std::string& root);
 
 // Error kForbidden if the cache is marked and one of `paths` leads into its content, whether or not
-// the path exists; those of disk_error() for a path that cannot be resolved.
+// the path exists. A path that cannot be resolved is an error of the source.
 [[nodiscard]] Result<> check_outside_private_cache(const std::string& root,
                                                    const std::vector<std::string>& paths);
 

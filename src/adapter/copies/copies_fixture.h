@@ -31,7 +31,7 @@ struct CopiesWorld : TermsWorld {
   // The digest, or the reason of the failure.
   std::string outcome(const Pin& pin, const std::string& uri = kUri) {
     const Result<Fetched> fetched = get(uri, pin);
-    if (!fetched) return std::string(to_string(source_reason(fetched.error().kind)));
+    if (!fetched) return std::string(to_string(source_reason(fetched.error())));
     if (fetched->report.problems.empty()) return "sha256:" + fetched->adapter.digest;
     return std::string(to_string(fetched->report.problems.front().reason));
   }

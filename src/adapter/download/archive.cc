@@ -2,6 +2,7 @@
 #include "adapter/download/archive.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <array>
 #include <memory>
 #include <set>
@@ -37,6 +38,11 @@ std::unexpected<Error> invalid(std::string message) {
 }
 
 std::unexpected<Error> damaged(const Reader& reader) {
+  // libarchive reports damaged content with error numbers too, but never with these.
+  const int code = archive_errno(reader.get());
+  for (const int of_disk : {EIO, ESTALE, ENOENT, EACCES, EMFILE, ENFILE}) {
+    if (code == of_disk) return disk_error("read", "the cached archive", code);
+  }
   const char* why = archive_error_string(reader.get());
   return invalid(fmt::format("the archive cannot be read: {}", why == nullptr ? "damaged" : why));
 }

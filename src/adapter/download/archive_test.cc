@@ -37,6 +37,14 @@ TEST_F(UnpackAdapterTest, NamesPickleWhereItIsAllThereIs) {
   EXPECT_TRUE(unpack(pickle + tar_entry("adapter_model.safetensors", "x"), 100));
 }
 
+TEST_F(UnpackAdapterTest, TellsAnErrorOfTheDiskFromDamage) {
+  const auto lost = unpack_archives({{folder.path() + "/a.tar", 100}}, Layering::kSideBySide, folder.path());
+  EXPECT_EQ(lost.error().cause, Error::Cause::kDiskFailed);
+  const auto cut = unpack(tar_entry("vocab.json", std::string(9000, 'x')).substr(0, 600), 20'000);
+  EXPECT_EQ(cut.error().kind, Error::Kind::kInvalid);
+  EXPECT_EQ(cut.error().cause, Error::Cause::kUnknown);
+}
+
 TEST_F(UnpackAdapterTest, WritesNoOversizeConfig) {
   const auto files = unpack(tar_entry("adapter_config.json", std::string(5 << 20, ' ')), 9 << 20);
   ASSERT_FALSE(files);

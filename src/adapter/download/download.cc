@@ -44,7 +44,7 @@ struct Part {
 
 struct Transfer {
   Transfer(DownloadServices with, RemoteFile from, DiskFile into, DownloadOptions how)
-      : services(std::move(with)),
+      : services(with),
         remote(std::move(from)),
         file(std::move(into)),
         options(how),
@@ -76,12 +76,6 @@ struct Transfer {
   [[nodiscard]] std::size_t streams_wanted() const {
     const std::size_t share = options.streams / std::max<std::size_t>(services.downloads, 1);
     return std::clamp<std::size_t>(share, 1, count.wanted());
-  }
-
-  template <class T>
-  [[nodiscard]] Result<T> of_disk(Result<T> result) const {
-    if (result) return result;
-    return std::unexpected(services.mark_disk_error(std::move(result).error()));
   }
 
   void fail_with(Error error) {
@@ -160,8 +154,7 @@ Result<> read_through(const Transfer& transfer, const Reader& reader, ByteRange 
   std::string buffer(static_cast<std::size_t>(most), '\0');
   while (range.begin < range.end) {
     const auto step = static_cast<std::size_t>(std::min<std::uint64_t>(kReadStep, range.size()));
-    TRY(const std::size_t got,
-        transfer.of_disk(transfer.file.read_into(range.begin, {buffer.data(), step})));
+    TRY(const std::size_t got, transfer.file.read_into(range.begin, {buffer.data(), step}));
     if (got != step) {
       return fail(Error::Kind::kConflict,
                   fmt::format("{} became shorter while it was written", transfer.file.path()));
@@ -206,7 +199,7 @@ class PartSink final : public RangeSink {
     transfer_->come_bytes += bytes.size();
     return buffer_.add(bytes, [this](std::uint64_t offset, std::string_view block) {
       if ((offset + block.size()) % kFollowLeast == 0) transfer_->changed.notify_all();
-      return transfer_->of_disk(transfer_->file.write(offset, block));
+      return transfer_->file.write(offset, block);
     });
   }
 
@@ -236,7 +229,7 @@ Async<> run_stream(TransferPtr transfer) {
     transfer->parts[part].state = Part::State::kRunning;
     Result<> done = co_await fetch_part(transfer, part);
     if (done && transfer->notes && !transfer->failure) {
-      done = transfer->of_disk(transfer->notes->write(part, std::string_view(&kNoteThere, 1)));
+      done = transfer->notes->write(part, std::string_view(&kNoteThere, 1));
     }
     if (!done) transfer->fail_with(std::move(done).error());
     if (transfer->failure) break;
@@ -339,12 +332,11 @@ Async<std::string> hash(TransferPtr transfer) {
 Async<std::string> download(DownloadServices services, RemoteFile remote, std::string path,
                             DownloadOptions options) {
   DYN_ASSERT(remote.file.size > 0);
-  Result<DiskFile> file = DiskFile::create(path);
-  if (!file) co_return std::unexpected(services.mark_disk_error(std::move(file).error()));
+  CO_TRY(DiskFile file, DiskFile::create(path));
   const auto transfer =
-      std::make_shared<Transfer>(services, std::move(remote), *std::move(file), options);
+      std::make_shared<Transfer>(services, std::move(remote), std::move(file), options);
   const Guard guard(transfer);
-  CO_CHECK(transfer->of_disk(find_parts(*transfer)));
+  CO_CHECK(find_parts(*transfer));
   const bool is_long = start_streams(transfer);
   if (is_long) services.tasks.spawn("steer", steer(transfer));
   services.tasks.spawn("check " + transfer->remote.file.name, check_offered(transfer));

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <string>
 
 #include "adapter/download/range_reader.h"
@@ -27,9 +26,6 @@ struct DownloadServices {
   Offload& offload;
   TaskGroup& tasks;        // runs the streams
   std::size_t& downloads;  // download() counts here those that share the streams
-  // Every error of the disk passes through this, on any thread. Such errors have the same kinds as
-  // those of a source, so a caller that must tell them apart marks them here.
-  std::function<Error(Error)> mark_disk_error = std::identity();
 };
 
 // A file that is not empty, into `path`; `path`.parts beside it says which parts are there. Gives

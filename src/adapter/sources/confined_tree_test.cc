@@ -120,7 +120,7 @@ TEST_F(ConfinedFiles, ALinkThatAppearsAfterTheListingIsRefused) {
   link("ok/a", "../moved");
   const auto opened = loop_.await(source.open(uri("ok/a"), snapshot->files.front(), {0, 1}));
   ASSERT_FALSE(opened);
-  EXPECT_EQ(source_reason(opened.error().kind), lora::EndpointReason::kSourceDenied);
+  EXPECT_EQ(source_reason(opened.error()), lora::EndpointReason::kSourceDenied);
 }
 
 TEST_F(ConfinedFiles, BothListsMustHold) {

@@ -118,7 +118,9 @@ class FileBody final : public http::Body {
     if (range_.begin >= range_.end) co_return std::nullopt;
     const auto step =
         static_cast<std::size_t>(std::min<std::uint64_t>(kReadStep, range_.end - range_.begin));
-    auto job = [file = file_, offset = range_.begin, step] { return file->read(offset, step); };
+    auto job = [file = file_, offset = range_.begin, step] {
+      return blame_source(file->read(offset, step));
+    };
     CO_TRY(std::string piece, co_await offload(offload_, std::move(job)));
     if (piece.empty()) {
       co_return fail(Error::Kind::kConflict,
@@ -142,14 +144,14 @@ class FileBody final : public http::Body {
 
 Async<Snapshot> FileSource::look(lora::SourceUri uri) {
   auto job = [guard = guard_, folder = std::move(uri.path)] {
-    return look_at(ConfinedTree(guard), folder);
+    return blame_source(look_at(ConfinedTree(guard), folder));
   };
   co_return co_await offload(offload_, std::move(job));
 }
 
 Async<Snapshot> FileSource::list_tree(lora::SourceUri uri, std::vector<std::string> /*guesses*/) {
   auto job = [guard = guard_, top = std::move(uri.path)] {
-    return walk_tree(ConfinedTree(guard), top);
+    return blame_source(walk_tree(ConfinedTree(guard), top));
   };
   co_return co_await offload(offload_, std::move(job));
 }
@@ -163,7 +165,7 @@ Async<OpenRange> FileSource::open(lora::SourceUri /*uri*/, SourceFile file, Byte
     return fail(Error::Kind::kConflict,
                 fmt::format("{} changed while it was fetched", file.locator));
   };
-  CO_TRY(DiskFile opened, co_await offload(offload_, std::move(job)));
+  CO_TRY(DiskFile opened, blame_source(co_await offload(offload_, std::move(job))));
   co_return OpenRange{std::make_unique<FileBody>(offload_, std::move(opened), range)};
 }
 

@@ -62,9 +62,10 @@ bool is_worth_a_try(const Error& error) {
          error.kind == kRateLimited || error.kind == kServerTimeout;
 }
 
-lora::EndpointReason source_reason(Error::Kind kind) {
+lora::EndpointReason source_reason(const Error& error) {
   using enum lora::EndpointReason;
-  switch (kind) {
+  if (error.cause == Error::Cause::kDiskFailed) return kVolumeFailed;
+  switch (error.kind) {
     case Error::Kind::kNotFound:
       return kSourceNotFound;
     case Error::Kind::kUnauthorized:
@@ -84,7 +85,7 @@ lora::EndpointReason source_reason(Error::Kind kind) {
 lora::Cause source_cause(const Error& error) {
   if (error.cause != lora::Cause::kUnknown) return error.cause;
   if (error.kind == Error::Kind::kTooLarge) return lora::Cause::kDiskFull;
-  const bool is_denied = source_reason(error.kind) == lora::Reason::kSourceDenied;
+  const bool is_denied = source_reason(error) == lora::Reason::kSourceDenied;
   return is_denied ? lora::Cause::kCredentials : lora::Cause::kUnknown;
 }
 

@@ -83,8 +83,8 @@ struct OpenRange {
   OfferedDigest offered = {};  // of the whole file, where the source tells it only now
 };
 
-// The word for an error of a source, or of what it gave.
-[[nodiscard]] lora::EndpointReason source_reason(Error::Kind kind);
+// Returns the reason for an error of a source, of its content, or of the cache that receives it.
+[[nodiscard]] lora::EndpointReason source_reason(const Error& error);
 [[nodiscard]] lora::Cause source_cause(const Error& error);
 
 // Whether the same call may work a little later.

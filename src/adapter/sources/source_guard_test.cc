@@ -50,7 +50,7 @@ class GuardedWeb : public ::testing::Test {
     Web web(*transport_);
     const auto answer = loop_.await(web.send({.url = *parse_url(url)}));
     if (answer) return answer->response.status == 200 ? "" : "another status";
-    EXPECT_EQ(source_reason(answer.error().kind), lora::EndpointReason::kSourceDenied) << url;
+    EXPECT_EQ(source_reason(answer.error()), lora::EndpointReason::kSourceDenied) << url;
     return answer.error().message;
   }
 

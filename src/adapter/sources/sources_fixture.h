@@ -198,7 +198,7 @@ struct SourceWorld {
       EXPECT_EQ(*store->cache().verify(fetched->adapter), "");
       return "";
     }
-    return fmt::format("{}: {}", to_string(source_reason(fetched.error().kind)),
+    return fmt::format("{}: {}", to_string(source_reason(fetched.error())),
                        fetched.error().message);
   }
 

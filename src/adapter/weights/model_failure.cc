@@ -7,6 +7,7 @@ namespace {
 
 weights::Reason model_reason(const Error& error) {
   using enum Error::Kind;
+  if (error.cause == Error::Cause::kDiskFailed) return weights::Reason::kVolumeFailed;
   switch (error.kind) {
     case kNotFound:
       return weights::Reason::kSourceNotFound;
@@ -21,8 +22,6 @@ weights::Reason model_reason(const Error& error) {
       return weights::Reason::kDownloadFailed;
     case kTooLarge:
       return weights::Reason::kNoSpace;
-    case kInternal:
-      return weights::Reason::kVolumeFailed;
     default:
       return weights::Reason::kSourceUnavailable;
   }
@@ -30,13 +29,8 @@ weights::Reason model_reason(const Error& error) {
 
 }  // namespace
 
-Error as_volume_error(Error error) {
-  if (!is_volume_error(error)) error.kind = Error::Kind::kInternal;
-  return error;
-}
-
 bool is_volume_error(const Error& error) {
-  return error.kind == Error::Kind::kTooLarge || error.kind == Error::Kind::kInternal;
+  return error.kind == Error::Kind::kTooLarge || error.cause == Error::Cause::kDiskFailed;
 }
 
 ModelFailure model_failure(const Error& error) {

@@ -17,9 +17,8 @@ struct ModelFailure {
 template <class T>
 using ModelResult = std::expected<T, ModelFailure>;
 
-// A failure of the pod's own volume is kTooLarge if the volume is full, and else kInternal. That
-// tells it from the failure of a source or a peer.
-[[nodiscard]] Error as_volume_error(Error error);
+// Returns whether the pod's own volume is full or has failed, so that no source or peer is at
+// fault.
 [[nodiscard]] bool is_volume_error(const Error& error);
 
 // `error` may come from a Source or from the volume. kGone means that the source no longer has the

@@ -61,12 +61,6 @@ bool has_same_files(ModelChoice choice, const std::vector<FileDigest>& known) {
   return merge_digests(choice.files, known);
 }
 
-template <class T>
-Result<T> on_volume(Result<T> result) {
-  if (!result) return std::unexpected(as_volume_error(std::move(result).error()));
-  return result;
-}
-
 }  // namespace
 
 // Holds the state of one call of resolve() or fetch().
@@ -408,7 +402,7 @@ Async<std::optional<CachedAdapter>> ModelStore::find_model(ModelJobPtr model) {
     digest = verified->digest;
   if (digest.empty() && !model->listed_as.empty()) {
     auto find = [this, model] { return cache_.digest_for(model->listed_as); };
-    CO_TRY(digest, on_volume(co_await offload(services_.offload, std::move(find))));
+    CO_TRY(digest, co_await offload(services_.offload, std::move(find)));
   }
   if (digest.empty() || (!model->digest.empty() && digest != model->digest)) co_return std::nullopt;
   co_return co_await take_model(model, std::move(digest));
@@ -421,7 +415,7 @@ Async<std::optional<CachedAdapter>> ModelStore::take_model(ModelJobPtr model, st
   if (verified && verified->digest == digest) co_return verified;
   auto take = [this, digest] { return cache_.take_unverified(digest); };
   CO_TRY(std::optional<CachedAdapter> content,
-         on_volume(co_await offload(services_.offload, std::move(take))));
+         co_await offload(services_.offload, std::move(take)));
   if (!content) co_return content;
   model->transfer->leave_partial();  // what is verified there says nothing about these files
   model->transfer->set_files(files_of(content->files));
@@ -429,7 +423,7 @@ Async<std::optional<CachedAdapter>> ModelStore::take_model(ModelJobPtr model, st
          co_await model->transfer->verify(&services_.offload, content->folder));
   if (is_intact) co_return content;
   auto reopen = [this, model, content] { return cache_.reopen(*content, model->fingerprint()); };
-  CO_CHECK(on_volume(co_await offload(services_.offload, std::move(reopen))));
+  CO_CHECK(co_await offload(services_.offload, std::move(reopen)));
   if (model->files.empty()) model->files = files_of(content->files);
   model->learn(content->files);
   co_return std::nullopt;
@@ -472,8 +466,7 @@ Async<CachedAdapter> ModelStore::transfer_model(ModelJobPtr model) {
   for (const SourceFile& file : model->files) size_bytes += file.size;
   for (transfer.set_files(model->files); !transfer.partial(); transfer.set_files(model->files)) {
     auto find = [this, model] { return cache_.digest_for(model->fingerprint()); };
-    CO_TRY(const std::string digest,
-           on_volume(co_await offload(services_.offload, std::move(find))));
+    CO_TRY(const std::string digest, co_await offload(services_.offload, std::move(find)));
     if (!digest.empty() && (model->digest.empty() || digest == model->digest)) {
       // Another agent on this volume has fetched it meanwhile.
       CO_TRY(std::optional<CachedAdapter> content, co_await take_model(model, digest));
@@ -486,8 +479,7 @@ Async<CachedAdapter> ModelStore::transfer_model(ModelJobPtr model) {
         partial = std::unexpected(no_room_for(size_bytes, cache_));
       return partial;
     };
-    CO_TRY(std::optional<Partial> partial,
-           on_volume(co_await offload(services_.offload, std::move(begin))));
+    CO_TRY(std::optional<Partial> partial, co_await offload(services_.offload, std::move(begin)));
     if (partial) {
       transfer.set_partial(std::make_shared<Partial>(*std::move(partial)));
       break;
@@ -542,8 +534,7 @@ Async<CachedAdapter> ModelStore::publish_model(ModelJobPtr model, std::vector<Fi
     if (is_wanted && !model->listed_as.empty()) (void)cache_.alias(model->listed_as, about.digest);
     return about;
   };
-  Result<CachedAdapter> published =
-      on_volume(co_await offload(services_.offload, std::move(publish)));
+  Result<CachedAdapter> published = co_await offload(services_.offload, std::move(publish));
   if (!published) model->transfer->leave_partial();  // The files may or may not have moved.
   co_return published;
 }

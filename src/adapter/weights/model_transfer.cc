@@ -40,8 +40,8 @@ Result<> prepare_path(const std::string& path, const SourceFile& file) {
   return file.size == 0 ? write_whole(path, "") : Result<>();
 }
 
-Error as_disk_error(Error error) {
-  return as_volume_error(std::move(error)).within(fmt::format("volume {}", weights::kFilesVolume));
+Error name_volume(Error error) {
+  return std::move(error).within(fmt::format("volume {}", weights::kFilesVolume));
 }
 
 }  // namespace
@@ -362,13 +362,13 @@ Async<std::string> ModelTransfer::receive(Attempt attempt, TaskGroup* tasks, Rem
   std::string path = partial_->file(remote.file.name);
   auto prepare = [path, file = remote.file] { return prepare_path(path, file); };
   Result<> prepared = co_await offload(attempt.offload, std::move(prepare));
-  if (!prepared) co_return std::unexpected(as_disk_error(std::move(prepared).error()));
+  if (!prepared) co_return std::unexpected(name_volume(std::move(prepared).error()));
   if (remote.file.size == 0) co_return agreed_sha256(remote.file, sha256_hex(""));
-  const DownloadServices services{attempt.offload, *tasks, attempt.downloads, as_volume_error};
+  const DownloadServices services{attempt.offload, *tasks, attempt.downloads};
   Result<std::string> sha256 =
       co_await download(services, std::move(remote), std::move(path), attempt.options);
   if (sha256 || !is_volume_error(sha256.error())) co_return sha256;
-  co_return std::unexpected(as_disk_error(std::move(sha256).error()));
+  co_return std::unexpected(name_volume(std::move(sha256).error()));
 }
 
 Result<> ModelTransfer::note_verified(std::size_t index, const std::string& sha256) const {
@@ -376,7 +376,7 @@ Result<> ModelTransfer::note_verified(std::size_t index, const std::string& sha2
   Result<> noted =
       hashes ? hashes->write(index * kSha256Digits, sha256) : std::unexpected(hashes.error());
   if (noted) noted = remove_tree(partial_->file(files_[index].listed.name) + ".parts");
-  return noted ? noted : std::unexpected(as_disk_error(std::move(noted).error()));
+  return noted ? noted : std::unexpected(name_volume(std::move(noted).error()));
 }
 
 Result<> ModelTransfer::keep(std::size_t index, std::string sha256) {

@@ -91,7 +91,7 @@ class ModelTransfer {
   [[nodiscard]] const std::shared_ptr<Partial>& partial() const { return partial_; }
 
   // Returns when all files are verified. Errors: the source's, once no peer has a missing file;
-  // kTooLarge when the disk is full; kInternal for its other faults.
+  // kTooLarge when the disk is full; the cause kDiskFailed for its other faults.
   Async<std::vector<FileDigest>> run(Attempt attempt);
   // Records that the files have moved into the cache, from where peers now get them.
   void set_complete(const CachedAdapter& content);

@@ -232,7 +232,7 @@ Task<EngineSlots::PlaceResult> EngineSlots::load_spare(Resident wanted,
     const Result<> marked = co_await demand_names_.add(wanted.name, version);
     if (!marked) {
       forget(resident);
-      co_return not_placed(placement::Refusal::Cause::kDiskFull, marked.error().message);
+      co_return std::unexpected(Unplaced{marked.error(), placement::Refusal::Cause::kDiskFull});
     }
   }
   const Result<> loaded = co_await load_into_engine(resident);

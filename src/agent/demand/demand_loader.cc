@@ -22,6 +22,7 @@ constexpr std::string_view kSourceChangedShown =
     "its files were changed after they were accepted; restore them, or accept the new ones by "
     "changing the DynamoModel's annotation dynamod.dev/reconcile";
 constexpr std::string_view kDiskFull = "the cache's disk has no room for it";
+constexpr std::string_view kDiskFailedShown = "the worker cannot use its cache's disk";
 constexpr std::string_view kFollowerShown = "a follower could not get the files";
 
 std::string_view result_word(const DemandLoad::Outcome& outcome) {
@@ -143,9 +144,12 @@ Task<DemandLoad::Outcome> DemandLoader::fetch_and_place(std::shared_ptr<DemandLo
       co_return std::unexpected(placement::Refusal{
           RefusalKind::kElsewhere, fmt::format("Model '{}' has changed: try again", name)});
     }
-    const lora::EndpointReason reason = adapter::source_reason(error.kind);
+    const lora::EndpointReason reason = adapter::source_reason(error);
     if (reason == lora::EndpointReason::kSourceChanged) {
       co_return refuse(request, {reason, error.message}, kSourceChangedShown);
+    }
+    if (reason == lora::EndpointReason::kVolumeFailed) {
+      co_return refuse(request, {reason, error.message}, kDiskFailedShown);
     }
     if (reason != lora::EndpointReason::kCapacityExceeded) {
       co_return refuse(request, {reason, error.message}, kSourceErrorShown);
@@ -189,6 +193,10 @@ Task<placement::Refusal> DemandLoader::refuse_unplaced(std::shared_ptr<DemandLoa
                                                        EngineSlots::Unplaced unplaced) {
   const CarriedRequest& request = load->request;
   const Error& error = unplaced.error;
+  if (error.cause == Error::Cause::kDiskFailed)
+    co_return refuse(request, {lora::EndpointReason::kVolumeFailed, error.message},
+                     kDiskFailedShown)
+        .error();
   if (unplaced.cause == RefusalCause::kDiskFull)
     co_return refuse(request, {lora::EndpointReason::kCapacityExceeded, error.message}).error();
   if (unplaced.cause != RefusalCause::kOther)

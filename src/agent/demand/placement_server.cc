@@ -143,8 +143,8 @@ Async<http::Response> PlacementServer::resolve(http::Request request) {
   services_.adapters.holds().note_change();  // it may have fetched the adapter
   if (!resolved) {
     const Error& error = resolved.error();
-    co_return response_of(refused(
-        {adapter::source_reason(error.kind), error.message, adapter::source_cause(error)}, {}));
+    co_return response_of(
+        refused({adapter::source_reason(error), error.message, adapter::source_cause(error)}, {}));
   }
   if (!resolved->problems.empty()) {
     const adapter::Problem& problem = resolved->problems.front();

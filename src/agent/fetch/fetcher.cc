@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "adapter/cache/disk.h"
+
 namespace dynamod::agent {
 
 bool supersedes(const FetchRequest& later, const FetchRequest& earlier) {
@@ -60,9 +62,10 @@ Async<adapter::Fetched> Fetcher::Fetch::fetch_and_hold() {
     }
     co_return fetched;
   }
-  co_return fail(Error::Kind::kUnavailable,
-                 "the adapter's files left the cache before they could be loaded; check the "
-                 "cache's disk, or raise --cache-size");
+  co_return adapter::fail_on_disk(
+      Error::Kind::kUnavailable,
+      "the adapter's files left the cache before they could be loaded; check the "
+      "cache's disk, or raise --cache-size");
 }
 
 void Fetcher::Fetch::join() {

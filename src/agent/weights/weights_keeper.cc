@@ -223,7 +223,9 @@ Async<> WeightsKeeper::open_store() {
     return made;
   };
   Result<> opened = co_await offload(services_.offload, std::move(open));
-  if (!opened) co_return std::unexpected(adapter::as_volume_error(std::move(opened).error()));
+  // A volume that another agent has locked is as unusable as a broken one.
+  if (!opened && !adapter::is_volume_error(opened.error()))
+    co_return adapter::fail_on_disk(opened.error().kind, opened.error().message);
   co_return opened;
 }
 
@@ -321,7 +323,8 @@ Async<bool> WeightsKeeper::expose(HubEntry entry, adapter::CachedAdapter content
     return true;
   };
   const Result<bool> written = co_await offload(services_.offload, std::move(write));
-  if (!written) co_return fail(Error::Kind::kInternal, written.error().message);
+  // The hub cache is on another volume, so the remedy of NoSpace would not help if it is full.
+  if (!written) co_return adapter::fail_on_disk(written.error().kind, written.error().message);
   if (!*written) co_return false;
   if (!exposed_) {
     services_.log.info("The weights are verified", {{"model", name()},

@@ -10,8 +10,8 @@ dynamod_layer(controllers/model
     planning/desire.cc planning/diff.cc planning/handover.cc planning/inspect.cc planning/model_plan.cc planning/pace.cc
     planning/peers.cc planning/source_plan.cc planning/tracking.cc planning/trial_round.cc
     status/canary_report.cc status/degraded.cc status/endpoint_status.cc status/events.cc status/model_gauges.cc
-    status/model_status.cc status/pruned_status.cc status/readiness.cc status/source_status.cc status/status_pacing.cc
-    status/status_size.cc status/writes.cc
+    status/model_status.cc status/pruned_status.cc status/readiness.cc status/source_status.cc status/spares.cc
+    status/status_pacing.cc status/status_size.cc status/writes.cc
     calls/frontend_lists.cc placement/generation_copies.cc planning/listing.cc
     calls/resolver.cc calls/revoker.cc calls/trials.cc
     placement/copies.cc placement/fleet.cc placement/fleet_summary.cc placement/ledger.cc placement/placer.cc placement/substitutes.cc

@@ -90,9 +90,7 @@ bool answers_requests(const DynamoModel& model, const DynamoModelStatus& status,
   if (!status.accepted && model.spec.policy() == PlacementPolicy::kOnDemand) return false;
   if (status.ready_endpoints + status.outdated_endpoints > 0) return true;
   if (availability == Availability::kOnDemand) return loads_for_requests(model, status, found);
-  // The kept copies are lost, but the operator has found other copies that answer.
-  const kube::Condition* degraded = true_condition(status, kDegradedCondition);
-  return degraded != nullptr && degraded->reason == Reason::kSomeLoadsFailing;
+  return status.served_by_spares;
 }
 
 Health broken_health(const Assessment& found) {
@@ -200,7 +198,8 @@ bool is_outage(std::string_view word) {
 }
 
 bool is_storage_fault(std::string_view word) {
-  return word == Reason::kCapacityExceeded || word == Reason::kFollowerFailed;
+  return word == Reason::kCapacityExceeded || word == Reason::kVolumeFailed ||
+         word == Reason::kFollowerFailed;
 }
 
 std::string_view to_string(Health health) {

@@ -83,6 +83,7 @@ TEST(Assess, NamesTheWorstCause) {
   expect_assessments(PlacementPolicy::kAll, {
       {"Ready Ready serves", "", {"Loaded"}},
       {"Progressing Loading", "NoReadyEndpoints", {"PodNotReady", "Loading"}},
+      {"Progressing Loading serves", "NoReadyEndpoints", {"Loading"}, [](auto& m) { m.status.served_by_spares = true; }},
       {"Failed RankTooHigh", "NoReadyEndpoints", {"Loading", "Unreachable", "RankTooHigh"}},
       {"Degraded Unreachable serves", "NotReady", {"Loaded", "Unreachable"}},
       {"Progressing PodNotReady serves", "NotReady", {"Loaded", "PodNotReady"}},
@@ -142,6 +143,7 @@ TEST(Assess, CountsOnTheAcceptedVersionOfAnOnDemandModel) {
       {"Failed CapacityExceeded", "CapacityExceeded"},
       {"Degraded CapacityExceeded serves", "NoReadyEndpoints", {"CapacityExceeded"}},
       {"Degraded FollowerFailed serves", "NoReadyEndpoints", {"FollowerFailed"}},
+      {"Degraded VolumeFailed serves", "NoReadyEndpoints", {"VolumeFailed"}},
       {"Failed CapacityExceeded", "NoReadyEndpoints", {"CapacityExceeded"},
        [](auto& m) { put_assessed_condition(m, "Degraded", true, "LoadsFailing"); }},
       {"Degraded CapacityExceeded serves", "CapacityExceeded", {}, [](auto& m) { m.spec.placement->replicas = 1; }},

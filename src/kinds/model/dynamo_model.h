@@ -103,7 +103,7 @@ struct ModelEndpoint {
     field("reason", &ModelEndpoint::reason, kube::kOptional,
           "Why it is or is not ready, in one word.");
     field("cause", &ModelEndpoint::cause, kube::kOptional,
-          "What is behind a reason that has several remedies, such as Rule, Credentials or DiskFull.");
+          "The specific cause of the reason, such as Rule, Credentials or DiskFull.");
     field("message", &ModelEndpoint::message, kube::kOptional,
           "The details of the reason, in the worker's own words, shortened and redacted.");
     field("source", &ModelEndpoint::source, kube::kOptional,
@@ -140,6 +140,7 @@ struct DynamoModelStatus {
   std::optional<CanaryStatus> canary = {};
   std::optional<WeightsStatus> weights = {};
   Text source_cause = {};
+  bool served_by_spares = false;
 
   static constexpr void fields(auto&& field) {
     field("accepted", &DynamoModelStatus::accepted, kube::kOptional,
@@ -168,6 +169,8 @@ struct DynamoModelStatus {
     field("selector", &DynamoModelStatus::selector, kube::kOptional,
           "For the scale subresource. It selects no pod, because autoscalers that select the same "
           "pods disable each other.");
+    field("servedBySpares", &DynamoModelStatus::served_by_spares, kube::kOptional,
+          "True if the endpoints cannot serve the model, but spare copies do. Those may be evicted.");
     field("sourceCause", &DynamoModelStatus::source_cause, kube::kOptional,
           "Why the check of the source, or else of the canary's, has failed. The values are those "
           "of an endpoint's cause.");

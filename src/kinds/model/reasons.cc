@@ -65,7 +65,7 @@ struct ReasonTable {
       {to_string(Reason::kDownloadFailed), kRetried, kSource,
        "a file is damaged, or no data arrives"},
       {to_string(Reason::kNoSpace), kRetried, kPods, "its files do not fit into a worker's volume"},
-      {to_string(Reason::kVolumeFailed), kRetried, kPods,
+      {to_string(Reason::kVolumeFailed), kRetried, kWorkerApi,
        "a worker cannot use its volume for the files"},
       {to_string(Reason::kFollowerFailed), kRetried, kWorkerApi,
        "a worker's follower cannot get the files"},

@@ -25,7 +25,7 @@ struct WeightsWorker {
     field("doneBytes", &WeightsWorker::done_bytes, kube::kOptional,
           "How much of the model is on the worker's volume.");
     field("cause", &WeightsWorker::cause, kube::kOptional,
-          "What is behind the reason, such as Rule or Credentials.");
+          "The specific cause of the reason, such as Rule or Credentials.");
     field("message", &WeightsWorker::message, kube::kOptional,
           "What it waits for, or the cause of its failure.");
     field("peerBytes", &WeightsWorker::peer_bytes, kube::kOptional,

@@ -15,7 +15,7 @@ constexpr std::array kAll = {
     kSourceNotFound, kSourceDenied,     kSourceUnavailable, kSourceChanged,  kInvalidAdapter,
     kNoEffect,       kRankTooHigh,      kCapacityExceeded,  kNameConflict,   kEngineDenied,
     kDigestMismatch, kSignatureInvalid, kAgentRequired,     kAgentDenied,    kSuspended,
-    kFollowerFailed, kLoadFailed,
+    kFollowerFailed, kVolumeFailed,     kLoadFailed,
 };
 
 }  // namespace

@@ -18,7 +18,7 @@ TEST(EndpointReason, HasTheWordsOfTheDesign) {
             "CoveredByPeer SourceNotFound SourceDenied SourceUnavailable SourceChanged "
             "InvalidAdapter NoEffect RankTooHigh CapacityExceeded "
             "NameConflict EngineDenied DigestMismatch SignatureInvalid AgentRequired AgentDenied "
-            "Suspended FollowerFailed LoadFailed ");
+            "Suspended FollowerFailed VolumeFailed LoadFailed ");
 }
 
 TEST(EndpointReason, IsReadBackFromItsWord) {

@@ -58,6 +58,7 @@ namespace dynamod::lora {
     case EndpointReason::kSourceUnavailable:
     case EndpointReason::kCapacityExceeded:
     case EndpointReason::kFollowerFailed:
+    case EndpointReason::kVolumeFailed:
     case EndpointReason::kLoadFailed:
       return true;
     default:

@@ -34,6 +34,7 @@ constexpr auto kReasonWords = std::to_array<std::pair<Reason, std::string_view>>
     {Reason::kAgentDenied, "AgentDenied"},
     {Reason::kSuspended, "Suspended"},
     {Reason::kFollowerFailed, "FollowerFailed"},
+    {Reason::kVolumeFailed, "VolumeFailed"},
     {Reason::kLoadFailed, "LoadFailed"},
     {Reason::kVerified, "Verified"},
     {Reason::kResolving, "Resolving"},
@@ -42,7 +43,6 @@ constexpr auto kReasonWords = std::to_array<std::pair<Reason, std::string_view>>
     {Reason::kDownloadFailed, "DownloadFailed"},
     {Reason::kInvalidModel, "InvalidModel"},
     {Reason::kNoSpace, "NoSpace"},
-    {Reason::kVolumeFailed, "VolumeFailed"},
     {Reason::kWeightsNotFound, "WeightsNotFound"},
     {Reason::kWeightsMismatch, "WeightsMismatch"},
     {Reason::kPinConflict, "PinConflict"},
@@ -78,8 +78,9 @@ static_assert(std::ranges::is_sorted(kReasonWords, {}, [](const auto& row) { ret
 static_assert(kReasonWords.size() == std::to_underlying(Reason::kCheckpointRefused) + 1);
 
 constexpr std::array kCauseWords{
-    "", "Rule", "Credentials", "SecretLabel", "SecretAccess", "SecretContent", "DiskFull", "Slots"};
-static_assert(kCauseWords.size() == std::to_underlying(Cause::kSlots) + 1);
+    "",         "Rule",  "Credentials", "SecretLabel", "SecretAccess", "SecretContent",
+    "DiskFull", "Slots", "DiskFailed"};
+static_assert(kCauseWords.size() == std::to_underlying(Cause::kDiskFailed) + 1);
 
 }  // namespace
 

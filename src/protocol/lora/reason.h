@@ -40,6 +40,7 @@ enum class Reason : std::uint8_t {
   kAgentDenied,
   kSuspended,
   kFollowerFailed,
+  kVolumeFailed,
   kLoadFailed,
   // These describe base weights.
   kVerified,
@@ -49,7 +50,6 @@ enum class Reason : std::uint8_t {
   kDownloadFailed,
   kInvalidModel,
   kNoSpace,
-  kVolumeFailed,
   kWeightsNotFound,
   kWeightsMismatch,
   kPinConflict,

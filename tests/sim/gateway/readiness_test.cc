@@ -38,6 +38,35 @@ class ReadinessSim : public VersionTest {
   void set_disks_full(bool is_full) {
     for (WorkerPod* pod : kubelets.running()) pod->volume().is_full = is_full;
   }
+
+  struct WithSpare {
+    std::string name;
+    std::string weights;
+    std::vector<WorkerPod*> holders;  // The first keeps the model, and the second has the spare.
+  };
+
+  // A request loads a model on one worker. After a change of policy, another worker keeps it. The
+  // placement may choose the first worker too, so this tries several names.
+  WithSpare serve_with_spare() {
+    WithSpare made;
+    auto& [name, weights, holders] = made;
+    for (int i = 0; i < 20 && holders.size() != 2; ++i) {
+      if (i > 0) models.remove(name);
+      name = "m" + std::to_string(i);
+      set_disks_full(true);
+      kubelets.running().front()->volume().is_full = false;
+      weights = serve(name, kOnDemandOnly);
+      set_disks_full(false);
+      models.set_placement(name, replicas(1));
+      run_for(5s);
+      holders = kubelets.running();
+      std::erase_if(holders,
+                    [&](WorkerPod* pod) { return !pod->volume().holds.contains(weights); });
+    }
+    if (models.get(name).status.endpoints.at(0).pod_name != holders.at(0)->name())
+      std::ranges::reverse(holders);
+    return made;
+  }
 };
 
 TEST_P(ReadinessSim, AnOverwrittenSourceIsReportedUntilAReconcile) {
@@ -53,6 +82,17 @@ TEST_P(ReadinessSim, ARevokedKeyIsReportedUntilItWorksAgain) {
 TEST_P(ReadinessSim, FullDisksAreReportedUntilTheyHaveSpace) {
   accept_and_break([&] { set_disks_full(true); });
   expect_failure_then_recovery([&] { set_disks_full(false); });
+}
+
+TEST_P(ReadinessSim, BrokenDisksAreReportedUntilOneWorks) {
+  accept_and_break([&] {
+    for (WorkerPod* pod : kubelets.running()) pod->volume().is_broken = true;
+  });
+  expect_failure_then_recovery([&] {
+    const kinds::DynamoModel model = models.get("m");
+    EXPECT_TRUE(kinds::assess(model).message.starts_with("VolumeFailed: "));
+    kubelets.running().back()->volume().is_broken = false;
+  });
 }
 
 TEST_P(ReadinessSim, AnAdapterThatFailsEveryRequestIsReported) {
@@ -134,27 +174,29 @@ TEST_P(ReadinessSim, AnOutageWritesOnceForEachChangeOfState) {
   EXPECT_EQ(api_writes, reported);
 }
 
-// A request loads the model on one worker. After a change of policy, another worker keeps it and is
-// lost. The placement may choose the first worker too, so the test tries several names.
-TEST_P(ReadinessSim, AModelServesForAsLongAsASpareAnswers) {
-  std::string name;
-  std::string weights;
-  std::vector<WorkerPod*> holders;
-  for (int i = 0; i < 20 && holders.size() != 2; ++i) {
-    if (i > 0) models.remove(name);
-    name = "m" + std::to_string(i);
-    set_disks_full(true);
-    kubelets.running().front()->volume().is_full = false;
-    weights = serve(name, kOnDemandOnly);
-    set_disks_full(false);
-    models.set_placement(name, replicas(1));
-    run_for(5s);
-    holders = kubelets.running();
-    std::erase_if(holders, [&](WorkerPod* pod) { return !pod->volume().holds.contains(weights); });
-  }
+TEST_P(ReadinessSim, ASpareServesWhileALostCopyIsLoadedAgain) {
+  const auto [name, weights, holders] = serve_with_spare();
   ASSERT_EQ(holders.size(), 2U);
-  if (models.get(name).status.endpoints.at(0).pod_name != holders[0]->name())
-    std::ranges::reverse(holders);
+  run_for(10s);
+  EXPECT_FALSE(models.get(name).status.served_by_spares);
+  for (WorkerPod* pod : kubelets.running()) pod->volume().is_slow = true;
+  kubelets.lose_pod(*holders[0]);
+
+  run_for(25s);
+  const SteadyTime lost = now();
+  run_for(20s);
+  expect_served(name, lost, weights);
+  const kinds::DynamoModel loading = models.get(name);
+  EXPECT_EQ(loading.status.ready_endpoints, 0);
+  EXPECT_TRUE(kinds::assess(loading).serves);
+  EXPECT_EQ(kinds::assess(loading).health, kinds::Health::kProgressing);
+  EXPECT_TRUE(eventually([&] { return is_ready_with(name, weights); }, kSlowDownloadTime));
+  EXPECT_FALSE(models.get(name).status.served_by_spares);
+}
+
+TEST_P(ReadinessSim, AModelServesForAsLongAsASpareAnswers) {
+  const auto [name, weights, holders] = serve_with_spare();
+  ASSERT_EQ(holders.size(), 2U);
   models.edit(name, [](kinds::DynamoModelSpec& spec) { spec.suspend = true; });
   run_for(1s);
   kubelets.lose_pod(*holders[0]);

@@ -126,6 +126,8 @@ Async<adapter::Fetched> SimStorage::fetch(std::string uri, adapter::Pin pin,
   fetched.adapter.folder = folder_of(upload->digest);
   fetched.adapter.revision = pin.revision.empty() ? upload->revision : pin.revision;
   fetched.was_cached = volume_.files.contains(upload->digest);
+  if (volume_.is_broken) co_return adapter::disk_error("write", fetched.adapter.folder, EACCES);
+  if (volume_.is_slow) co_await environment_.loop.sleep_for(kSlowDownloadTime);
   if (!fetched.was_cached) {
     if (volume_.is_full) co_return fail(Error::Kind::kTooLarge, "no space left on device");
     const bool is_from_store = find_recorded(uri, pin) != upload;

@@ -60,7 +60,9 @@ struct Volume {
   std::set<std::string> holds;  // those that the cache may not remove
   // The owner, the URI and the digest of all that was fetched.
   std::set<std::tuple<std::string, std::string, std::string>> reads;
-  bool is_full = false;  // no further adapter fits
+  bool is_full = false;    // no further adapter fits
+  bool is_broken = false;  // Every fetch fails with an error of the disk.
+  bool is_slow = false;    // Every fetch takes kSlowDownloadTime, also one from the cache.
   std::string journal;
   std::string demand_names;
 };

@@ -31,7 +31,7 @@ constexpr Duration kOutageRetryFirst = std::chrono::seconds(5);
 bool is_agent_failure(lora::EndpointReason reason) {
   using enum lora::EndpointReason;
   return reason == kUnreachable || reason == kTimeout || reason == kWorkerStarting ||
-         reason == kCapacityExceeded || reason == kAgentDenied;
+         reason == kCapacityExceeded || reason == kVolumeFailed || reason == kAgentDenied;
 }
 
 // Whether an agent that has the files could succeed all the same.

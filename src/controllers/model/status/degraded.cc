@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "controllers/model/planning/accepted_copies.h"
+#include "controllers/model/status/spares.h"
 #include "controllers/model/status/status_parts.h"
 #include "kinds/model/assessment.h"
 #include "kinds/model/serving.h"
@@ -35,6 +35,8 @@ std::string_view cure_for(EndpointReason reason) {
       return "it recovers when the source answers again";
     case EndpointReason::kCapacityExceeded:
       return "make room in the agents' caches";
+    case EndpointReason::kVolumeFailed:
+      return "check that agent's cache volume and the node's disk";
     case EndpointReason::kFollowerFailed:
       return "check that follower's agent and disk";
     case EndpointReason::kSuspended:
@@ -125,12 +127,14 @@ std::optional<Obstacle> failed_update(const ModelWorld& world, const ModelPlan& 
   if (!serves_previous) return std::nullopt;
 
   if (const std::optional<Failure> failure = update_failure(world, plan)) {
-    std::string_view cure =
+    std::string cure =
         "the previous version serves; correct spec.source, or run `kubectl dynamo rollout undo`";
     if (plan.goal.versions.awaits_secret) {
       cure = failure->reason == EndpointReason::kSourceUnavailable
                  ? "the previous Secret stays in use until the source answers to the new one"
                  : "the previous Secret stays in use; correct spec.source.secretRef or its Secret";
+    } else if (failure->reason == EndpointReason::kVolumeFailed) {
+      cure = fmt::format("the previous version serves; {}", cure_for(failure->reason));
     }
     return explain(to_string(kinds::Reason::kUpdateFailed), *failure, cure);
   }
@@ -147,28 +151,10 @@ std::optional<Obstacle> failed_update(const ModelWorld& world, const ModelPlan& 
 std::optional<Obstacle> lost_copies(const ModelWorld& world, const ModelPlan& plan,
                                     const kinds::DynamoModelStatus& status) {
   const auto& record = world.history.record;
-  if (!record || !(record->served || record->last_good) ||
-      kinds::is_served_on_demand(world.model->spec, plan.accepted))
+  if (!record || !(record->served || record->last_good) || !lacks_kept_copies(world, plan, status))
     return std::nullopt;
   const bool has_copy = status.ready_endpoints + status.outdated_endpoints > 0;
-  const auto has_endpoint = [&](bool prefills) {
-    return has_copy && std::ranges::any_of(plan.endpoints, [&](const EndpointPlan& one) {
-             return one.worker.prefills() == prefills && may_answer(world, one, *plan.accepted);
-           });
-  };
-  const auto has_endpoint_or_spare = [&](bool prefills) {
-    return has_endpoint(prefills) ||
-           std::ranges::any_of(*world.workers, [&](const WorkerView& one) {
-             return one.prefills() == prefills && serves_from_spare(world, one, *plan.accepted);
-           });
-  };
-  const auto in_each_role = [&](const auto& has) {
-    return has(false) && (std::ranges::none_of(*world.workers, &WorkerView::prefills) || has(true));
-  };
-  if (in_each_role(has_endpoint)) return std::nullopt;
-
-  const bool has_spares =
-      !kinds::wants_no_copies(world.model->spec) && in_each_role(has_endpoint_or_spare);
+  const bool has_spares = status.served_by_spares;
   std::optional<Failure> failure = update_failure(world, plan);
   if ((has_copy || has_spares) && world.model->spec.suspend) {
     failure = {EndpointReason::kSuspended,
@@ -186,7 +172,8 @@ std::optional<Obstacle> lost_copies(const ModelWorld& world, const ModelPlan& pl
       return one.worker.prefills() == prefills && one.view.should_hold;
     });
   };
-  if (!has_spares || !world.placement || !world.placement->shortage || in_each_role(is_assigned))
+  if (!has_spares || !world.placement || !world.placement->shortage ||
+      in_each_role(world, is_assigned))
     return std::nullopt;
   const Obstacle& shortage = *world.placement->shortage;
   return Obstacle{word_of(kinds::Reason::kSomeLoadsFailing),

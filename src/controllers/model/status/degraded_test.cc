@@ -59,7 +59,7 @@ TEST(LostCopies, OnlyAUsableSpareOfTheAcceptedVersionServes) {
 TEST(LostCopies, AShortageIsNoFailureWhileAnAssignedCopyLoads) {
   Scene scene = without_kept_copy();
   scene.demand = {spare_of("s3://b/x")};
-  EXPECT_THAT(store_when_full(scene, true), ::testing::Not(::testing::HasSubstr("Failing")));
+  EXPECT_EQ(store_when_full(scene, true), "serves");
 }
 
 TEST(LostCopies, TheConditionEndsWithTheLastSpareOrWithANewKeptCopy) {

@@ -6,6 +6,7 @@
 
 #include "base/text/utf8.h"
 #include "controllers/model/status/report.h"
+#include "controllers/model/status/spares.h"
 #include "controllers/model/status/status_pacing.h"
 #include "controllers/model/status/status_size.h"
 #include "kinds/model/assessment.h"
@@ -62,6 +63,8 @@ kinds::DynamoModelStatus status_fields(const ModelWorld& world, const ModelPlan&
     status.lora_fallback_covered_endpoints += endpoint.lora_fallback_covered ? 1 : 0;
   }
   status.total_endpoints = static_cast<std::int32_t>(status.endpoints.size());
+  status.served_by_spares = world.discovery_failure ? model.status.served_by_spares
+                                                    : is_served_by_spares(world, plan, status);
   status.accepted = plan.accepted;
   status.weights = model.status.weights;
   if (plan.canary.state != CanaryState::kNone) status.canary = plan.canary.status;
@@ -211,6 +214,7 @@ ModelReport report_model(const ModelWorld& world, const ModelPlan& plan, PlanTim
   report.urgent =
       plan.awaits_witness || plan.awaits_status || plan.goal.handles_request ||
       stored.accepted != status.accepted || !routes_alike(stored.canary, status.canary) ||
+      stored.served_by_spares != status.served_by_spares ||
       stored.observed_generation != status.observed_generation || has_turned(stored, status);
   if (world.is_lora() && !world.discovery_failure) {
     report.recheck_at = awaits_agent(world, plan, now.steady);

@@ -41,7 +41,7 @@ TEST(StatusPatch, TakesAwayWhatTheNewStatusLeavesOut) {
             R"({"status":{"accepted":null,"canary":null,"conditions":null,)"
             R"("endpoints":null,"lastHandledReconcileAt":null,"loraFallbackCoveredEndpoints":null,)"
             R"("observedGeneration":2,"outdatedEndpoints":null,"readyEndpoints":0,)"
-            R"("replicas":null,"selector":null,"sourceCause":null,"totalEndpoints":0}})");
+            R"("replicas":null,"selector":null,"servedBySpares":null,"sourceCause":null,"totalEndpoints":0}})");
 }
 
 }  // namespace

@@ -329,6 +329,7 @@ Step adapter_link(const Scene& scene) {
       fmt::format("loaded on {} of {} workers", status.ready_endpoints, status.total_endpoints);
   if (status.outdated_endpoints > 0)
     count += fmt::format(", and its previous version on {}", status.outdated_endpoints);
+  if (status.served_by_spares) count += ", and spare copies answer meanwhile";
   if (Step problem = reported_problem(scene, Link::kAdapter, "adapter")) {
     problem->message = count + "; " + problem->message;
     return problem;

@@ -277,6 +277,14 @@ TEST(Why, ExplainsLoadFailures) {
          w.model().spec.source->secret_ref = {"keys"};
          w.condition("Degraded", "UpdateFailed", "SourceDenied: AccessDenied", kube::ConditionStatus::kTrue);
        }, kBroken, "adapter", "UpdateFailed", {"into the Secret keys"}},
+      {"a broken cache", [](World& w) { w.endpoint("VolumeFailed", "Read-only file system"); },
+       kBroken, "worker API", "VolumeFailed", {"fsGroup"}},
+      {"an update on a broken cache", [](World& w) {
+         w.condition("Degraded", "UpdateFailed", "VolumeFailed: w-0: write", kube::ConditionStatus::kTrue);
+       }, kBroken, "adapter", "UpdateFailed", {"fsGroup"}},
+      {"loads for requests on broken caches", [](World& w) {
+         w.condition("Ready", "LoadsFailing", "VolumeFailed: w-0: write");
+       }, kBroken, "adapter", "LoadsFailing", {"fsGroup"}},
       {"Hugging Face, stock", [](World& w) {
          w.model().spec.source->uri = "hf://org/lora";
          w.endpoint("SourceUnavailable", "not found in any source");

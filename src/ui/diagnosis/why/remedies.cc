@@ -315,7 +315,10 @@ Remedy load_failed(const Scene& scene, const Problem& problem) {
 }
 
 Remedy loads_failing(const Scene& scene, const Problem& problem) {
-  const std::string cause(StatusMessage{problem.message}.quoted_source_reason());
+  const StatusMessage message{problem.message};
+  const std::string cause(kinds::is_storage_fault(message.leading_reason())
+                              ? message.leading_reason()
+                              : message.quoted_source_reason());
   if (!cause.empty()) return remedy_for(scene, {cause, problem.message});
   return read_log(scene, problem, "Follow the message. The workers' logs have the details.");
 }
@@ -323,7 +326,7 @@ Remedy loads_failing(const Scene& scene, const Problem& problem) {
 Remedy update_failed(const Scene& scene, const Problem& problem) {
   const std::string cause(StatusMessage{problem.message}.leading_reason());
   if (kinds::find_reason(cause).link == kinds::Link::kSource ||
-      cause == kinds::Reason::kRankTooHigh)
+      cause == kinds::Reason::kRankTooHigh || kinds::is_storage_fault(cause))
     return remedy_for(scene, {cause, problem.message});
   return change_source(scene, problem, "Correct what the message names, or use another version.");
 }
@@ -370,6 +373,9 @@ constexpr auto kFixedAdvice = std::to_array<FixedAdvice>({
     {kinds::Reason::kFollowerFailed, read_log,
      "Every pod of the group needs the files. Check the named follower's agent and its cache "
      "volume, and that it and the leader reach each other on the agent's port."},
+    {kinds::Reason::kVolumeFailed, read_log,
+     "The agent cannot use its cache. Check the volume's permissions, such as the pod's fsGroup, "
+     "and the node's disk."},
     {kinds::Reason::kNoEffect, change_source,
      "The adapter changes no output, so it is probably untrained. Use another checkpoint."},
 });

@@ -95,6 +95,27 @@ TEST_P(ReadinessSim, BrokenDisksAreReportedUntilOneWorks) {
   });
 }
 
+TEST_P(ReadinessSim, AnotherWorkerKeepsACopyThatTheChosenOneCannotStore) {
+  const std::vector<WorkerPod*> pods = kubelets.running();
+  pods[0]->volume().is_broken = true;
+  pods[1]->volume().is_full = true;
+  std::string name;
+  std::string weights;
+  for (int i = 0; i < 12 && (i == 0 || models.get(name).status.total_endpoints == 1); ++i) {
+    name = "m" + std::to_string(i);
+    weights = serve(name, replicas(1));
+  }
+  ASSERT_GT(models.get(name).status.total_endpoints, 1);
+  EXPECT_EQ(models.get(name).status.replicas, 1);
+
+  const SteadyTime ready = now();
+  EXPECT_FALSE(eventually([&] { return !is_ready_with(name, weights); }, 70s));
+  pods[0]->volume().is_broken = false;
+  pods[1]->volume().is_full = false;
+  EXPECT_TRUE(eventually([&] { return models.get(name).status.total_endpoints == 1; }, 1min));
+  expect_served(name, ready, weights);
+}
+
 TEST_P(ReadinessSim, AnAdapterThatFailsEveryRequestIsReported) {
   environment.failing_weights.insert(serve("m", replicas(1)));
   expect_failure_then_recovery([&] { environment.failing_weights.clear(); });

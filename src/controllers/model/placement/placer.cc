@@ -180,17 +180,17 @@ std::vector<EndpointView> Placer::assign(ModelWorld& world, const std::vector<st
   for (const std::size_t index : own) assigned.emplace(index, false);
   // Copies stay where they are while the spec or the workers are unreliable, or no load may start.
   const bool is_frozen = world.discovery_failure || !world.problems.empty() || is_halted(world);
-  std::vector<AdapterView> published_copies;
+  std::vector<AdapterView> assigned_copies;
   for (const KeptCopy& copy : base.ledger.find(model.metadata.key()).copies) {
     const auto index = base.fleet.index_of(copy.pod_uid);
     if (!index) continue;
     assigned[*index] = copy.is_assigned && is_frozen;
     if (copy.takes_slot) own.insert(*index);
-    if (!copy.is_assigned || !is_published(model)) continue;
+    if (!copy.is_assigned) continue;
     EndpointView view;
     view.worker = {base.fleet.shared(), &workers[*index]};
     services_.pool.show(view, {world.name()});
-    published_copies.push_back(view.adapter(world.name()));
+    assigned_copies.push_back(view.adapter(world.name()));
   }
   if (model.metadata.deleting()) {
     const bool is_unsent = world.applied && world.applied->unsent;
@@ -199,7 +199,10 @@ std::vector<EndpointView> Placer::assign(ModelWorld& world, const std::vector<st
     }
   } else if (mode_of(world) == Mode::kActive) {
     const Substitutes substitutes =
-        plan_substitutes(published_copies, world.source.version.source, services_.clock.now());
+        is_published(model)
+            ? plan_substitutes(assigned_copies, world.source.version.source, services_.clock.now())
+            : plan_storage_substitutes(assigned_copies);
+    world.placement->has_substitutes = substitutes.count > 0;
     world.placement->recheck_at = substitutes.recheck_at;
     const CopiesWanted wanted{.model_key = placement::rendezvous_key(model.spec.model_name),
                               .copies = world.placement->copies,

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <chrono>
 
+#include "kinds/model/assessment.h"
+
 namespace dynamod::controllers::model {
 
 Substitutes plan_substitutes(std::span<const AdapterView> assigned, const Text& source,
@@ -28,6 +30,16 @@ Substitutes plan_substitutes(std::span<const AdapterView> assigned, const Text& 
   plan.count += has_copy ? slow : std::min<std::size_t>(slow, 1);
   plan.count = std::min(plan.count, kSubstitutesMax);
   return plan;
+}
+
+Substitutes plan_storage_substitutes(std::span<const AdapterView> assigned) {
+  // An adapter that fits on no disk should not take a slot on every worker.
+  constexpr std::size_t kSubstitutesMax = 2;
+  const auto missing = std::ranges::count_if(assigned, [](const AdapterView& copy) {
+    return !copy.listed && copy.failed && copy.failed->failure.cause != lora::Cause::kSlots &&
+           kinds::is_storage_fault(to_string(copy.failed->failure.reason));
+  });
+  return {.count = std::min(static_cast<std::size_t>(missing), kSubstitutesMax)};
 }
 
 }  // namespace dynamod::controllers::model

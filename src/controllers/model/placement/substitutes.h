@@ -1,4 +1,4 @@
-// Decides how many further workers load a published version, because the chosen ones fail or hang.
+// Decides how many further workers load a model, because the chosen ones fail or hang.
 // The chosen ones stay assigned, so the status names them and their loads are retried.
 #pragma once
 
@@ -15,8 +15,13 @@ struct Substitutes {
   std::optional<SteadyTime> recheck_at = {};
 };
 
+// Plans for a published model, whose trainer waits, so any failed or slow load gets a substitute.
 // `assigned` has the model's copies, and `source` is the hash of the wanted version's URI.
 [[nodiscard]] Substitutes plan_substitutes(std::span<const AdapterView> assigned,
                                            const Text& source, SteadyTime now);
+
+// Plans for any other model. A copy gets a substitute only if it is missing because its worker
+// cannot store the files, since other failures would probably recur on the next worker.
+[[nodiscard]] Substitutes plan_storage_substitutes(std::span<const AdapterView> assigned);
 
 }  // namespace dynamod::controllers::model

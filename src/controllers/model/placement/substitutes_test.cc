@@ -28,5 +28,21 @@ TEST(Substitutes, StandInForCopiesThatFailOrHang) {
   }
 }
 
+TEST(StorageSubstitutes, ReplaceOnlyCopiesThatAWorkerCannotStore) {
+  using enum lora::Reason;
+  const auto count = [](const Failure& failure, std::size_t copies = 1, bool is_listed = false) {
+    AdapterView copy;
+    copy.listed = is_listed;
+    copy.failed.emplace().failure = failure;
+    return plan_storage_substitutes(std::vector(copies, copy)).count;
+  };
+  EXPECT_EQ(count({kVolumeFailed, ""}), 1U);
+  EXPECT_EQ(count({kCapacityExceeded, "", {}, lora::Cause::kDiskFull}), 1U);
+  EXPECT_EQ(count({kCapacityExceeded, "", {}, lora::Cause::kSlots}), 0U);
+  EXPECT_EQ(count({kSourceNotFound, ""}), 0U);
+  EXPECT_EQ(count({kVolumeFailed, ""}, 1, true), 0U);
+  EXPECT_EQ(count({kVolumeFailed, ""}, 5), 2U);
+}
+
 }  // namespace
 }  // namespace dynamod::controllers::model

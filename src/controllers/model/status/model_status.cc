@@ -33,14 +33,15 @@ std::int32_t copies_in_largest_group(const ModelWorld& world) {
   return most;
 }
 
-// An autoscaler multiplies this number, so it leaves out the copies that only a frontend needs.
+// An autoscaler multiplies this number, so it leaves out substitutes and the copies that only a
+// frontend needs.
 std::int32_t scale_replicas(const ModelWorld& world) {
   const bool has_extra_copies = std::ranges::any_of(world.endpoints, [&](const EndpointView& one) {
     return one.worker->needs_every_copy ||
            one.worker->generation != world.endpoints.front().worker->generation;
   });
   const std::int32_t copies = copies_in_largest_group(world);
-  if (!has_extra_copies) return copies;
+  if (!has_extra_copies && !world.placement->has_substitutes) return copies;
   return std::min(copies, static_cast<std::int32_t>(world.placement->copies));
 }
 

@@ -283,8 +283,8 @@ TEST(Why, ExplainsLoadFailures) {
          w.condition("Degraded", "UpdateFailed", "VolumeFailed: w-0: write", kube::ConditionStatus::kTrue);
        }, kBroken, "adapter", "UpdateFailed", {"fsGroup"}},
       {"loads for requests on broken caches", [](World& w) {
-         w.condition("Ready", "LoadsFailing", "VolumeFailed: w-0: write");
-       }, kBroken, "adapter", "LoadsFailing", {"fsGroup"}},
+         w.condition("Ready", "LoadsFailing", "VolumeFailed: w-1: write");
+       }, kBroken, "adapter", "LoadsFailing", {"fsGroup", "logs w-1"}},
       {"Hugging Face, stock", [](World& w) {
          w.model().spec.source->uri = "hf://org/lora";
          w.endpoint("SourceUnavailable", "not found in any source");

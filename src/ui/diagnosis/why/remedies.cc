@@ -28,6 +28,10 @@ constexpr std::int64_t kThrottledMilliCpuMax = 1000;
 // `advice`, with the log of the problem's worker.
 Remedy read_log(const Scene& scene, const Problem& problem, std::string advice) {
   const kube::Pod* any = scene.worker("");
+  // A condition has no field for its pod, but its message names it.
+  for (const kube::Pod& worker : scene.workers) {
+    if (problem.message.contains(" " + worker.metadata.name + ": ")) any = &worker;
+  }
   const std::string pod = problem.pod.empty() && any != nullptr ? any->metadata.name : problem.pod;
   return {.advice = std::move(advice),
           .inspect = {pod.empty() ? operator_log_command(scene.facts.installation, scene.commands)
@@ -375,7 +379,7 @@ constexpr auto kFixedAdvice = std::to_array<FixedAdvice>({
      "volume, and that it and the leader reach each other on the agent's port."},
     {kinds::Reason::kVolumeFailed, read_log,
      "The agent cannot use its cache. Check the volume's permissions, such as the pod's fsGroup, "
-     "and the node's disk."},
+     "and the node's disk. If only one pod fails, deleting it may be enough."},
     {kinds::Reason::kNoEffect, change_source,
      "The adapter changes no output, so it is probably untrained. Use another checkpoint."},
 });

@@ -2,8 +2,8 @@
 #include "adapter/download/archive.h"
 
 #include <algorithm>
-#include <cerrno>
 #include <array>
+#include <cerrno>
 #include <memory>
 #include <set>
 

@@ -16,6 +16,8 @@ struct RankedCandidate : Candidate {
   std::uint64_t rank = 0;  // the inverted score, so that the best sorts first
   std::size_t index = 0;
   std::size_t better_on_node = 0;
+
+  [[nodiscard]] auto precedence() const { return std::tuple(!is_usable, !is_paired, !must_stay); }
 };
 
 }  // namespace
@@ -27,7 +29,7 @@ std::vector<std::size_t> place_copies(std::uint64_t model_key, std::size_t copie
   for (const Candidate& one : candidates)
     ranked.push_back({one, ~placement::rendezvous_score(model_key, one.key), ranked.size()});
   std::ranges::sort(ranked, {}, [](const RankedCandidate& one) {
-    return std::tuple(one.group, one.node, !one.is_usable, !one.is_paired, one.rank);
+    return std::tuple(one.group, one.node, one.precedence(), one.rank);
   });
   for (std::size_t i = 1; i < ranked.size(); ++i) {
     const RankedCandidate& previous = ranked[i - 1];
@@ -35,7 +37,7 @@ std::vector<std::size_t> place_copies(std::uint64_t model_key, std::size_t copie
       ranked[i].better_on_node = previous.better_on_node + 1;
   }
   std::ranges::sort(ranked, {}, [](const RankedCandidate& one) {
-    return std::tuple(one.group, !one.is_usable, !one.is_paired, one.better_on_node, one.rank);
+    return std::tuple(one.group, one.precedence(), one.better_on_node, one.rank);
   });
   std::vector<std::size_t> chosen;
   std::size_t group_start = 0;

@@ -12,8 +12,14 @@ namespace dynamod::controllers::model {
 
 namespace {
 
-Candidate candidate_of(const WorkerView& worker, bool is_usable) {
-  return {.key = worker.key, .node = worker.node, .group = worker.group, .is_usable = is_usable};
+// Dynamo withdraws and unloads an adapter in one call, so a request can still arrive afterwards. If
+// the base model would answer it, a copy stays where it is and a new worker gets no share.
+Candidate candidate_of(const WorkerView& worker, bool is_usable, bool is_own) {
+  return {.key = worker.key,
+          .node = worker.node,
+          .group = worker.group,
+          .is_usable = is_usable,
+          .must_stay = is_own && worker.falls_back_unchecked()};
 }
 
 // A holder keeps its copy while its first answer is awaited, so a restarted operator moves nothing.
@@ -123,9 +129,8 @@ Assignment assign_copies(const Occupancy& occupancy, const CopiesWanted& wanted)
     }
     const bool is_suitable =
         !lacks_agent(worker, wanted.needs) && !wanted.avoided.contains(worker.pod_uid);
-    candidates.push_back(candidate_of(
-        worker,
-        is_suitable && (is_offered || (is_own ? stays_usable(worker) : worker.is_usable()))));
+    const bool is_usable = is_offered || (is_own ? stays_usable(worker) : worker.is_usable());
+    candidates.push_back(candidate_of(worker, is_suitable && is_usable, is_own));
     views.push_back(&worker);
   }
   const std::size_t copies = wanted.copies + wanted.spares;
@@ -159,8 +164,8 @@ bool would_move(const Occupancy& occupancy, const LedgerEntry& entry,
     const auto index = copy.is_assigned ? fleet.index_of(copy.pod_uid) : std::nullopt;
     if (!index) continue;
     const WorkerView& worker = fleet.workers()[*index];
-    candidates.push_back(
-        candidate_of(worker, stays_usable(worker) && !lacks_agent(worker, entry.needs)));
+    const bool is_usable = stays_usable(worker) && !lacks_agent(worker, entry.needs);
+    candidates.push_back(candidate_of(worker, is_usable, /*is_own=*/true));
     assigned.push_back(*index);
   }
   std::ranges::sort(assigned);
@@ -175,7 +180,8 @@ bool would_move(const Occupancy& occupancy, const LedgerEntry& entry,
   for (const std::size_t index : offered) {
     if (std::ranges::binary_search(assigned, index)) continue;
     if (fleet.workers()[index].needs_every_copy) return entry.wanted > 0;
-    candidates.push_back(candidate_of(fleet.workers()[index], true));
+    candidates.push_back(
+        candidate_of(fleet.workers()[index], /*is_usable=*/true, /*is_own=*/false));
   }
   const std::vector<std::size_t> chosen = place_copies(entry.model_key, entry.wanted, candidates);
   return !chosen.empty() && chosen.back() >= assigned.size();

@@ -30,7 +30,7 @@ Remedy read_log(const Scene& scene, const Problem& problem, std::string advice) 
   const kube::Pod* any = scene.worker("");
   // A condition has no field for its pod, but its message names it.
   for (const kube::Pod& worker : scene.workers) {
-    if (problem.message.contains(" " + worker.metadata.name + ": ")) any = &worker;
+    if (StatusMessage{problem.message}.names_pod(worker.metadata.name)) any = &worker;
   }
   const std::string pod = problem.pod.empty() && any != nullptr ? any->metadata.name : problem.pod;
   return {.advice = std::move(advice),

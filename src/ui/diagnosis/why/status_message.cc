@@ -35,6 +35,10 @@ bool StatusMessage::names_graph(const std::string& name) const {
   return text.contains("graph " + name + " ");
 }
 
+bool StatusMessage::names_pod(const std::string& name) const {
+  return text.contains(" " + name + ": ");
+}
+
 std::optional<unsigned> StatusMessage::adapter_rank() const {
   static const RE2 kRank(R"( rank (\d{1,4})\b)");
   unsigned rank = 0;

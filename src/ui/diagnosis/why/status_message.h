@@ -18,6 +18,7 @@ struct StatusMessage {
   // Releases up to 0.3.0 state no cause, and neither does a load on demand.
   [[nodiscard]] lora::Cause cause() const;
   [[nodiscard]] bool names_graph(const std::string& name) const;
+  [[nodiscard]] bool names_pod(const std::string& name) const;
   [[nodiscard]] std::optional<unsigned> adapter_rank() const;
   // Up to the first colon, where the message of UpdateFailed has the failure's reason.
   [[nodiscard]] std::string_view leading_reason() const;

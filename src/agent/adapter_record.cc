@@ -47,6 +47,17 @@ std::optional<Version> identify(const AdapterRecord& record, const event::Engine
   return copy.digest.empty() ? Version{.folder = copy.folder} : Version{.digest = copy.digest};
 }
 
+bool is_of_disk(lora::Cause cause) {
+  return cause == lora::Cause::kDiskFull || cause == lora::Cause::kDiskFailed;
+}
+
+// Reports a failed write of the agent's own files with the same reasons as one of the cache.
+Refusal disk_refusal(const Error& error, std::string message) {
+  if (adapter::source_cause(error) == lora::Cause::kDiskFull)
+    return {Reason::kCapacityExceeded, std::move(message), lora::Cause::kDiskFull};
+  return {Reason::kVolumeFailed, std::move(message), lora::Cause::kDiskFailed};
+}
+
 class Machine {
  public:
   Machine(const std::string& name, Transition& result, SteadyTime now)
@@ -282,7 +293,7 @@ class Machine {
   }
 
   void after_intent(const Result<>& written) {
-    if (!written) return abandon_next({Reason::kVolumeFailed, written.error().message});
+    if (!written) return abandon_next(disk_refusal(written.error(), written.error().message));
     const bool has_old = record_.held && record_.presence != Presence::kLost;
     const bool unloads_first = has_old && change_.replacement == Replacement::kInPlace;
     record_.phase = unloads_first ? Phase::kUnloadingOld : Phase::kLoading;
@@ -330,7 +341,7 @@ class Machine {
       retain(record_.next, kLateLoadLimit);
       record_.next_until = now_ + kLateLoadLimit;
     } else if (refusal.reason != Reason::kEngineDenied &&
-               refusal.reason != Reason::kFollowerFailed) {
+               refusal.reason != Reason::kFollowerFailed && !is_of_disk(refusal.cause)) {
       record_.rejection = {record_.next->digest, refusal, now_ + kRejectedFor};
     }
     if (record_.held) {
@@ -389,9 +400,10 @@ class Machine {
     if (written || outcome == Outcome::kNone || is_failure(outcome)) return;
     const bool was_unload = outcome == Outcome::kUnloaded || outcome == Outcome::kWasAbsent;
     change_.outcome = was_unload ? Outcome::kUnloadFailed : Outcome::kLoadFailed;
-    change_.refusal = {Reason::kVolumeFailed,
-                       fmt::format("LoRA '{}' was {}, but the agent could not record it: {}", name_,
-                                   was_unload ? "unloaded" : "loaded", written.error().message)};
+    change_.refusal =
+        disk_refusal(written.error(),
+                     fmt::format("LoRA '{}' was {}, but the agent could not record it: {}", name_,
+                                 was_unload ? "unloaded" : "loaded", written.error().message));
   }
 
   const std::string& name_;
@@ -420,6 +432,7 @@ Refusal engine_refusal(const std::string& name, const Error& error) {
   const std::string prefix = fmt::format("Failed to add LoRA '{}': ", name);
   // A Dynamo worker's own message has the prefix.
   std::string message = error.message.starts_with(prefix) ? error.message : prefix + error.message;
+  if (is_of_disk(error.cause)) return disk_refusal(error, std::move(message));
   if (engine::is_denied(error)) return {Reason::kEngineDenied, std::move(message)};
   if (error.kind == Error::Kind::kPeerFailed) return {Reason::kFollowerFailed, std::move(message)};
   if (error.is_timeout()) return {Reason::kTimeout, std::move(message)};
@@ -427,7 +440,8 @@ Refusal engine_refusal(const std::string& name, const Error& error) {
     return {Reason::kUnreachable, std::move(message)};
   const Reason reason =
       worker::find_text_row(worker::Said::kError, worker::Call::kLoad, message, name).reason;
-  return {reason, std::move(message)};
+  return {reason, std::move(message),
+          reason == Reason::kCapacityExceeded ? lora::Cause::kSlots : lora::Cause::kUnknown};
 }
 
 Transition transition(const std::string& name, AdapterRecord record, const RecordEvent& event,

@@ -122,6 +122,31 @@ TEST_F(AgentRecord, OfAServedVersion) {
                {{absent_at_startup, ok}, "Idle /"}});
 }
 
+TEST_F(AgentRecord, TellsAFullDiskFromAFailingOneAndFromAFullEngine) {
+  const auto outcome = [](const Events& events) {
+    AdapterRecord record;
+    for (const RecordEvent& happened : events)
+      record = transition("a", std::move(record), happened, SteadyTime(1h)).record;
+    const Refusal& refusal = record.change.refusal;
+    return fmt::format("{} {}{}", to_string(refusal.reason), lora::word_of(refusal.cause),
+                       record.rejection ? ", remembered" : "");
+  };
+  const auto failed_by = [](const std::string& message, lora::Cause cause) {
+    return event::Finished{std::unexpected(Error{Error::Kind::kInternal, message, {}, cause})};
+  };
+  const RecordEvent full = failed(Error::Kind::kTooLarge);
+  EXPECT_EQ(outcome({load, v1, full}), "CapacityExceeded DiskFull");
+  EXPECT_EQ(outcome({load, v1, ok, ok, full}), "CapacityExceeded DiskFull");
+  EXPECT_EQ(outcome({load, v1, down}), "VolumeFailed DiskFailed");
+  EXPECT_EQ(outcome({load, v1, ok, failed_by("write", lora::Cause::kDiskFailed)}),
+            "VolumeFailed DiskFailed");
+  EXPECT_EQ(outcome({load, v1, ok, failed_by("write", lora::Cause::kDiskFull)}),
+            "CapacityExceeded DiskFull");
+  EXPECT_EQ(outcome({load, v1, ok, failed_by("LoRA capacity exceeded", {})}),
+            "CapacityExceeded Slots, remembered");
+  EXPECT_EQ(outcome({load, v1, ok, full}), "LoadFailed , remembered");
+}
+
 TEST_F(AgentRecord, OfAReplacementThatAKillInterrupted) {
   expect_rows({.held = Version{.digest = "v1"}, .next = Version{.digest = "v2"}},
               {{{sees("v1", true), ok}, "Idle v1/"},

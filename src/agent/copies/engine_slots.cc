@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "adapter/sources/source.h"
 #include "agent/adapter_record.h"
 #include "agent/copies/eviction.h"
 #include "base/wait_for.h"
@@ -133,7 +134,9 @@ Async<> EngineSlots::load(std::string name, std::string folder) {
     if (!unmarked) {
       if (is_new) forget(resident);
       table_.stage(name, nullptr);
-      co_return fail(Error::Kind::kInternal, unmarked.error().message);
+      // The cause tells this from an error of the engine.
+      co_return std::unexpected(Error{Error::Kind::kInternal, unmarked.error().message,
+                                      std::nullopt, adapter::source_cause(unmarked.error())});
     }
   }
   if (!is_new) co_return Result<>();

@@ -71,6 +71,33 @@ std::optional<Obstacle> find_shortage(const Occupancy& occupancy, const Assignme
   return std::nullopt;
 }
 
+// Adds the next workers in the model's order to each group that lacks copies because chosen workers
+// cannot store the files. `place(n)` chooses n workers in every group. The result stays sorted.
+void add_substitutes(const CopiesWanted& wanted, std::span<const WorkerView* const> workers,
+                     const auto& place, std::vector<std::size_t>& chosen) {
+  // An adapter that fits on no disk should not take a slot on every worker.
+  constexpr std::size_t kSubstitutesMax = 2;
+  const std::size_t copies = wanted.copies + wanted.spares;
+  for (std::size_t extra = 1; extra <= kSubstitutesMax; ++extra) {
+    std::set<std::uint64_t> lacking;
+    std::map<std::uint64_t, std::size_t> able;
+    for (const std::size_t i : chosen) {
+      if (wanted.unable_to_store.contains(workers[i]->pod_uid)) {
+        lacking.insert(workers[i]->group);
+      } else {
+        ++able[workers[i]->group];
+      }
+    }
+    std::erase_if(lacking, [&](std::uint64_t group) { return able[group] >= copies; });
+    if (lacking.empty()) return;
+    for (const std::size_t i : place(copies + extra)) {
+      const auto at = std::ranges::lower_bound(chosen, i);
+      if (lacking.contains(workers[i]->group) && (at == chosen.end() || *at != i))
+        chosen.insert(at, i);
+    }
+  }
+}
+
 Coverage coverage_for(const Occupancy& occupancy) {
   return occupancy.fits_everywhere(occupancy.ledger.entries().size(), occupancy.fleet.workers())
              ? Coverage::kEveryGeneration
@@ -133,12 +160,15 @@ Assignment assign_copies(const Occupancy& occupancy, const CopiesWanted& wanted)
     candidates.push_back(candidate_of(worker, is_suitable && is_usable, is_own));
     views.push_back(&worker);
   }
-  const std::size_t copies = wanted.copies + wanted.spares;
   const bool has_generations = occupancy.fleet.has_generations();
   const Coverage coverage = has_generations ? coverage_for(occupancy) : Coverage::kSomeGeneration;
-  const std::vector<std::size_t> chosen =
-      has_generations ? place_in_generations(wanted.model_key, copies, candidates, views, coverage)
-                      : place_copies(wanted.model_key, copies, candidates);
+  const auto place = [&](std::size_t copies) {
+    return has_generations
+               ? place_in_generations(wanted.model_key, copies, candidates, views, coverage)
+               : place_copies(wanted.model_key, copies, candidates);
+  };
+  std::vector<std::size_t> chosen = place(wanted.copies + wanted.spares);
+  if (!wanted.unable_to_store.empty()) add_substitutes(wanted, views, place, chosen);
   for (std::size_t i = 0; i < views.size(); ++i) {
     const WorkerView& worker = *views[i];
     const auto index = static_cast<std::size_t>(&worker - workers.data());

@@ -63,6 +63,7 @@ struct CopiesWanted {
   std::vector<std::size_t> own = {};  // sorted indexes of workers where the model has a slot
   lora::Enforcement needs = lora::Enforcement::kNone;  // what a worker must be able to enforce
   std::set<Text> avoided = {};                // pods whose engines fail this model's requests
+  std::set<Text> unable_to_store = {};        // These pods get substitutes if they are chosen.
   bool accepts_fewer = false;                 // A group with too few workers may have fewer copies.
   std::span<const std::size_t> offered = {};  // These workers count as usable already.
 };

@@ -330,6 +330,39 @@ TEST(AssignCopies, MovesNoHealthyCopyIfTheBaseModelCouldAnswerMeanwhile) {
   }
 }
 
+TEST(AssignCopies, AddsSubstitutesOnlyToAGroupThatLacksCopies) {
+  std::vector<WorkerView> workers;
+  for (std::uint64_t i = 0; i < 10; ++i) {
+    workers.push_back(fleet_worker("w-" + std::to_string(i)));
+    workers.back().group = i / 5;
+  }
+  const Fleet fleet(workers);
+  const Ledger ledger;
+  const Occupancy occupancy{fleet, ledger, {}};
+  std::vector<std::size_t> order = {0, 1, 2, 3, 4};
+  std::ranges::sort(order, std::greater(),
+                    [&](std::size_t i) { return placement::rendezvous_score(7, workers[i].key); });
+
+  // The workers of the first group are in the model's order, and `x` cannot store the files.
+  const struct {
+    std::size_t copies;
+    std::string disks;
+    std::size_t assigned;
+  } cases[] = {{1, ".....", 1}, {1, "x....", 2}, {1, "xx...", 3}, {1, "xxxxx", 3}, {1, ".x...", 1},
+               {1, "x.x..", 2}, {2, ".x...", 3}, {2, "xx...", 4}, {2, "..xx.", 2}, {5, "x....", 5}};
+
+  for (const auto& one : cases) {
+    CopiesWanted wanted{.model_key = 7, .copies = one.copies};
+    std::vector<std::size_t> expected = assign_copies(occupancy, wanted).workers;
+    for (std::size_t i = 0; i < order.size(); ++i) {
+      if (one.disks[i] == 'x') wanted.unable_to_store.insert(workers[order[i]].pod_uid);
+      if (i >= one.copies && i < one.assigned) expected.push_back(order[i]);
+    }
+    std::ranges::sort(expected);
+    EXPECT_EQ(assign_copies(occupancy, wanted).workers, expected) << one.copies << one.disks;
+  }
+}
+
 TEST(AssignCopies, GivesEveryPrefillWorkerACopyIfTheFrontendMayUseAny) {
   std::vector<WorkerView> workers = generations_of({"p1", "p1", "d1", "d1"}, 1);
   workers[0].needs_every_copy = workers[1].needs_every_copy = true;

@@ -24,7 +24,7 @@ struct KeptCopy {
 struct LedgerEntry {
   std::uint64_t model_key = 0;  // placement::rendezvous_key() of its name
   std::size_t wanted = 0;       // copies in each group
-  bool is_short = false;        // fewer are assigned
+  bool is_short = false;        // It would use a further worker.
   std::vector<KeptCopy> copies = {};
   lora::Enforcement needs = lora::Enforcement::kNone;  // what a worker must be able to enforce
 

@@ -180,7 +180,8 @@ std::vector<EndpointView> Placer::assign(ModelWorld& world, const std::vector<st
   for (const std::size_t index : own) assigned.emplace(index, false);
   // Copies stay where they are while the spec or the workers are unreliable, or no load may start.
   const bool is_frozen = world.discovery_failure || !world.problems.empty() || is_halted(world);
-  std::vector<AdapterView> assigned_copies;
+  std::vector<AdapterView> published_copies;
+  std::set<Text> unable_to_store;
   for (const KeptCopy& copy : base.ledger.find(model.metadata.key()).copies) {
     const auto index = base.fleet.index_of(copy.pod_uid);
     if (!index) continue;
@@ -190,7 +191,11 @@ std::vector<EndpointView> Placer::assign(ModelWorld& world, const std::vector<st
     EndpointView view;
     view.worker = {base.fleet.shared(), &workers[*index]};
     services_.pool.show(view, {world.name()});
-    assigned_copies.push_back(view.adapter(world.name()));
+    if (is_published(model)) {
+      published_copies.push_back(view.adapter(world.name()));
+    } else if (cannot_store(view.adapter(world.name()))) {
+      unable_to_store.insert(copy.pod_uid);
+    }
   }
   if (model.metadata.deleting()) {
     const bool is_unsent = world.applied && world.applied->unsent;
@@ -199,10 +204,8 @@ std::vector<EndpointView> Placer::assign(ModelWorld& world, const std::vector<st
     }
   } else if (mode_of(world) == Mode::kActive) {
     const Substitutes substitutes =
-        is_published(model)
-            ? plan_substitutes(assigned_copies, world.source.version.source, services_.clock.now())
-            : plan_storage_substitutes(assigned_copies);
-    world.placement->has_substitutes = substitutes.count > 0;
+        plan_substitutes(published_copies, world.source.version.source, services_.clock.now());
+    world.placement->wants_substitutes = substitutes.count > 0 || !unable_to_store.empty();
     world.placement->recheck_at = substitutes.recheck_at;
     const CopiesWanted wanted{.model_key = placement::rendezvous_key(model.spec.model_name),
                               .copies = world.placement->copies,
@@ -210,6 +213,7 @@ std::vector<EndpointView> Placer::assign(ModelWorld& world, const std::vector<st
                               .own = {own.begin(), own.end()},
                               .needs = world.source.version.needs,
                               .avoided = failing_engines(world),
+                              .unable_to_store = std::move(unable_to_store),
                               .accepts_fewer = !world.placement->small_groups.empty()};
     Assignment assignment = assign_copies(occupancy_of(base), wanted);
     for (const std::size_t index : assignment.workers) assigned[index] = true;
@@ -230,7 +234,8 @@ void Placer::record(const ModelWorld& world) {
   }
   LedgerEntry entry{.model_key = placement::rendezvous_key(model.spec.model_name),
                     .wanted = mode_of(world) == Mode::kActive ? world.placement->copies : 0,
-                    .is_short = world.placement->shortage || !world.placement->small_groups.empty(),
+                    .is_short = world.placement->shortage || world.placement->wants_substitutes ||
+                                !world.placement->small_groups.empty(),
                     .needs = world.source.version.needs};
   for (const EndpointView& endpoint : world.endpoints) {
     if (!endpoint.is_endpoint) continue;

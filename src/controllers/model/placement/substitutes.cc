@@ -32,14 +32,9 @@ Substitutes plan_substitutes(std::span<const AdapterView> assigned, const Text& 
   return plan;
 }
 
-Substitutes plan_storage_substitutes(std::span<const AdapterView> assigned) {
-  // An adapter that fits on no disk should not take a slot on every worker.
-  constexpr std::size_t kSubstitutesMax = 2;
-  const auto missing = std::ranges::count_if(assigned, [](const AdapterView& copy) {
-    return !copy.listed && copy.failed && copy.failed->failure.cause != lora::Cause::kSlots &&
-           kinds::is_storage_fault(to_string(copy.failed->failure.reason));
-  });
-  return {.count = std::min(static_cast<std::size_t>(missing), kSubstitutesMax)};
+bool cannot_store(const AdapterView& copy) {
+  return !copy.listed && copy.failed && copy.failed->failure.cause != lora::Cause::kSlots &&
+         kinds::is_storage_fault(to_string(copy.failed->failure.reason));
 }
 
 }  // namespace dynamod::controllers::model

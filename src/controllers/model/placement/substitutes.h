@@ -1,4 +1,4 @@
-// Decides how many further workers load a model, because the chosen ones fail or hang.
+// Decides when further workers load a model, because the chosen ones fail or hang.
 // The chosen ones stay assigned, so the status names them and their loads are retried.
 #pragma once
 
@@ -20,8 +20,8 @@ struct Substitutes {
 [[nodiscard]] Substitutes plan_substitutes(std::span<const AdapterView> assigned,
                                            const Text& source, SteadyTime now);
 
-// Plans for any other model. A copy gets a substitute only if it is missing because its worker
-// cannot store the files, since other failures would probably recur on the next worker.
-[[nodiscard]] Substitutes plan_storage_substitutes(std::span<const AdapterView> assigned);
+// Returns whether the copy is missing because its worker cannot store the files. Other models get a
+// substitute only then, since other failures would probably recur on the next worker.
+[[nodiscard]] bool cannot_store(const AdapterView& copy);
 
 }  // namespace dynamod::controllers::model

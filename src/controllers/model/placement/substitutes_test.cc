@@ -28,20 +28,19 @@ TEST(Substitutes, StandInForCopiesThatFailOrHang) {
   }
 }
 
-TEST(StorageSubstitutes, ReplaceOnlyCopiesThatAWorkerCannotStore) {
+TEST(CannotStore, HoldsOnlyForMissingCopiesWithAFaultOfTheDisk) {
   using enum lora::Reason;
-  const auto count = [](const Failure& failure, std::size_t copies = 1, bool is_listed = false) {
+  const auto holds = [](const Failure& failure, bool is_listed = false) {
     AdapterView copy;
     copy.listed = is_listed;
     copy.failed.emplace().failure = failure;
-    return plan_storage_substitutes(std::vector(copies, copy)).count;
+    return cannot_store(copy);
   };
-  EXPECT_EQ(count({kVolumeFailed, ""}), 1U);
-  EXPECT_EQ(count({kCapacityExceeded, "", {}, lora::Cause::kDiskFull}), 1U);
-  EXPECT_EQ(count({kCapacityExceeded, "", {}, lora::Cause::kSlots}), 0U);
-  EXPECT_EQ(count({kSourceNotFound, ""}), 0U);
-  EXPECT_EQ(count({kVolumeFailed, ""}, 1, true), 0U);
-  EXPECT_EQ(count({kVolumeFailed, ""}, 5), 2U);
+  EXPECT_TRUE(holds({kVolumeFailed, ""}));
+  EXPECT_TRUE(holds({kCapacityExceeded, "", {}, lora::Cause::kDiskFull}));
+  EXPECT_FALSE(holds({kCapacityExceeded, "", {}, lora::Cause::kSlots}));
+  EXPECT_FALSE(holds({kSourceNotFound, ""}));
+  EXPECT_FALSE(holds({kVolumeFailed, ""}, true));
 }
 
 }  // namespace

@@ -57,7 +57,7 @@ struct PlacementView {
   // The sizes of the groups with fewer workers than `copies`. It is filled only for a published
   // model, which needs no more copies than there are workers.
   std::map<std::uint64_t, std::size_t> small_groups = {};
-  bool has_substitutes = false;  // Further workers stand in for assigned ones that fail.
+  bool wants_substitutes = false;  // Further workers should stand in for assigned ones that fail.
   std::optional<SteadyTime> recheck_at = {};  // A load that still runs then gets a substitute.
   // For a deleted model, this is set until every agent has confirmed the deletion. It names the
   // first few pods whose agents fail to confirm.

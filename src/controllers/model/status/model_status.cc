@@ -41,7 +41,7 @@ std::int32_t scale_replicas(const ModelWorld& world) {
            one.worker->generation != world.endpoints.front().worker->generation;
   });
   const std::int32_t copies = copies_in_largest_group(world);
-  if (!has_extra_copies && !world.placement->has_substitutes) return copies;
+  if (!has_extra_copies && !world.placement->wants_substitutes) return copies;
   return std::min(copies, static_cast<std::int32_t>(world.placement->copies));
 }
 

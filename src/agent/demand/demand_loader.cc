@@ -239,7 +239,8 @@ std::unexpected<placement::Refusal> DemandLoader::refuse(const CarriedRequest& r
   const bool is_local = reason == kUnreachable || reason == kTimeout ||
                         reason == kCapacityExceeded || reason == kFollowerFailed;
   RefusalCause cause = RefusalCause::kOther;
-  if (reason == kCapacityExceeded) cause = RefusalCause::kDiskFull;
+  if (reason == kCapacityExceeded && refusal.cause != lora::Cause::kSlots)
+    cause = RefusalCause::kDiskFull;
   if (reason == kFollowerFailed) cause = RefusalCause::kFollower;
   placement::Refusal answer{is_local ? RefusalKind::kElsewhere : RefusalKind::kFailed,
                             fmt::format("Model '{}' cannot be loaded{} ({}): {}", request.model,

@@ -63,7 +63,7 @@ constexpr std::array kRows = {
                "start the workers with a higher --max-lora-rank"),
     load_fails("*with rank * is incompatible with the current LoRA memory pool*",
                Reason::kRankTooHigh, "start the workers with a higher --max-lora-rank"),
-    load_fails("LoRA capacity exceeded*", Reason::kCapacityExceeded,
+    load_fails("*LoRA capacity exceeded*", Reason::kCapacityExceeded,
                "delete a model of this base, or start the workers with a higher limit"),
 
     // Names that discovery cannot hold (from 1.5; older workers answer with success).

@@ -10,6 +10,7 @@
 
 #include <fmt/format.h>
 
+#include "kinds/model/assessment.h"
 #include "kinds/model/reasons.h"
 #include "ui/view/graph_items.h"
 #include "ui/view/model_health.h"
@@ -286,22 +287,32 @@ void add_pods(const View& view, const Observation& observation, const Readings& 
   }
 }
 
-// Others stand in for a worker that cannot load a published version, so no model shows its fault.
-void add_failing_loaders(const Observation& observation, std::vector<Attention>& items) {
+// Returns whether the copy is missing, and other workers hide that by standing in for it.
+bool has_substitute(const kinds::DynamoModel& model, const kinds::ModelEndpoint& copy,
+                    WallTime now) {
   constexpr Duration kLateCopy = std::chrono::seconds(30);
+  if (copy.ready) return false;
+  if (model.metadata.annotation(kinds::kPublisherAnnotation).empty()) {
+    const kube::Condition* ready =
+        kube::find_condition(model.status.conditions, kinds::kReadyCondition);
+    return kinds::is_storage_fault(copy.reason) && ready != nullptr &&
+           ready->status == kube::ConditionStatus::kTrue;
+  }
+  return kinds::find_reason(copy.reason).is_failure() ||
+         (copy.reason == kinds::Reason::kLoading && copy.since && now - *copy.since > kLateCopy);
+}
+
+// No model shows the fault of a worker that has a substitute, so the worker gets an item.
+void add_failing_loaders(const Observation& observation, std::vector<Attention>& items) {
   std::set<std::pair<std::string, std::string>> named;
   for (const Attention& item : items) {
     if (item.subject == Subject::kWorker) named.emplace(item.ns, item.name);
   }
   for (const auto& model : observation.models) {
-    if (model->metadata.annotation(kinds::kPublisherAnnotation).empty() ||
-        model->metadata.deleting() || model->status.ready_endpoints == 0)
-      continue;
+    if (model->metadata.deleting() || model->status.ready_endpoints == 0) continue;
     const std::string& ns = model->metadata.ns;
     for (const kinds::ModelEndpoint& copy : model->status.endpoints) {
-      const bool is_late = copy.reason == kinds::Reason::kLoading && copy.since &&
-                           observation.time - *copy.since > kLateCopy;
-      if (copy.ready || (!is_late && !kinds::find_reason(copy.reason).is_failure()) ||
+      if (!has_substitute(*model, copy, observation.time) ||
           !named.emplace(ns, copy.pod_name.str()).second)
         continue;
       items.push_back(

@@ -1,4 +1,4 @@
-// Tests when a worker is named for a copy of a published model.
+// Tests when a worker is named for a copy that others hold in its place.
 #include "ui/view/attention.h"
 
 #include <gtest/gtest.h>
@@ -19,6 +19,21 @@ TEST(Attention, NamesAWorkerThatLacksAPublishedVersionWhichOthersHave) {
     const Observation seen{.time = WallTime() + std::chrono::seconds(seconds),
                            .models = {model, model}};
     EXPECT_EQ(attention_of({}, seen, {}).size(), items) << reason << seconds;
+  }
+}
+
+TEST(Attention, NamesAWorkerWhoseDiskFailsWhileItsModelIsReady) {
+  using enum kube::ConditionStatus;
+  for (const auto& [reason, ready, items] :
+       {std::tuple("VolumeFailed", kTrue, 1U), std::tuple("CapacityExceeded", kTrue, 1U),
+        std::tuple("VolumeFailed", kFalse, 0U), std::tuple("Unloading", kTrue, 0U),
+        std::tuple("Loading", kTrue, 0U)}) {
+    const auto model = std::make_shared<kinds::DynamoModel>();
+    model->status.conditions.push_back({.type = "Ready", .status = ready});
+    model->status.ready_endpoints = 1;
+    model->status.endpoints.push_back({.pod_name = "w", .reason = reason, .since = WallTime()});
+    const Observation seen{.time = WallTime() + std::chrono::hours(1), .models = {model}};
+    EXPECT_EQ(attention_of({}, seen, {}).size(), items) << reason;
   }
 }
 

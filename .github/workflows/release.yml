@@ -64,7 +64,7 @@ jobs:
       contents: read
     uses: ./.github/workflows/debian.yml
     with:
-      command: RELEASE_PRESET=release .ci/run
+      command: SANITIZE=1 RELEASE_PRESET=release .ci/run && make test-cluster
       privileged: true
 
   registry:

@@ -17,6 +17,7 @@ jobs:
       max-parallel: 8 # Leaves runners for pull requests.
       matrix:
         target:
+          - test
           - test-combinations
           - test-streams
           - test-clients
@@ -40,6 +41,7 @@ jobs:
           - test-threads
           - test-upgrade
           - test-sim
+          - test-cluster
           - test-cluster-ipv6
           - test-cluster-users
           - test-cluster-upgrade

@@ -71,6 +71,13 @@ EXCUSES = [
     ),
     Excuse(
         "reference/failures.md",
+        "A request that two stopping engines drop gets 502",
+        lambda it: (
+            it.has(Rule.REQUEST, PLAIN, 502, "worker_failed") and it.is_during(Event.SCALE_TO_ZERO, first=20 + MARGIN)
+        ),
+    ),
+    Excuse(
+        "reference/failures.md",
         "Requests that reached an engine or its agent's queue before it became suspect may wait for `--stall-limit`.",
         lambda it: it.has(Rule.REQUEST, PLAIN, End.ANSWERED) and it.is_during(Event.WORKER_HANGS, first=6.5 + MARGIN),
     ),

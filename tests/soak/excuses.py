@@ -100,8 +100,8 @@ EXCUSES = [
         "upgrading.md",
         "A gateway of 0.3.0 also lets one broken or hung worker fail or delay a publishing call.",
         lambda it: (
-            it.has(Entry.OLD_GATEWAY, Rule.PUBLISHING, ("LoadFailed", "CapacityExceeded", End.ANSWERED))
-            and it.is_during(*SICKNESS, Event.DISK_FULL, Event.KILL_ENGINE)
+            it.has(Entry.OLD_GATEWAY, Rule.PUBLISHING, ("LoadFailed", "CapacityExceeded", "VolumeFailed", End.ANSWERED))
+            and it.is_during(*SICKNESS, Event.DISK_FULL, Event.DISK_FAILS, Event.KILL_ENGINE)
         ),
     ),
     Excuse(

@@ -293,10 +293,8 @@ bool has_substitute(const kinds::DynamoModel& model, const kinds::ModelEndpoint&
   constexpr Duration kLateCopy = std::chrono::seconds(30);
   if (copy.ready) return false;
   if (model.metadata.annotation(kinds::kPublisherAnnotation).empty()) {
-    const kube::Condition* ready =
-        kube::find_condition(model.status.conditions, kinds::kReadyCondition);
-    return kinds::is_storage_fault(copy.reason) && ready != nullptr &&
-           ready->status == kube::ConditionStatus::kTrue;
+    return kinds::is_storage_fault(copy.reason) &&
+           kube::is_condition_true(model.status.conditions, kinds::kReadyCondition);
   }
   return kinds::find_reason(copy.reason).is_failure() ||
          (copy.reason == kinds::Reason::kLoading && copy.since && now - *copy.since > kLateCopy);

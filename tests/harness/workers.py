@@ -15,6 +15,7 @@ from .etcd import start_etcd
 from .paths import CACHE, HARNESS, REPOSITORY
 from .process import Process
 
+FALLS_BACK_TO_BASE = "1.3.1"  # Its workers answer an unknown name with the base model.
 DYNAMO_VERSIONS = ("0.9.1", "1.3.1", "1.6.1")  # the oldest form of answers, the middle one, the newest
 # With those on both sides of each change in the table of engines, and the newest that installs.
 RULE_VERSIONS = ("0.9.1", "1.2.1", "1.3.1", "1.4.2", "1.5.1", "1.6.1", "1.7.0.dev20261026")

@@ -26,9 +26,9 @@ def version(adapter: Path) -> canary.Version:
     return canary.Version(f"file://{adapter}", tiny_model.answer(TINY / "model", adapter, 4))
 
 
-def component(kind, arguments, replicas=1):
+def component(kind, arguments, replicas=1, dynamo=VERSION):
     module = "dynamo.frontend" if kind == "frontend" else "dynamo.vllm"
-    image = f"nvcr.io/nvidia/ai-dynamo/vllm-runtime:{VERSION}"
+    image = f"nvcr.io/nvidia/ai-dynamo/vllm-runtime:{dynamo}"
     main = {"name": "main", "image": image, "command": ["python3", "-m", module], "args": arguments}
     fields = {"name": kind, "type": kind, "replicas": replicas, "podTemplate": {"spec": {"containers": [main]}}}
     return fields if kind == "frontend" else {**fields, "modelRef": {"name": BASE}}
@@ -45,15 +45,16 @@ class Reply:
 class Graph(Up):
     """A context manager. The model `support` starts with the adapter alpha."""
 
+    dynamo = VERSION
+
     def __init__(self, folder, roles, mode, sequences=64, keys=None, **annotations):
         super().__init__(folder)
         self.keys = keys
-        components = [component("frontend", ["--router-mode", mode, "--no-router-kv-events"])]
+        components = [component("frontend", ["--router-mode", mode, "--no-router-kv-events"], 1, self.dynamo)]
         for role, replicas in roles.items():
             arguments = ["--model", BASE, f"--sequences={sequences}"]
-            components.append(
-                component(role, arguments + ([] if role == "worker" else ["--disaggregation-mode", role]), replicas)
-            )
+            arguments += [] if role == "worker" else ["--disaggregation-mode", role]
+            components.append(component(role, arguments, replicas, self.dynamo))
         settings = {"gateway": "true", "versioned_names": "true", **annotations}
         if keys:
             settings["gateway_api_keys_secret"] = "keys"
@@ -77,7 +78,7 @@ class Graph(Up):
             **NO_METADATA,
         }
         return [
-            {"pattern": "nvcr.io/*", "virtualenv": str(workers.ensure_dynamo(VERSION)), "env": variables},
+            {"pattern": "nvcr.io/*", "virtualenv": str(workers.ensure_dynamo(self.dynamo)), "env": variables},
             {"pattern": "dynamod*", "entrypoint": [str(DYNAMOD)], "env": variables},
         ]
 

@@ -167,7 +167,7 @@ std::optional<Addition> review_dynamo_worker(const kinds::DynamoGraphDeployment&
                             engines::Behavior::kRefusesUnknownNames)) {
     warnings.emplace_back(
         "dynamo.vllm before 1.5 may answer with the base model while an adapter "
-        "moves or reloads: upgrade it");
+        "reloads or is removed: upgrade it");
   }
   constexpr auto kNeeded = engines::Behavior::kSglangTakesSalt;
   if (is_sglang && !graph.metadata.annotation(kGatewayApiKeysSecret).empty() &&

@@ -1,5 +1,5 @@
 # LoRAEnabled: Frontend is beside workers that take adapters: it gets DYN_LORA_ENABLED=true
-# CheckDynamoWorker: VllmWorker: dynamo.vllm before 1.5 may answer with the base model while an adapter moves or reloads: upgrade it
+# CheckDynamoWorker: VllmWorker: dynamo.vllm before 1.5 may answer with the base model while an adapter reloads or is removed: upgrade it
 ---
 apiVersion: v1
 kind: ServiceAccount

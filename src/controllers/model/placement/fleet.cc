@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "controllers/model/placement/extra_copies.h"
 #include "controllers/model/placement/generation_copies.h"
 #include "kinds/model/reasons.h"
 
@@ -98,6 +99,19 @@ void add_substitutes(const CopiesWanted& wanted, std::span<const WorkerView* con
   }
 }
 
+void add_extra_copies(std::uint64_t model_key, std::span<const UncheckedWorker> unchecked,
+                      Assignment& assignment) {
+  const std::vector<std::size_t> extra =
+      place_extra_copies(model_key, unchecked, assignment.workers);
+  assignment.workers.insert(assignment.workers.end(), extra.begin(), extra.end());
+  std::ranges::sort(assignment.workers);
+  std::erase_if(assignment.full,
+                [&](std::size_t index) { return std::ranges::binary_search(extra, index); });
+  for (const UncheckedWorker& one : unchecked) {
+    if (std::ranges::binary_search(extra, one.index)) assignment.extra.insert(one.view->pod_uid);
+  }
+}
+
 Coverage coverage_for(const Occupancy& occupancy) {
   return occupancy.fits_everywhere(occupancy.ledger.entries().size(), occupancy.fleet.workers())
              ? Coverage::kEveryGeneration
@@ -145,19 +159,23 @@ Assignment assign_copies(const Occupancy& occupancy, const CopiesWanted& wanted)
   const std::vector<WorkerView>& workers = occupancy.fleet.workers();
   std::vector<Candidate> candidates;
   std::vector<const WorkerView*> views;
+  std::vector<UncheckedWorker> unchecked;
   for (std::size_t i = 0; i < workers.size(); ++i) {
     const WorkerView& worker = workers[i];
     const bool is_offered = std::ranges::count(wanted.offered, i) > 0;
     if (!worker.is_in_service && !is_offered) continue;
     const bool is_own = std::ranges::binary_search(wanted.own, i);
-    if (!is_own && !occupancy.has_room(worker)) {
-      assignment.full.push_back(i);
-      continue;
-    }
     const bool is_suitable =
         !lacks_agent(worker, wanted.needs) && !wanted.avoided.contains(worker.pod_uid);
     const bool is_usable = is_offered || (is_own ? stays_usable(worker) : worker.is_usable());
-    candidates.push_back(candidate_of(worker, is_suitable && is_usable, is_own));
+    const Candidate candidate = candidate_of(worker, is_suitable && is_usable, is_own);
+    if (worker.falls_back_unchecked()) unchecked.push_back({i, &worker, candidate});
+    const bool has_slot = is_own && !wanted.extra.contains(worker.pod_uid);
+    if (!has_slot && !occupancy.has_room(worker)) {
+      assignment.full.push_back(i);
+      continue;
+    }
+    candidates.push_back(candidate);
     views.push_back(&worker);
   }
   const bool has_generations = occupancy.fleet.has_generations();
@@ -177,10 +195,11 @@ Assignment assign_copies(const Occupancy& occupancy, const CopiesWanted& wanted)
     const bool stays = coverage == Coverage::kEveryGeneration && worker.is_dynamo &&
                        !worker.traits.has_gateway && candidates[i].is_usable &&
                        std::ranges::binary_search(wanted.own, index);
-    if (stays || std::ranges::binary_search(chosen, i) ||
-        (worker.needs_every_copy && worker.callable))
+    const bool is_needed = stays || (worker.needs_every_copy && worker.callable);
+    if (std::ranges::binary_search(chosen, i) || (is_needed && !worker.falls_back_unchecked()))
       assignment.workers.push_back(index);
   }
+  add_extra_copies(wanted.model_key, unchecked, assignment);
   assignment.shortage = find_shortage(occupancy, assignment, wanted.copies, wanted.accepts_fewer);
   return assignment;
 }
@@ -207,13 +226,16 @@ bool would_move(const Occupancy& occupancy, const LedgerEntry& entry,
                                                       .offered = offered});
     return std::ranges::find_first_of(next.workers, offered) != next.workers.end();
   }
+  if (entry.wanted == 0) return false;
+  std::size_t copies = entry.wanted;
   for (const std::size_t index : offered) {
     if (std::ranges::binary_search(assigned, index)) continue;
-    if (fleet.workers()[index].needs_every_copy) return entry.wanted > 0;
-    candidates.push_back(
-        candidate_of(fleet.workers()[index], /*is_usable=*/true, /*is_own=*/false));
+    const WorkerView& worker = fleet.workers()[index];
+    if (worker.needs_every_copy) return true;
+    if (worker.falls_back_unchecked()) copies = std::max(copies, kHoldersMin);
+    candidates.push_back(candidate_of(worker, /*is_usable=*/true, /*is_own=*/false));
   }
-  const std::vector<std::size_t> chosen = place_copies(entry.model_key, entry.wanted, candidates);
+  const std::vector<std::size_t> chosen = place_copies(entry.model_key, copies, candidates);
   return !chosen.empty() && chosen.back() >= assigned.size();
 }
 

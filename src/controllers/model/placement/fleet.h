@@ -60,17 +60,19 @@ struct CopiesWanted {
   std::uint64_t model_key = 0;
   std::size_t copies = 0;             // Each group should have this many.
   std::size_t spares = 0;             // These are added where there is room.
-  std::vector<std::size_t> own = {};  // sorted indexes of workers where the model has a slot
+  std::vector<std::size_t> own = {};  // sorted indexes of workers with a copy or a slot
   lora::Enforcement needs = lora::Enforcement::kNone;  // what a worker must be able to enforce
-  std::set<Text> avoided = {};                // pods whose engines fail this model's requests
-  std::set<Text> unable_to_store = {};        // These pods get substitutes if they are chosen.
-  bool accepts_fewer = false;                 // A group with too few workers may have fewer copies.
+  std::set<Text> avoided = {};          // pods whose engines fail this model's requests
+  std::set<Text> unable_to_store = {};  // These pods get substitutes if they are chosen.
+  std::set<Text> extra = {};            // These pods of `own` have an extra copy, and no slot.
+  bool accepts_fewer = false;           // A group with too few workers may have fewer copies.
   std::span<const std::size_t> offered = {};  // These workers count as usable already.
 };
 
 struct Assignment {
   std::vector<std::size_t> workers = {};  // sorted indexes
   std::vector<std::size_t> full = {};     // endpoints that were passed over for lack of room
+  std::set<Text> extra = {};  // These pods of `workers` get no slot; see extra_copies.h.
   std::optional<Obstacle> shortage = {};
 };
 

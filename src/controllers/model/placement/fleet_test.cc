@@ -292,44 +292,6 @@ TEST(AssignCopies, UnloadsNothingDuringAnUpdateOfDynamoWithoutAGateway) {
   }
 }
 
-TEST(AssignCopies, MovesNoHealthyCopyIfTheBaseModelCouldAnswerMeanwhile) {
-  const struct {
-    const char* name;
-    bool falls_back = true;
-    bool has_gateway = false;
-    bool is_sick = false;
-    bool moves = true;
-  } cases[] = {
-      {.name = "an old worker", .moves = false},
-      {.name = "a worker that refuses", .falls_back = false},
-      {.name = "with a gateway", .has_gateway = true},
-      {.name = "on a failing engine", .is_sick = true},
-  };
-
-  const Ledger ledger;
-  const std::size_t added[] = {2};
-  for (const auto& one : cases) {
-    std::vector workers = {fleet_worker("w-0"), fleet_worker("w-1"), fleet_worker("w-2")};
-    for (WorkerView& worker : workers) {
-      worker.falls_back_to_base = one.falls_back;
-      worker.traits.has_gateway = one.has_gateway;
-    }
-    workers[0].traits.is_sick = one.is_sick;
-    workers[2].node = 1;
-    const Fleet fleet(workers);
-    const Occupancy occupancy{fleet, ledger, {}};
-    for (std::uint64_t key = 0; key < 20; ++key) {
-      const auto chosen = assign_copies(occupancy, {.model_key = key, .copies = 2, .own = {0, 1}});
-      EXPECT_EQ(chosen.workers.size(), 2) << one.name;
-      EXPECT_EQ(chosen.workers.back() == 2, one.moves) << one.name;
-      const LedgerEntry entry{.model_key = key, .wanted = 2, .copies = {{"w-0"}, {"w-1"}}};
-      EXPECT_EQ(would_move(occupancy, entry, added), one.moves) << one.name;
-      const auto raised = assign_copies(occupancy, {.model_key = key, .copies = 3, .own = {0, 1}});
-      EXPECT_EQ(raised.workers.size(), 3) << one.name;
-    }
-  }
-}
-
 TEST(AssignCopies, AddsSubstitutesOnlyToAGroupThatLacksCopies) {
   std::vector<WorkerView> workers;
   for (std::uint64_t i = 0; i < 10; ++i) {

@@ -32,13 +32,13 @@ bool Ledger::set(const kube::ObjectKey& model, LedgerEntry entry) {
   if (is_empty ? !entries_.contains(model) : entry == before) return false;
   for (const KeptCopy& copy : before.copies) {
     const auto usage = usage_.find(copy.pod_uid);
-    usage->second.slots -= copy.takes_slot ? 1 : 0;
+    usage->second.slots -= copy.slots();
     usage->second.models.erase(model);
     if (usage->second.models.empty()) usage_.erase(usage);
   }
   for (const KeptCopy& copy : entry.copies) {
     Usage& usage = usage_[copy.pod_uid];
-    usage.slots += copy.takes_slot ? 1 : 0;
+    usage.slots += copy.slots();
     usage.models.insert(model);
   }
   if (is_empty) {

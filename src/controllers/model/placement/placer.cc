@@ -187,6 +187,7 @@ std::vector<EndpointView> Placer::assign(ModelWorld& world, const std::vector<st
     if (!index) continue;
     assigned[*index] = copy.is_assigned && is_frozen;
     if (copy.takes_slot) own.insert(*index);
+    if (copy.is_extra) world.placement->extra_copies.insert(copy.pod_uid);
     if (!copy.is_assigned) continue;
     EndpointView view;
     view.worker = {base.fleet.shared(), &workers[*index]};
@@ -214,10 +215,12 @@ std::vector<EndpointView> Placer::assign(ModelWorld& world, const std::vector<st
                               .needs = world.source.version.needs,
                               .avoided = failing_engines(world),
                               .unable_to_store = std::move(unable_to_store),
+                              .extra = std::move(world.placement->extra_copies),
                               .accepts_fewer = !world.placement->small_groups.empty()};
     Assignment assignment = assign_copies(occupancy_of(base), wanted);
     for (const std::size_t index : assignment.workers) assigned[index] = true;
     for (const std::size_t index : assignment.full) base.passed_over.insert(workers[index].pod_uid);
+    world.placement->extra_copies = std::move(assignment.extra);
     world.placement->shortage = std::move(assignment.shortage);
   }
   for (const auto& [index, is_assigned] : assigned) add(workers[index], is_assigned);
@@ -242,7 +245,8 @@ void Placer::record(const ModelWorld& world) {
     const WorkerView& worker = *endpoint.worker;
     entry.copies.push_back({.pod_uid = worker.pod_uid,
                             .is_assigned = endpoint.should_hold,
-                            .takes_slot = worker.answers() || had_slot.contains(worker.pod_uid)});
+                            .takes_slot = worker.answers() || had_slot.contains(worker.pod_uid),
+                            .is_extra = world.placement->extra_copies.contains(worker.pod_uid)});
   }
   if (base.ledger.set(model.metadata.key(), std::move(entry))) schedule(base, kSlotOfferPause);
 }

@@ -91,6 +91,11 @@ struct WorkerView : WorkerIdentity, WorkerContact {
     return falls_back_to_base && !traits.has_gateway;
   }
 
+  // Returns whether the worker may have a model's copy beyond spec.placement.replicas for good.
+  [[nodiscard]] bool keeps_surplus_copies() const {
+    return needs_every_copy || falls_back_unchecked();
+  }
+
   // Returns whether the worker's first list has neither arrived nor failed yet.
   [[nodiscard]] bool is_awaited() const { return is_reachable() && !listed_once; }
 

@@ -37,7 +37,7 @@ std::int32_t copies_in_largest_group(const ModelWorld& world) {
 // frontend needs.
 std::int32_t scale_replicas(const ModelWorld& world) {
   const bool has_extra_copies = std::ranges::any_of(world.endpoints, [&](const EndpointView& one) {
-    return one.worker->needs_every_copy ||
+    return one.worker->keeps_surplus_copies() ||
            one.worker->generation != world.endpoints.front().worker->generation;
   });
   const std::int32_t copies = copies_in_largest_group(world);

@@ -58,7 +58,9 @@ bool has_all_copies(const ModelWorld& world, const ModelPlan& plan) {
 
 bool has_pending_change(const ModelWorld& world, const ModelPlan& plan) {
   const PlacementView& view = *world.placement;
-  const auto assigned = std::ranges::count_if(world.endpoints, &EndpointView::should_hold);
+  const auto assigned = std::ranges::count_if(world.endpoints, [](const EndpointView& one) {
+    return one.should_hold && !one.worker->keeps_surplus_copies();
+  });
   const kinds::PlacementPolicy policy = world.model->spec.policy();
   return awaits_source(world, plan) ||
          (is_on_demand(*world.model) && (!plan.accepted || plan.goal.versions.is_update)) ||
@@ -94,8 +96,11 @@ Readiness placed_and_ready(const ModelWorld& world) {
   const auto keeps_all = [](const EndpointView& one) {
     return one.worker->needs_every_copy && !one.worker->is_prefill;
   };
-  if (std::ranges::any_of(world.endpoints, keeps_all))
+  if (std::ranges::any_of(world.endpoints, keeps_all)) {
     cause.message += ", and on every worker that runs Dynamo before 1.5 without a gateway";
+  } else if (!view.extra_copies.empty()) {
+    cause.message += ", and on further workers that run Dynamo before 1.5 without a gateway";
+  }
   if (view.is_everywhere) cause.message = "Loaded on every worker, as Dynamo before 1.3 requires";
   if (view.routing == Routing::kAssumed) {
     cause.message +=

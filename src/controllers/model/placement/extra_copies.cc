@@ -1,0 +1,34 @@
+#include "controllers/model/placement/extra_copies.h"
+
+#include <algorithm>
+#include <set>
+
+namespace dynamod::controllers::model {
+
+std::vector<std::size_t> place_extra_copies(std::uint64_t model_key,
+                                            std::span<const UncheckedWorker> workers,
+                                            std::span<const std::size_t> chosen) {
+  std::vector<Candidate> candidates;
+  std::set<std::uint64_t> serving;
+  for (const UncheckedWorker& one : workers) {
+    Candidate& candidate = candidates.emplace_back(one.candidate);
+    candidate.group ^= one.view->generation;
+    candidate.must_stay = (candidate.must_stay && one.view->callable) ||
+                          std::ranges::binary_search(chosen, one.index);
+    if (candidate.must_stay) serving.insert(one.view->generation);
+  }
+  const std::vector<std::size_t> holders = place_copies(model_key, kHoldersMin, candidates);
+  std::vector<std::size_t> extra;
+  for (std::size_t i = 0; i < workers.size(); ++i) {
+    const WorkerView& worker = *workers[i].view;
+    const bool gets_any_request = worker.needs_every_copy && worker.callable && !serving.empty();
+    const bool is_holder = serving.contains(worker.generation) && candidates[i].is_usable &&
+                           std::ranges::binary_search(holders, i);
+    if ((candidates[i].must_stay || gets_any_request || is_holder) &&
+        !std::ranges::binary_search(chosen, workers[i].index))
+      extra.push_back(workers[i].index);
+  }
+  return extra;
+}
+
+}  // namespace dynamod::controllers::model

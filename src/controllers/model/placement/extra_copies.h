@@ -1,0 +1,37 @@
+// Chooses the copies that keep the base model from answering for an adapter. Pure.
+//
+// Before 1.5, dynamo.vllm answers an unknown name with the base model, and only a gateway can catch
+// that. The frontend sends a request to a worker without the adapter for a moment after an unload,
+// and when it has lost the last holder. Extra copies prevent both. They do not count against the
+// host slots, so they never keep another model out. These versions accept any number of adapters,
+// and the engine reads an adapter again if it had to drop it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "controllers/model/placement/copies.h"
+#include "controllers/model/state/worker_view.h"
+
+namespace dynamod::controllers::model {
+
+// With this many holders in a role, the loss of one worker leaves the frontend another.
+inline constexpr std::size_t kHoldersMin = 2;
+
+// A worker for which WorkerView::falls_back_unchecked() holds, whether or not it has room.
+struct UncheckedWorker {
+  std::size_t index = 0;  // This is its position in the fleet.
+  const WorkerView* view = nullptr;
+  Candidate candidate = {};
+};
+
+// Returns the fleet indexes of the workers that keep a copy besides the `chosen` ones. A holder
+// keeps its copy, and each role of a generation that has the model gets kHoldersMin copies. The
+// arguments and the result are sorted by index.
+[[nodiscard]] std::vector<std::size_t> place_extra_copies(std::uint64_t model_key,
+                                                          std::span<const UncheckedWorker> workers,
+                                                          std::span<const std::size_t> chosen);
+
+}  // namespace dynamod::controllers::model

@@ -1,0 +1,147 @@
+// The copies on workers that would answer for a missing adapter with the base model.
+#include <gmock/gmock.h>
+
+#include "controllers/model/placement/fleet.h"
+#include "protocol/placement/rendezvous.h"
+
+namespace dynamod::controllers::model {
+namespace {
+
+using testing::Contains;
+using testing::ElementsAre;
+using testing::IsEmpty;
+using testing::SizeIs;
+
+constexpr std::uint64_t kExtraCopiesKeys = 20;
+
+// Returns workers w-0, w-1 and so on, each on its own node.
+std::vector<WorkerView> unchecked_workers(std::size_t count, std::uint32_t host_slots = 0) {
+  std::vector<WorkerView> workers(count);
+  for (std::size_t i = 0; i < count; ++i) {
+    WorkerView& worker = workers[i];
+    worker.pod_uid = "w-" + std::to_string(i);
+    worker.key = worker.node = placement::rendezvous_key(worker.pod_uid.view());
+    worker.group = 1;
+    worker.host_slots = host_slots;
+    worker.callable = worker.listed_once = worker.is_in_service = worker.pod_ready = true;
+    worker.falls_back_to_base = true;
+  }
+  return workers;
+}
+
+// Assigns the model's copies and records them, as a reconcile does.
+Assignment settle_copies(const Fleet& fleet, Ledger& ledger, std::uint64_t key,
+                         std::size_t copies = 1) {
+  const kube::ObjectKey model{"ns", std::to_string(key)};
+  CopiesWanted wanted{.model_key = key, .copies = copies};
+  for (const KeptCopy& copy : ledger.find(model).copies) {
+    const auto index = fleet.index_of(copy.pod_uid);
+    if (index) wanted.own.push_back(*index);
+    if (copy.is_extra) wanted.extra.insert(copy.pod_uid);
+  }
+  Assignment assignment = assign_copies({fleet, ledger, {}}, wanted);
+  LedgerEntry entry{.model_key = key, .wanted = copies};
+  for (const std::size_t index : assignment.workers) {
+    const Text& pod_uid = fleet.workers()[index].pod_uid;
+    entry.copies.push_back({.pod_uid = pod_uid, .is_extra = assignment.extra.contains(pod_uid)});
+  }
+  ledger.set(model, std::move(entry));
+  return assignment;
+}
+
+TEST(ExtraCopies, AreKeptOnlyWhereTheBaseModelCouldAnswer) {
+  const struct {
+    const char* name;
+    bool falls_back = true;
+    bool has_gateway = false;
+    bool has_extra = false;
+  } cases[] = {
+      {.name = "an old worker", .has_extra = true},
+      {.name = "a worker that refuses", .falls_back = false},
+      {.name = "with a gateway", .has_gateway = true},
+  };
+
+  for (const auto& one : cases) {
+    std::vector<WorkerView> workers = unchecked_workers(5);
+    for (WorkerView& worker : workers) {
+      worker.falls_back_to_base = one.falls_back;
+      worker.traits.has_gateway = one.has_gateway;
+    }
+    const Fleet fleet(workers);
+    Ledger ledger;
+    EXPECT_THAT(settle_copies(fleet, ledger, 7, 1).workers, SizeIs(one.has_extra ? 2 : 1))
+        << one.name;
+    EXPECT_THAT(settle_copies(fleet, ledger, 7, 4).extra, IsEmpty()) << one.name;
+    const Assignment lowered = settle_copies(fleet, ledger, 7, 1);
+    EXPECT_THAT(lowered.workers, SizeIs(one.has_extra ? 4 : 1)) << one.name;
+    EXPECT_THAT(lowered.extra, SizeIs(one.has_extra ? 3 : 0)) << one.name;
+    EXPECT_THAT(settle_copies(fleet, ledger, 7, 0).workers, IsEmpty()) << one.name;
+  }
+}
+
+TEST(ExtraCopies, LeaveEverySlotToOtherModels) {
+  for (const bool starts_everywhere : {false, true}) {
+    std::vector<WorkerView> workers = unchecked_workers(3, 4);
+    Ledger ledger;
+    for (WorkerView& worker : workers) worker.needs_every_copy = starts_everywhere;
+    for (std::uint64_t key = 0; key < 4; ++key) settle_copies(Fleet(workers), ledger, key);
+
+    const Fleet fleet(unchecked_workers(3, 4));
+    for (std::uint64_t key = 0; key < 12; ++key) {
+      const Assignment first = settle_copies(fleet, ledger, key);
+      EXPECT_EQ(first.shortage, std::nullopt) << key;
+      EXPECT_THAT(first.workers, SizeIs(starts_everywhere && key < 4 ? 3 : 2)) << key;
+      EXPECT_EQ(settle_copies(fleet, ledger, key).workers, first.workers) << key;
+    }
+    const Assignment refused = settle_copies(fleet, ledger, 12);
+    EXPECT_THAT(refused.workers, IsEmpty());
+    EXPECT_EQ(refused.shortage.value_or(Obstacle()).reason, "CapacityExceeded");
+  }
+}
+
+TEST(ExtraCopies, StayOnAHolderThatFailsAndReturns) {
+  for (std::uint64_t key = 0; key < kExtraCopiesKeys; ++key) {
+    std::vector<WorkerView> workers = unchecked_workers(5);
+    Ledger ledger;
+    const std::size_t failing = settle_copies(Fleet(workers), ledger, key).workers.front();
+    workers[failing].contact.emplace();
+    const Assignment replaced = settle_copies(Fleet(workers), ledger, key);
+    EXPECT_THAT(replaced.workers, testing::AllOf(SizeIs(3), Contains(failing)));
+    workers[failing].contact.reset();
+    EXPECT_EQ(settle_copies(Fleet(workers), ledger, key).workers, replaced.workers);
+  }
+}
+
+TEST(ExtraCopies, GoToANewWorkerOnlyIfItIsTheSecond) {
+  for (std::uint64_t key = 0; key < kExtraCopiesKeys; ++key) {
+    Ledger ledger;
+    EXPECT_EQ(settle_copies(Fleet(unchecked_workers(1)), ledger, key).shortage, std::nullopt);
+    for (const std::size_t added : {1UZ, 2UZ}) {
+      const Fleet fleet(unchecked_workers(added + 1));
+      const LedgerEntry& entry = ledger.entries().begin()->second;
+      EXPECT_EQ(would_move({fleet, ledger, {}}, entry, std::span(&added, 1)), added == 1);
+      EXPECT_THAT(settle_copies(fleet, ledger, key).workers, ElementsAre(0, 1));
+    }
+  }
+}
+
+// Otherwise the base model would prefill the requests that the decode workers take.
+TEST(ExtraCopies, CoverAPrefillRoleThatIsFull) {
+  for (const bool prefills_anywhere : {false, true}) {
+    std::vector<WorkerView> workers = unchecked_workers(6, 1);
+    Ledger ledger;
+    for (WorkerView& worker : std::span(workers).first(3)) {
+      worker.group = 2;
+      worker.is_prefill = true;
+      worker.needs_every_copy = prefills_anywhere;
+      ledger.set({"other", worker.pod_uid.str()}, {.wanted = 1, .copies = {{worker.pod_uid}}});
+    }
+    const Assignment assignment = settle_copies(Fleet(workers), ledger, 7);
+    EXPECT_EQ(std::ranges::count_if(assignment.workers, [](std::size_t i) { return i < 3; }),
+              prefills_anywhere ? 3 : 2);
+    EXPECT_EQ(assignment.shortage, std::nullopt);
+  }
+}
+
+}  // namespace
+}  // namespace dynamod::controllers::model

@@ -1,0 +1,83 @@
+"""`Replicas` models on Dynamo 1.3 without a gateway, whose workers answer an unknown name with the base model."""
+
+import time
+from collections import Counter
+from contextlib import contextmanager
+
+import pytest
+
+from dynamo_graph import BASE, TINY, Clients, Graph, version
+from harness import canary, workers
+from harness.up import lora
+
+BETA = version(TINY / "adapters/beta")
+WORKERS = 3
+KEPT_SLOTS = 2
+# The operator unloads a surplus copy within 2 s, and the frontend learns of that within another.
+SETTLING_SECONDS = 4
+
+
+class BareGraph(Graph):
+    """Clients call the frontend. The model `support` takes one host slot on each worker."""
+
+    dynamo = workers.FALLS_BACK_TO_BASE
+
+    def __init__(self, folder, roles, mode):
+        super().__init__(folder, dict.fromkeys(roles, WORKERS), mode)
+        del self.manifest["metadata"]["annotations"]
+        for worker in self.manifest["spec"]["components"][1:]:
+            worker["podTemplate"]["spec"]["containers"][0]["args"].append(f"--max-cpu-loras={KEPT_SLOTS + 1}")
+
+    def urls(self, _kind):
+        return super().urls("frontend")
+
+    def add(self, name):
+        self.apply(lora(name, BASE, BETA.uri, placement={"policy": "Replicas", "replicas": 1}))
+        self.kubectl("wait", "--for=condition=Ready", f"--timeout={canary.WAIT_SECONDS}s", f"dm/{name}")
+        time.sleep(SETTLING_SECONDS)
+
+    def holders(self, name):
+        return [one["podName"] for one in self.get("dm", name)["status"]["endpoints"] if one.get("ready")]
+
+    def scale(self, name, replicas):
+        self.patch(name, placement={"replicas": replicas})
+        time.sleep(SETTLING_SECONDS)
+
+
+@contextmanager
+def asking(graph, name, may_fail=False):
+    """Every answer until the block ends must have the adapter's words."""
+    with Clients(lambda _: graph.ask(name)) as clients:
+        clients.wait_for_more(20)
+        yield
+        clients.wait_for_more(100)
+    others = Counter(reply.text for reply in clients.replies if reply.text != BETA.answer)
+    assert not {text: count for text, count in others.items() if not (may_fail and text.startswith(("500", "503")))}
+
+
+@pytest.mark.parametrize(
+    ("roles", "mode"), [(["worker"], "round-robin"), (["prefill", "decode"], "kv"), (["prefill", "decode"], "round-robin")]
+)
+def test_the_base_model_never_answers_beyond_the_slots(tmp_path, roles, mode):
+    names = [f"model-{number}" for number in range(WORKERS * KEPT_SLOTS)]
+    with BareGraph(tmp_path, roles, mode) as graph:
+        graph.add(names[0])
+        assert len(graph.holders(names[0])) == WORKERS * len(roles)
+        with asking(graph, names[0]):
+            for name in names[1:4]:
+                graph.add(name)
+
+        with asking(graph, names[2]):
+            graph.scale(names[2], 3)
+            graph.scale(names[2], 1)
+        assert graph.get("dm", names[2])["status"]["replicas"] == 1
+
+        for name in names[4:]:
+            graph.add(name)
+
+        for role in roles:
+            holders = [pod for pod in graph.holders(names[-1]) if role in pod]
+            assert len(holders) >= 2
+            with asking(graph, names[-1], may_fail=True):
+                graph.kubectl("delete", "pod", holders[0], "--force", "--grace-period=0")
+                time.sleep(SETTLING_SECONDS)

@@ -22,10 +22,15 @@ bool may_arrive(const Refusal& refusal) {
   return refusal.reason == Reason::kUnreachable || refusal.reason == Reason::kTimeout;
 }
 
-// A denied call says nothing about the adapter, and works once the key is corrected.
+// These failures say nothing about the adapter: the key is wrong, a follower has failed, or running
+// requests have kept the call from reaching the engine.
+bool is_of_circumstances(const Error& error) {
+  return engine::is_denied(error) || error.kind == Error::Kind::kPeerFailed ||
+         error.kind == Error::Kind::kConflict;
+}
+
 bool may_work_later(const Error& error) {
-  return adapter::is_worth_a_try(error) || engine::is_denied(error) ||
-         error.kind == Error::Kind::kPeerFailed;
+  return adapter::is_worth_a_try(error) || is_of_circumstances(error);
 }
 
 std::string hash_of_terms(const lora::SourceTerms& terms) {
@@ -309,7 +314,7 @@ class Machine {
   }
 
   void after_loading(const Result<>& loaded) {
-    if (!loaded) return refuse_next(engine_refusal(name_, loaded.error()));
+    if (!loaded) return refuse_next_after(loaded.error());
     change_.earlier_next.reset();  // this load took its place
     if (!change_.probe) return accept_next();
     record_.phase = Phase::kProbing;
@@ -328,20 +333,24 @@ class Machine {
   void after_discarding(const Result<>& unloaded) {
     if (!unloaded && !is_unanswered(unloaded.error())) return accept_next();
     if (change_.is_recheck) drop_held();
-    if (!unloaded) return refuse_next(engine_refusal(name_, unloaded.error()));
+    if (!unloaded) return refuse_next_after(unloaded.error());
     retain(record_.next);
-    refuse_next({Reason::kNoEffect, record_.next->proof_message});
+    refuse_next({Reason::kNoEffect, record_.next->proof_message}, /*blames_content=*/true);
+  }
+
+  void refuse_next_after(const Error& error) {
+    refuse_next(engine_refusal(name_, error),
+                !is_of_circumstances(error) && !is_of_disk(error.cause));
   }
 
   // Fails a load that was sent to the engine, and rolls back to the held version if there is one.
   // An unanswered load may still take effect, so its files are retained. Refused content is
   // remembered, so that each retry does not unload the working version again.
-  void refuse_next(Refusal refusal) {
+  void refuse_next(Refusal refusal, bool blames_content) {
     if (may_arrive(refusal)) {
       retain(record_.next, kLateLoadLimit);
       record_.next_until = now_ + kLateLoadLimit;
-    } else if (refusal.reason != Reason::kEngineDenied &&
-               refusal.reason != Reason::kFollowerFailed && !is_of_disk(refusal.cause)) {
+    } else if (blames_content) {
       record_.rejection = {record_.next->digest, refusal, now_ + kRejectedFor};
     }
     if (record_.held) {

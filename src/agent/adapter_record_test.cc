@@ -145,6 +145,19 @@ TEST_F(AgentRecord, TellsAFullDiskFromAFailingOneAndFromAFullEngine) {
   EXPECT_EQ(outcome({load, v1, ok, failed_by("LoRA capacity exceeded", {})}),
             "CapacityExceeded Slots, remembered");
   EXPECT_EQ(outcome({load, v1, ok, full}), "LoadFailed , remembered");
+  EXPECT_EQ(outcome({load, v1, ok, failed(Error::Kind::kConflict)}), "LoadFailed ");
+}
+
+TEST(EngineRefusal, HasTheReasonThatTheWorkerWouldGiveWithoutAnAgent) {
+  using enum lora::EndpointReason;
+  const std::pair<const char*, lora::EndpointReason> cases[] = {
+      {"LoRAManager not initialized. Set DYN_LORA_ENABLED=true", kLoraDisabled},
+      {"SGLang engine does not support LoRA loading", kLoraDisabled},
+      {"Request-time LoRA adapters cannot be replaced", kNameConflict},
+      {"LoRA initialization failed", kLoadFailed},
+  };
+  for (const auto& [message, reason] : cases)
+    EXPECT_EQ(engine_refusal("a", {Error::Kind::kInternal, message}).reason, reason) << message;
 }
 
 TEST_F(AgentRecord, OfAReplacementThatAKillInterrupted) {

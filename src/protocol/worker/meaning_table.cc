@@ -51,9 +51,9 @@ constexpr std::array kRows = {
             Reason::kUnloading, ""},
 
     // No LoRA in this worker.
-    TextRow{kError, kAnyCall, "LoRAManager not initialized*", Kind::kFailed, Reason::kLoraDisabled,
+    TextRow{kError, kAnyCall, "*LoRAManager not initialized*", Kind::kFailed, Reason::kLoraDisabled,
             kEnableLora},
-    TextRow{kError, kAnyCall, "SGLang engine does not support LoRA*", Kind::kFailed,
+    TextRow{kError, kAnyCall, "*SGLang engine does not support LoRA*", Kind::kFailed,
             Reason::kLoraDisabled, ""},
     TextRow{kError, kAnyCall, "*LoRA is not enabled*", Kind::kFailed, Reason::kLoraDisabled,
             kEnableLora},
@@ -76,7 +76,7 @@ constexpr std::array kRows = {
                Reason::kNameConflict, "modelName needs at least one of a-z, 0-9 or \"-\""),
     load_fails("*conflicts with a served base model*", Reason::kNameConflict,
                "modelName must differ from every name that the worker serves"),
-    load_fails("Request-time LoRA adapters cannot be replaced*", Reason::kNameConflict),
+    load_fails("*Request-time LoRA adapters cannot be replaced*", Reason::kNameConflict),
 
     // The source.
     load_fails("*Local LoRA not found:*", Reason::kSourceNotFound,

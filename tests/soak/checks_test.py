@@ -128,3 +128,18 @@ def test_only_the_moment_of_a_move_without_a_gateway_is_excused(entry, began, ru
     refused = Request(began, began + 0.1, Asked.REPLICAS, "m", Reply(End.REFUSED, 400))
     fleet = f"dynamo-1.6.1,{entry},own-download,kv,aggregated"
     assert broken_rules("scale-up", fleet, requests=[refused], starts={"worker": 100}) == rules
+
+
+@pytest.mark.parametrize(
+    ("entry", "began", "rules"),
+    [
+        ("previous-gateway", 111, set()),
+        ("previous-gateway", 105, {Rule.REQUEST}),
+        ("previous-gateway", 115, {Rule.REQUEST}),
+        ("one-gateway", 111, {Rule.REQUEST}),
+    ],
+)
+def test_only_the_previous_gateway_is_excused_when_a_released_copy_leaves(entry, began, rules):
+    refused = Request(began, began + 0.1, Asked.REPLICAS, "m", Reply(End.REFUSED, 400))
+    fleet = f"dynamo-1.6.1,{entry},own-download,kv,aggregated"
+    assert broken_rules("undo", fleet, requests=[refused], starts={"worker": 100}) == rules

@@ -48,7 +48,7 @@ def _meets_worker_without_adapter(it):
         not it.has((Asked.BASE, Asked.ALL)) or (it.has(Asked.ALL) and (it.meets_command or it.has(Event.STORE_DOWN)))
     )
     is_symptom = it.has(Rule.REQUEST, 400) or it.has(Rule.UNNAMED) or _is_base_for_adapter(it)
-    return is_symptom and (prefills_anywhere or it.has(NEW_WORKERS))
+    return is_symptom and (prefills_anywhere or it.has(NEW_WORKERS) or it.meets_late_unload)
 
 
 EXCUSES = [

@@ -14,6 +14,8 @@ LATE_SECONDS = 25
 WATCH_DELAY_SECONDS = 3
 # The copies that a new worker takes over are unloaded elsewhere within this time.
 HANDOVER_SECONDS = 4
+# With versioned names, an agent keeps such a copy in the engine for this much longer.
+RELEASED_SECONDS = 10
 # The queue needs two of a flood's timeouts to see it. About half of the flood can be answered then, on an idle machine.
 FLOOD_ONSET_SECONDS = 8
 FLOOD_ANSWERS_MIN = 0.1
@@ -48,6 +50,7 @@ class Finding:
     meets_command: bool = False  # Likewise, a command changed a model.
     follows_crowd: bool = False  # This step or an earlier one had clients that give up.
     meets_handover: bool = False  # A pod had just become ready.
+    meets_late_unload: bool = False  # A pod had become ready RELEASED_SECONDS before that.
     has_new_gateway: bool = False  # A gateway was replaced within the time that status has to name a model.
 
     @property
@@ -99,12 +102,15 @@ def _finding(record, rule, what, began, ended, seen=None):
     meets_deletion = any(began - 1 <= time <= ended + 1 for time in record.deletions.values())
     meets_command = any(one.began <= ended and began <= one.ended + WATCH_DELAY_SECONDS for one in record.commands)
     follows_crowd = any(one.began <= ended and one.step.clients != Clients.PATIENT for one in record.steps)
-    meets_handover = any(time <= ended and began <= time + HANDOVER_SECONDS for time in record.starts.values())
+    meets_handover, meets_late_unload = (
+        any(time + delay <= ended and began <= time + delay + HANDOVER_SECONDS for time in record.starts.values())
+        for delay in (0, RELEASED_SECONDS)
+    )
     has_new_gateway = any(
         "-gateway-" in pod and began - NAMED_WITHIN_SECONDS <= time <= ended + 1
         for pod, time in record.deletions.items()
     )
-    circumstances = meets_deletion, meets_command, follows_crowd, meets_handover, has_new_gateway
+    circumstances = meets_deletion, meets_command, follows_crowd, meets_handover, meets_late_unload, has_new_gateway
     return Finding(rule, what, began, ended, record.shape, step, fault, seen, *circumstances)
 
 

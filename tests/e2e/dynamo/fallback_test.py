@@ -1,4 +1,4 @@
-"""`Replicas` models on Dynamo 1.3 without a gateway, whose workers answer an unknown name with the base model."""
+"""`Replicas` models on Dynamo 1.3, whose workers answer an unknown name with the base model."""
 
 import time
 from collections import Counter
@@ -15,21 +15,12 @@ WORKERS = 3
 KEPT_SLOTS = 2
 # The operator unloads a surplus copy within 2 s, and the frontend learns of that within another.
 SETTLING_SECONDS = 4
+# An agent keeps a released copy in the engine for this long.
+RELEASED_SECONDS = 10
 
 
-class BareGraph(Graph):
-    """Clients call the frontend. The model `support` takes one host slot on each worker."""
-
+class OldGraph(Graph):
     dynamo = workers.FALLS_BACK_TO_BASE
-
-    def __init__(self, folder, roles, mode):
-        super().__init__(folder, dict.fromkeys(roles, WORKERS), mode)
-        del self.manifest["metadata"]["annotations"]
-        for worker in self.manifest["spec"]["components"][1:]:
-            worker["podTemplate"]["spec"]["containers"][0]["args"].append(f"--max-cpu-loras={KEPT_SLOTS + 1}")
-
-    def urls(self, _kind):
-        return super().urls("frontend")
 
     def add(self, name):
         self.apply(lora(name, BASE, BETA.uri, placement={"policy": "Replicas", "replicas": 1}))
@@ -44,6 +35,19 @@ class BareGraph(Graph):
         time.sleep(SETTLING_SECONDS)
 
 
+class BareGraph(OldGraph):
+    """Clients call the frontend. The model `support` takes one host slot on each worker."""
+
+    def __init__(self, folder, roles, mode):
+        super().__init__(folder, dict.fromkeys(roles, WORKERS), mode)
+        del self.manifest["metadata"]["annotations"]
+        for worker in self.manifest["spec"]["components"][1:]:
+            worker["podTemplate"]["spec"]["containers"][0]["args"].append(f"--max-cpu-loras={KEPT_SLOTS + 1}")
+
+    def urls(self, _kind):
+        return super().urls("frontend")
+
+
 @contextmanager
 def asking(graph, name, may_fail=False):
     """Every answer until the block ends must have the adapter's words."""
@@ -56,7 +60,8 @@ def asking(graph, name, may_fail=False):
 
 
 @pytest.mark.parametrize(
-    ("roles", "mode"), [(["worker"], "round-robin"), (["prefill", "decode"], "kv"), (["prefill", "decode"], "round-robin")]
+    ("roles", "mode"),
+    [(["worker"], "round-robin"), (["prefill", "decode"], "kv"), (["prefill", "decode"], "round-robin")],
 )
 def test_the_base_model_never_answers_beyond_the_slots(tmp_path, roles, mode):
     names = [f"model-{number}" for number in range(WORKERS * KEPT_SLOTS)]
@@ -81,3 +86,13 @@ def test_the_base_model_never_answers_beyond_the_slots(tmp_path, roles, mode):
             with asking(graph, names[-1], may_fail=True):
                 graph.kubectl("delete", "pod", holders[0], "--force", "--grace-period=0")
                 time.sleep(SETTLING_SECONDS)
+
+
+def test_a_gateway_hides_the_unload_of_a_prefill_copy(tmp_path):
+    with OldGraph(tmp_path, {"prefill": 3, "decode": 2}, "kv") as graph:
+        graph.add("model")
+        graph.scale("model", 3)
+        with asking(graph, "model"):
+            graph.scale("model", 2)
+            time.sleep(RELEASED_SECONDS)
+        assert len(graph.holders("model")) == 4

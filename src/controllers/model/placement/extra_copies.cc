@@ -8,13 +8,17 @@ namespace dynamod::controllers::model {
 std::vector<std::size_t> place_extra_copies(std::uint64_t model_key,
                                             std::span<const UncheckedWorker> workers,
                                             std::span<const std::size_t> chosen) {
+  // With this many holders in a role, the loss of one worker leaves the frontend another.
+  constexpr std::size_t kHoldersMin = 2;
   std::vector<Candidate> candidates;
   std::set<std::uint64_t> serving;
   for (const UncheckedWorker& one : workers) {
     Candidate& candidate = candidates.emplace_back(one.candidate);
     candidate.group ^= one.view->generation;
+    // A chosen worker that cannot load the model takes no slot, so it must not let the model in.
     candidate.must_stay = (candidate.must_stay && one.view->callable) ||
-                          std::ranges::binary_search(chosen, one.index);
+                          (candidate.is_usable && std::ranges::binary_search(chosen, one.index));
+    candidate.is_usable &= one.can_store;
     if (candidate.must_stay) serving.insert(one.view->generation);
   }
   const std::vector<std::size_t> holders = place_copies(model_key, kHoldersMin, candidates);

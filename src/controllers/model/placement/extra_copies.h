@@ -17,18 +17,16 @@
 
 namespace dynamod::controllers::model {
 
-// With this many holders in a role, the loss of one worker leaves the frontend another.
-inline constexpr std::size_t kHoldersMin = 2;
-
 // A worker for which WorkerView::falls_back_unchecked() holds, whether or not it has room.
 struct UncheckedWorker {
   std::size_t index = 0;  // This is its position in the fleet.
   const WorkerView* view = nullptr;
   Candidate candidate = {};
+  bool can_store = true;  // A worker whose disk fails does not count as a holder.
 };
 
 // Returns the fleet indexes of the workers that keep a copy besides the `chosen` ones. A holder
-// keeps its copy, and each role of a generation that has the model gets kHoldersMin copies. The
+// keeps its copy, and each role of a generation that has the model gets two copies. The
 // arguments and the result are sorted by index.
 [[nodiscard]] std::vector<std::size_t> place_extra_copies(std::uint64_t model_key,
                                                           std::span<const UncheckedWorker> workers,

@@ -7,10 +7,10 @@
 namespace dynamod::controllers::model {
 namespace {
 
-using testing::Contains;
-using testing::ElementsAre;
-using testing::IsEmpty;
-using testing::SizeIs;
+using ::testing::Contains;
+using ::testing::ElementsAre;
+using ::testing::IsEmpty;
+using ::testing::SizeIs;
 
 constexpr std::uint64_t kExtraCopiesKeys = 20;
 
@@ -31,9 +31,10 @@ std::vector<WorkerView> unchecked_workers(std::size_t count, std::uint32_t host_
 
 // Assigns the model's copies and records them, as a reconcile does.
 Assignment settle_copies(const Fleet& fleet, Ledger& ledger, std::uint64_t key,
-                         std::size_t copies = 1) {
+                         std::size_t copies = 1, std::set<Text> unable_to_store = {}) {
   const kube::ObjectKey model{"ns", std::to_string(key)};
-  CopiesWanted wanted{.model_key = key, .copies = copies};
+  CopiesWanted wanted{
+      .model_key = key, .copies = copies, .unable_to_store = std::move(unable_to_store)};
   for (const KeptCopy& copy : ledger.find(model).copies) {
     const auto index = fleet.index_of(copy.pod_uid);
     if (index) wanted.own.push_back(*index);
@@ -106,7 +107,7 @@ TEST(ExtraCopies, StayOnAHolderThatFailsAndReturns) {
     const std::size_t failing = settle_copies(Fleet(workers), ledger, key).workers.front();
     workers[failing].contact.emplace();
     const Assignment replaced = settle_copies(Fleet(workers), ledger, key);
-    EXPECT_THAT(replaced.workers, testing::AllOf(SizeIs(3), Contains(failing)));
+    EXPECT_THAT(replaced.workers, ::testing::AllOf(SizeIs(3), Contains(failing)));
     workers[failing].contact.reset();
     EXPECT_EQ(settle_copies(Fleet(workers), ledger, key).workers, replaced.workers);
   }
@@ -122,6 +123,45 @@ TEST(ExtraCopies, GoToANewWorkerOnlyIfItIsTheSecond) {
       EXPECT_EQ(would_move({fleet, ledger, {}}, entry, std::span(&added, 1)), added == 1);
       EXPECT_THAT(settle_copies(fleet, ledger, key).workers, ElementsAre(0, 1));
     }
+  }
+}
+
+TEST(ExtraCopies, LetNoModelIntoFullWorkersWhileAnotherStarts) {
+  std::vector<WorkerView> workers = unchecked_workers(3, 1);
+  workers[2].callable = workers[2].listed_once = false;
+  const Fleet fleet(workers);
+  Ledger ledger;
+  for (const std::uint64_t key : {0U, 1U}) settle_copies(fleet, ledger, key);
+  EXPECT_THAT(settle_copies(fleet, ledger, 2).workers, ElementsAre(2));
+}
+
+TEST(ExtraCopies, DoNotKeepAModelWithoutASlotFromANewWorker) {
+  Ledger ledger;
+  for (const std::uint64_t key : {0U, 1U})
+    settle_copies(Fleet(unchecked_workers(2, 1)), ledger, key);
+  const KeptCopy first{.pod_uid = "w-0", .is_extra = true};
+  const KeptCopy second{.pod_uid = "w-1", .is_extra = true};
+  ledger.set({"ns", "2"}, {.model_key = 2, .wanted = 1, .copies = {first, second}});
+
+  const Fleet fleet(unchecked_workers(3, 1));
+  const std::size_t added[] = {2};
+  EXPECT_FALSE(would_move({fleet, ledger, {}}, ledger.find({"ns", "1"}), added));
+  EXPECT_TRUE(would_move({fleet, ledger, {}}, ledger.find({"ns", "2"}), added));
+  EXPECT_THAT(settle_copies(fleet, ledger, 2).extra, ElementsAre("w-0", "w-1"));
+}
+
+TEST(ExtraCopies, ReplaceAHolderWhoseDiskFailsButDoNotReachEveryWorker) {
+  const Fleet fleet(unchecked_workers(10));
+  for (std::uint64_t key = 0; key < kExtraCopiesKeys; ++key) {
+    Ledger ledger;
+    const std::vector<std::size_t> holders = settle_copies(fleet, ledger, key).workers;
+    std::set<Text> unable = {fleet.workers()[holders[key % 2]].pod_uid};
+    EXPECT_THAT(settle_copies(fleet, ledger, key, 1, unable).workers, SizeIs(3));
+    for (int round = 0; round < 10; ++round) {
+      for (const std::size_t index : settle_copies(fleet, ledger, key, 1, unable).workers)
+        unable.insert(fleet.workers()[index].pod_uid);
+    }
+    EXPECT_THAT(unable, SizeIs(3));
   }
 }
 

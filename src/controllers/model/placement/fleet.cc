@@ -13,6 +13,9 @@ namespace dynamod::controllers::model {
 
 namespace {
 
+// An adapter that fits on no disk should not take a slot on every worker.
+constexpr std::size_t kSubstitutesMax = 2;
+
 // Dynamo withdraws and unloads an adapter in one call, so a request can still arrive afterwards. If
 // the base model would answer it, a copy stays where it is and a new worker gets no share.
 Candidate candidate_of(const WorkerView& worker, bool is_usable, bool is_own) {
@@ -76,8 +79,6 @@ std::optional<Obstacle> find_shortage(const Occupancy& occupancy, const Assignme
 // cannot store the files. `place(n)` chooses n workers in every group. The result stays sorted.
 void add_substitutes(const CopiesWanted& wanted, std::span<const WorkerView* const> workers,
                      const auto& place, std::vector<std::size_t>& chosen) {
-  // An adapter that fits on no disk should not take a slot on every worker.
-  constexpr std::size_t kSubstitutesMax = 2;
   const std::size_t copies = wanted.copies + wanted.spares;
   for (std::size_t extra = 1; extra <= kSubstitutesMax; ++extra) {
     std::set<std::uint64_t> lacking;
@@ -169,7 +170,11 @@ Assignment assign_copies(const Occupancy& occupancy, const CopiesWanted& wanted)
         !lacks_agent(worker, wanted.needs) && !wanted.avoided.contains(worker.pod_uid);
     const bool is_usable = is_offered || (is_own ? stays_usable(worker) : worker.is_usable());
     const Candidate candidate = candidate_of(worker, is_suitable && is_usable, is_own);
-    if (worker.falls_back_unchecked()) unchecked.push_back({i, &worker, candidate});
+    if (worker.falls_back_unchecked()) {
+      const bool gets_substitute = wanted.unable_to_store.size() <= kSubstitutesMax &&
+                                   wanted.unable_to_store.contains(worker.pod_uid);
+      unchecked.push_back({i, &worker, candidate, !gets_substitute});
+    }
     const bool has_slot = is_own && !wanted.extra.contains(worker.pod_uid);
     if (!has_slot && !occupancy.has_room(worker)) {
       assignment.full.push_back(i);
@@ -207,36 +212,36 @@ Assignment assign_copies(const Occupancy& occupancy, const CopiesWanted& wanted)
 bool would_move(const Occupancy& occupancy, const LedgerEntry& entry,
                 std::span<const std::size_t> offered) {
   const Fleet& fleet = occupancy.fleet;
+  CopiesWanted wanted{.model_key = entry.model_key,
+                      .copies = entry.wanted,
+                      .needs = entry.needs,
+                      .offered = offered};
   std::vector<Candidate> candidates;
-  std::vector<std::size_t> assigned;
   for (const KeptCopy& copy : entry.copies) {
     const auto index = copy.is_assigned ? fleet.index_of(copy.pod_uid) : std::nullopt;
     if (!index) continue;
     const WorkerView& worker = fleet.workers()[*index];
     const bool is_usable = stays_usable(worker) && !lacks_agent(worker, entry.needs);
     candidates.push_back(candidate_of(worker, is_usable, /*is_own=*/true));
-    assigned.push_back(*index);
+    wanted.own.push_back(*index);
+    if (copy.is_extra) wanted.extra.insert(copy.pod_uid);
   }
-  std::ranges::sort(assigned);
-  if (fleet.has_generations()) {
-    const Assignment next = assign_copies(occupancy, {.model_key = entry.model_key,
-                                                      .copies = entry.wanted,
-                                                      .own = assigned,
-                                                      .needs = entry.needs,
-                                                      .offered = offered});
+  std::ranges::sort(wanted.own);
+  const auto may_get_extra = [&](std::size_t i) {
+    return fleet.workers()[i].falls_back_unchecked() && !fleet.workers()[i].needs_every_copy;
+  };
+  if (fleet.has_generations() || std::ranges::any_of(offered, may_get_extra)) {
+    const Assignment next = assign_copies(occupancy, wanted);
     return std::ranges::find_first_of(next.workers, offered) != next.workers.end();
   }
-  if (entry.wanted == 0) return false;
-  std::size_t copies = entry.wanted;
   for (const std::size_t index : offered) {
-    if (std::ranges::binary_search(assigned, index)) continue;
-    const WorkerView& worker = fleet.workers()[index];
-    if (worker.needs_every_copy) return true;
-    if (worker.falls_back_unchecked()) copies = std::max(copies, kHoldersMin);
-    candidates.push_back(candidate_of(worker, /*is_usable=*/true, /*is_own=*/false));
+    if (std::ranges::binary_search(wanted.own, index)) continue;
+    if (fleet.workers()[index].needs_every_copy) return entry.wanted > 0;
+    candidates.push_back(
+        candidate_of(fleet.workers()[index], /*is_usable=*/true, /*is_own=*/false));
   }
-  const std::vector<std::size_t> chosen = place_copies(entry.model_key, copies, candidates);
-  return !chosen.empty() && chosen.back() >= assigned.size();
+  const std::vector<std::size_t> chosen = place_copies(entry.model_key, entry.wanted, candidates);
+  return !chosen.empty() && chosen.back() >= wanted.own.size();
 }
 
 }  // namespace dynamod::controllers::model

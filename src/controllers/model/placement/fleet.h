@@ -82,7 +82,7 @@ struct Assignment {
 
 // Whether one of the workers `offered`, if usable and with room, would get a copy of the model. The
 // cost depends on the copies and the offer, not on the size of the fleet, unless it has
-// generations.
+// generations or extra copies.
 [[nodiscard]] bool would_move(const Occupancy& occupancy, const LedgerEntry& entry,
                               std::span<const std::size_t> offered);
 

@@ -34,6 +34,18 @@ std::size_t spares_for(const ModelWorld& world) {
   return is_updating ? 1 : 0;
 }
 
+// The stored status does not tell which copies are extra, and a frozen model is not assigned again.
+// So after a restart, the first copies in each group get the slots.
+void recognize_extra_copies(std::span<const EndpointView> endpoints, PlacementView& view) {
+  std::map<std::uint64_t, std::size_t> counted;
+  for (const EndpointView& one : endpoints) {
+    const WorkerView& worker = *one.worker;
+    if (worker.falls_back_unchecked() && !view.extra_copies.contains(worker.pod_uid) &&
+        ++counted[worker.group] > view.copies)
+      view.extra_copies.insert(worker.pod_uid);
+  }
+}
+
 }  // namespace
 
 Placer::Placer(Services services, Enqueue enqueue)
@@ -224,6 +236,7 @@ std::vector<EndpointView> Placer::assign(ModelWorld& world, const std::vector<st
     world.placement->shortage = std::move(assignment.shortage);
   }
   for (const auto& [index, is_assigned] : assigned) add(workers[index], is_assigned);
+  if (is_frozen) recognize_extra_copies(endpoints, *world.placement);
   return endpoints;
 }
 

@@ -11,9 +11,11 @@ namespace dynamod::controllers::model {
 
 namespace {
 
-// A terminating agent lets its pod stop only when its copies are released.
+// A terminating agent lets its pod stop only when its copies are released. Without a gateway it
+// does not wait, and an old Dynamo worker would answer its last requests with the base model.
 bool awaits_release(const ModelWorld& world, const CopyPlan& copy) {
   return copy.worker.terminating && copy.worker.traits.reads_uids &&
+         !copy.worker.falls_back_unchecked() &&
          (world.placement || (copy.adapter.told && copy.adapter.told->moves));
 }
 
@@ -115,8 +117,9 @@ void desire_last_good(const ModelWorld& world, const Goal& goal, std::span<Endpo
     // A copy from a peer is quick, and the update may take longer than the old workers stay.
     const bool copies_first =
         goal.versions.is_update && one.worker.traits.uses_peers && has_peer && !failed;
-    // A spare stays free to try the new source.
-    const bool is_spare = world.placement && serving[one.worker.group] >= world.placement->copies;
+    // A spare stays free to try the new source, unless the frontend depends on its copy.
+    const bool is_spare = world.placement && !one.worker.keeps_surplus_copies() &&
+                          serving[one.worker.group] >= world.placement->copies;
     one.needs_last_good = (has_failed || copies_first) && one.view.should_hold && !is_spare &&
                           !copy.adapter.listed && !copy.adapter.running &&
                           obstacle_to(world, one.view, copy.name, good) == CopyState::kMissing;

@@ -100,6 +100,30 @@ TEST(PlanReleases, LeavesTheCopyOfATerminatingWorkerThatWouldUseTheBaseModel) {
   EXPECT_EQ(planned_steps(world), ".UU");
 }
 
+TEST(PlanReleases, LeavesThatCopyAlsoWhileTheModelIsSuspended) {
+  ModelWorld world = placed_world(1, "Ntt");
+  edit_model(world, [](kinds::DynamoModel& model) { model.spec.suspend = true; });
+  worker_of(world, 1).traits.reads_uids = worker_of(world, 2).traits.reads_uids = true;
+  worker_of(world, 1).falls_back_to_base = true;
+  EXPECT_EQ(planned_steps(world), "..U");
+}
+
+TEST(PlanReleases, ASuspendedModelWaitsOnlyForCopiesThatWouldGo) {
+  const auto reason = [](std::string_view workers, std::size_t prefill_workers) {
+    ModelWorld world = placed_world(1, workers);
+    edit_model(world, [](kinds::DynamoModel& model) { model.spec.suspend = true; });
+    world.placement->groups.push_back(1);
+    for (std::size_t i = 0; i < prefill_workers; ++i) {
+      worker_of(world, i).group = 1;
+      worker_of(world, i).needs_every_copy = true;
+    }
+    const auto status = report_model(world, decide(world, kPlanTime), kPlanTime, {}).status;
+    return kube::find_condition(status.conditions, kinds::kEndpointsReadyCondition)->reason;
+  };
+  EXPECT_EQ(reason("NNN", 2), "EndpointsDiscovered");
+  EXPECT_EQ(reason("NNNN", 2), "Suspended");
+}
+
 TEST(PlanReleases, CountsEachRoleByItself) {
   ModelWorld world = placed_world(1, "NnEn");
   worker_of(world, 2).group = worker_of(world, 3).group = 1;

@@ -56,17 +56,23 @@ bool has_all_copies(const ModelWorld& world, const ModelPlan& plan) {
   });
 }
 
+// Returns whether a copy would be unloaded if the model were active.
+bool has_surplus_copies(const ModelWorld& world) {
+  std::map<std::uint64_t, std::size_t> assigned;
+  for (const EndpointView& one : world.endpoints) {
+    if (one.should_hold && !one.worker->keeps_surplus_copies() &&
+        ++assigned[one.worker->group] > world.placement->copies)
+      return true;
+  }
+  return false;
+}
+
 bool has_pending_change(const ModelWorld& world, const ModelPlan& plan) {
-  const PlacementView& view = *world.placement;
-  const auto assigned = std::ranges::count_if(world.endpoints, [](const EndpointView& one) {
-    return one.should_hold && !one.worker->keeps_surplus_copies();
-  });
   const kinds::PlacementPolicy policy = world.model->spec.policy();
   return awaits_source(world, plan) ||
          (is_on_demand(*world.model) && (!plan.accepted || plan.goal.versions.is_update)) ||
          (plan.accepted && plan.accepted->policy.value_or(policy) != policy) ||
-         !has_all_copies(world, plan) ||
-         std::cmp_greater(assigned, view.copies * view.groups.size());
+         !has_all_copies(world, plan) || has_surplus_copies(world);
 }
 
 Readiness unresolved(const SourceView& source) {

@@ -79,6 +79,10 @@ def test_the_base_model_never_answers_beyond_the_slots(tmp_path, roles, mode):
 
         for name in names[4:]:
             graph.add(name)
+        graph.apply(lora("surplus", BASE, BETA.uri, placement={"policy": "Replicas"}))
+        reason = 'jsonpath={.status.conditions[?(@.type=="Ready")].reason}=CapacityExceeded'
+        graph.kubectl("wait", f"--for={reason}", f"--timeout={canary.WAIT_SECONDS}s", "dm/surplus")
+        graph.kubectl("delete", "dm/surplus")
 
         for role in roles:
             holders = [pod for pod in graph.holders(names[-1]) if role in pod]

@@ -9,8 +9,10 @@ namespace {
 
 using ::testing::Contains;
 using ::testing::ElementsAre;
+using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::SizeIs;
+using ::testing::StartsWith;
 
 constexpr std::uint64_t kExtraCopiesKeys = 20;
 
@@ -80,6 +82,18 @@ TEST(ExtraCopies, AreKeptOnlyWhereTheBaseModelCouldAnswer) {
   }
 }
 
+TEST(ExtraCopies, ReachAFullPrefillWorkerWithoutAShortage) {
+  std::vector<WorkerView> workers = unchecked_workers(2, 1);
+  for (WorkerView& worker : workers) worker.is_prefill = worker.needs_every_copy = true;
+  const Fleet fleet(workers);
+  Ledger ledger;
+  for (const std::uint64_t key : {0U, 1U}) {
+    const Assignment assignment = settle_copies(fleet, ledger, key);
+    EXPECT_THAT(assignment.workers, ElementsAre(0, 1));
+    EXPECT_EQ(assignment.shortage, std::nullopt);
+  }
+}
+
 TEST(ExtraCopies, LeaveEverySlotToOtherModels) {
   for (const bool starts_everywhere : {false, true}) {
     std::vector<WorkerView> workers = unchecked_workers(3, 4);
@@ -143,6 +157,10 @@ TEST(ExtraCopies, DoNotKeepAModelWithoutASlotFromANewWorker) {
   const KeptCopy second{.pod_uid = "w-1", .is_extra = true};
   ledger.set({"ns", "2"}, {.model_key = 2, .wanted = 1, .copies = {first, second}});
 
+  EXPECT_EQ(
+      settle_copies(Fleet(unchecked_workers(2, 1)), ledger, 2).shortage.value_or(Obstacle()).reason,
+      "CapacityExceeded");
+
   const Fleet fleet(unchecked_workers(3, 1));
   const std::size_t added[] = {2};
   EXPECT_FALSE(would_move({fleet, ledger, {}}, ledger.find({"ns", "1"}), added));
@@ -179,7 +197,8 @@ TEST(ExtraCopies, CoverAPrefillRoleThatIsFull) {
     const Assignment assignment = settle_copies(Fleet(workers), ledger, 7);
     EXPECT_EQ(std::ranges::count_if(assignment.workers, [](std::size_t i) { return i < 3; }),
               prefills_anywhere ? 3 : 2);
-    EXPECT_EQ(assignment.shortage, std::nullopt);
+    EXPECT_THAT(assignment.shortage.value_or(Obstacle()).message,
+                ::testing::AllOf(StartsWith("0 of 1 copies"), HasSubstr("Extra copies serve")));
   }
 }
 

@@ -50,11 +50,12 @@ std::optional<Obstacle> find_shortage(const Occupancy& occupancy, const Assignme
                                       std::size_t wanted, bool accepts_fewer) {
   const std::vector<WorkerView>& workers = occupancy.fleet.workers();
   for (const std::size_t index : assignment.full) {
-    if (!workers[index].needs_every_copy || !workers[index].is_prefill) continue;
+    const WorkerView& worker = workers[index];
+    if (!worker.needs_every_copy || !worker.is_prefill || worker.falls_back_unchecked()) continue;
     return Obstacle{word_of(kinds::Reason::kCapacityExceeded),
                     fmt::format("Every prefill worker needs a copy, and {} is full: raise its host "
                                 "slots, use the router mode kv, or add a gateway",
-                                workers[index].pod_name.view())};
+                                worker.pod_name.view())};
   }
   for (const auto& [group, endpoints] : occupancy.fleet.groups()) {
     const auto is_in_group = [&](std::size_t index) { return workers[index].group == group; };
@@ -100,17 +101,19 @@ void add_substitutes(const CopiesWanted& wanted, std::span<const WorkerView* con
   }
 }
 
+// Extra copies do not end a shortage, because a model without a slot gets no copy when the workers
+// are replaced.
 void add_extra_copies(std::uint64_t model_key, std::span<const UncheckedWorker> unchecked,
                       Assignment& assignment) {
   const std::vector<std::size_t> extra =
       place_extra_copies(model_key, unchecked, assignment.workers);
   assignment.workers.insert(assignment.workers.end(), extra.begin(), extra.end());
   std::ranges::sort(assignment.workers);
-  std::erase_if(assignment.full,
-                [&](std::size_t index) { return std::ranges::binary_search(extra, index); });
   for (const UncheckedWorker& one : unchecked) {
     if (std::ranges::binary_search(extra, one.index)) assignment.extra.insert(one.view->pod_uid);
   }
+  if (assignment.shortage && !extra.empty())
+    assignment.shortage->message += ". Extra copies serve the model until their workers end";
 }
 
 Coverage coverage_for(const Occupancy& occupancy) {
@@ -204,8 +207,8 @@ Assignment assign_copies(const Occupancy& occupancy, const CopiesWanted& wanted)
     if (std::ranges::binary_search(chosen, i) || (is_needed && !worker.falls_back_unchecked()))
       assignment.workers.push_back(index);
   }
-  add_extra_copies(wanted.model_key, unchecked, assignment);
   assignment.shortage = find_shortage(occupancy, assignment, wanted.copies, wanted.accepts_fewer);
+  add_extra_copies(wanted.model_key, unchecked, assignment);
   return assignment;
 }
 

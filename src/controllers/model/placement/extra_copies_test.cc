@@ -94,6 +94,18 @@ TEST(ExtraCopies, ReachAFullPrefillWorkerWithoutAShortage) {
   }
 }
 
+TEST(ExtraCopies, TakeASlotThatBecomesFreeOnTheirWorker) {
+  std::vector<WorkerView> workers = unchecked_workers(1, 1);
+  workers[0].is_prefill = workers[0].needs_every_copy = true;
+  const Fleet fleet(workers);
+  Ledger ledger;
+  const KeptCopy extra{.pod_uid = "w-0", .is_extra = true};
+  ledger.set({"ns", "7"}, {.model_key = 7, .wanted = 1, .is_short = true, .copies = {extra}});
+  const std::size_t freed[] = {0};
+  EXPECT_TRUE(would_move({fleet, ledger, {}}, ledger.find({"ns", "7"}), freed));
+  EXPECT_THAT(settle_copies(fleet, ledger, 7).extra, IsEmpty());
+}
+
 TEST(ExtraCopies, LeaveEverySlotToOtherModels) {
   for (const bool starts_everywhere : {false, true}) {
     std::vector<WorkerView> workers = unchecked_workers(3, 4);

@@ -233,7 +233,8 @@ bool would_move(const Occupancy& occupancy, const LedgerEntry& entry,
   const auto may_get_extra = [&](std::size_t i) {
     return fleet.workers()[i].falls_back_unchecked() && !fleet.workers()[i].needs_every_copy;
   };
-  if (fleet.has_generations() || std::ranges::any_of(offered, may_get_extra)) {
+  const bool may_get_slot = entry.is_short && !wanted.extra.empty();
+  if (fleet.has_generations() || may_get_slot || std::ranges::any_of(offered, may_get_extra)) {
     const Assignment next = assign_copies(occupancy, wanted);
     return std::ranges::find_first_of(next.workers, offered) != next.workers.end();
   }

@@ -33,7 +33,7 @@ def complete(fleet, model, tokens=WORDS, stream=False, headers=None, timeout=PAT
     )
     body |= {"model": _name_at_entry(fleet.shape, model), "max_tokens": tokens, "stream": stream}
     reply = _post(fleet, path, body, headers or {}, timeout)
-    return _read_answer(reply.text, tokens, stream) if reply.end == End.ANSWERED else reply
+    return read_answer(reply.text, tokens, stream) if reply.end == End.ANSWERED else reply
 
 
 def publishing_call(fleet, verb, model, **members):
@@ -96,8 +96,11 @@ def _text_of(choice):
     return choice.get("text") or (choice.get("message") or choice.get("delta") or {}).get("content") or ""
 
 
-def _read_answer(text, tokens, stream):
+def read_answer(text, tokens, stream):
     documents = [line.removeprefix("data: ") for line in text.splitlines() if line.startswith("data: {")]
+    # Dynamo's frontend has sent the status 200 when a worker refuses a stream, so the 400 is in the first event.
+    if documents and (refusal := _read_refusal(400, documents[0])).code == "400":
+        return refusal
     with suppress(ValueError, KeyError):
         parts = map(json.loads, documents if stream else [text])
         words = "".join(_text_of(choice) for part in parts for choice in part["choices"]).split()

@@ -4,6 +4,7 @@ from pathlib import Path
 
 import pytest
 
+from calls import read_answer
 from excuses import EXCUSES
 from growth import Usage, compare_usage
 from judge import Rule
@@ -15,6 +16,8 @@ DOCS = Path(__file__).resolve().parents[2] / "docs"
 ERROR = Reply(End.REFUSED, 500)
 CUT = Reply(End.CUT, 200)
 OVERLOADED = Reply(End.REFUSED, 429, "overloaded")
+INVALID_EVENT = '{"error": {"message": "Invalid request", "code": 400}}'
+TOKEN_EVENT = '{"choices": [{"text": " word"}]}'
 
 
 def answer(version):
@@ -143,3 +146,17 @@ def test_only_the_previous_gateway_is_excused_when_a_released_copy_leaves(entry,
     refused = Request(began, began + 0.1, Asked.REPLICAS, "m", Reply(End.REFUSED, 400))
     fleet = f"dynamo-1.6.1,{entry},own-download,kv,aggregated"
     assert broken_rules("undo", fleet, requests=[refused], starts={"worker": 100}) == rules
+
+
+@pytest.mark.parametrize(
+    ("events", "end", "status"),
+    [
+        ([INVALID_EVENT], End.REFUSED, 400),
+        ([INVALID_EVENT.replace("400", "500")], End.CUT, 200),
+        ([TOKEN_EVENT, INVALID_EVENT], End.CUT, 200),
+        ([TOKEN_EVENT, TOKEN_EVENT], End.ANSWERED, 200),
+    ],
+)
+def test_a_stream_is_refused_only_by_a_400_in_its_first_event(events, end, status):
+    reply = read_answer("".join(f"data: {event}\n\n" for event in [*events, "[DONE]"]), 2, stream=True)
+    assert (reply.end, reply.status) == (end, status)

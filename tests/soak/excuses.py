@@ -168,6 +168,11 @@ EXCUSES = [
             and it.is_during(*API_OUTAGES)
         ),
     ),
+    Excuse(
+        "upgrading.md",
+        "If a Dynamo worker restarts within 5 s, its old agent still reports the lost adapters for the rest of that time.",
+        lambda it: it.has(Entry.OLD_AGENTS) and _is_base_for_adapter(it) and it.is_during(Event.KILL_ENGINE, first=5),
+    ),
     # These apply to a gateway of the previous release, in front of Dynamo.
     Excuse(
         "upgrading.md",

@@ -130,6 +130,25 @@ TEST_F(PlacementRoutesTest, CountsAreCoalescedAndSilenceIsShort) {
   EXPECT_THAT(updates, SizeIs(5));
 }
 
+TEST_F(PlacementRoutesTest, ASnapshotLacksWhatDynamosWorkerHasLostSinceTheLastPoll) {
+  for (const bool has_restarted : {false, true}) {
+    configure_dynamo(8, Naming::kVersioned);
+    keep(model("kept"));
+    ask(model("a"));
+    loop.run_for(1s);
+    if (has_restarted) engine.held.clear();
+    const auto response = begin_call({.target = "/v1/holdings"});
+    while (!response->has_value()) loop.run_for(10ms);
+    updates.clear();
+    callers.spawn("follow", read_updates(std::move((*response)->body), &updates));
+    loop.settle();
+    const auto is_loaded = [](const placement::Copy& copy) {
+      return copy.name == "a" && copy.state == CopyState::kLoaded;
+    };
+    EXPECT_EQ(std::ranges::any_of(updates.at(0).copies, is_loaded), !has_restarted);
+  }
+}
+
 TEST_F(PlacementRoutesTest, AGatewayIsRememberedForFiveMinutes) {
   (void)open_holdings();
   loop.run_for(4min);

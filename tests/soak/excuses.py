@@ -48,7 +48,8 @@ def _meets_worker_without_adapter(it):
         not it.has((Asked.BASE, Asked.ALL)) or (it.has(Asked.ALL) and (it.meets_command or it.has(Event.STORE_DOWN)))
     )
     is_symptom = it.has(Rule.REQUEST, 400) or it.has(Rule.UNNAMED) or _is_base_for_adapter(it)
-    return is_symptom and (prefills_anywhere or it.has(NEW_WORKERS) or it.meets_late_unload)
+    has_moved = it.meets_late_unload and not it.has((Asked.BASE, Asked.ALL))
+    return is_symptom and (prefills_anywhere or it.has(NEW_WORKERS) or has_moved)
 
 
 EXCUSES = [
@@ -170,7 +171,7 @@ EXCUSES = [
     ),
     Excuse(
         "upgrading.md",
-        "If a Dynamo worker restarts within 5 s, its old agent still reports the lost adapters for the rest of that time.",
+        "If a Dynamo worker restarts between two polls, an old agent still reports the lost adapters for up to 5 s.",
         lambda it: it.has(Entry.OLD_AGENTS) and _is_base_for_adapter(it) and it.is_during(Event.KILL_ENGINE, first=5),
     ),
     # These apply to a gateway of the previous release, in front of Dynamo.

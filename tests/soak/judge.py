@@ -50,7 +50,7 @@ class Finding:
     meets_command: bool = False  # Likewise, a command changed a model.
     follows_crowd: bool = False  # This step or an earlier one had clients that give up.
     meets_handover: bool = False  # A pod had just become ready.
-    meets_late_unload: bool = False  # A pod had become ready RELEASED_SECONDS before that.
+    meets_late_unload: bool = False  # A worker had become ready RELEASED_SECONDS before.
     has_new_gateway: bool = False  # A gateway was replaced within the time that status has to name a model.
 
     @property
@@ -102,9 +102,11 @@ def _finding(record, rule, what, began, ended, seen=None):
     meets_deletion = any(began - 1 <= time <= ended + 1 for time in record.deletions.values())
     meets_command = any(one.began <= ended and began <= one.ended + WATCH_DELAY_SECONDS for one in record.commands)
     follows_crowd = any(one.began <= ended and one.step.clients != Clients.PATIENT for one in record.steps)
-    meets_handover, meets_late_unload = (
-        any(time + delay <= ended and began <= time + delay + HANDOVER_SECONDS for time in record.starts.values())
-        for delay in (0, RELEASED_SECONDS)
+    meets_handover = any(time <= ended and began <= time + HANDOVER_SECONDS for time in record.starts.values())
+    meets_late_unload = any(
+        time + RELEASED_SECONDS <= ended and began <= time + RELEASED_SECONDS + HANDOVER_SECONDS
+        for pod, time in record.starts.items()
+        if "-gateway-" not in pod and "-frontend-" not in pod
     )
     has_new_gateway = any(
         "-gateway-" in pod and began - NAMED_WITHIN_SECONDS <= time <= ended + 1

@@ -55,6 +55,7 @@ def asking(graph, name, may_fail=False):
         clients.wait_for_more(20)
         yield
         clients.wait_for_more(100)
+    assert clients.replies[-1].text == BETA.answer
     others = Counter(reply.text for reply in clients.replies if reply.text != BETA.answer)
     assert not {text: count for text, count in others.items() if not (may_fail and text.startswith(("500", "503")))}
 

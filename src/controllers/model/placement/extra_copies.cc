@@ -1,17 +1,16 @@
 #include "controllers/model/placement/extra_copies.h"
 
 #include <algorithm>
-#include <set>
 
 namespace dynamod::controllers::model {
 
 std::vector<std::size_t> place_extra_copies(std::uint64_t model_key,
                                             std::span<const UncheckedWorker> workers,
-                                            std::span<const std::size_t> chosen) {
+                                            std::span<const std::size_t> chosen,
+                                            std::set<std::uint64_t> serving) {
   // With this many holders in a role, the loss of one worker leaves the frontend another.
   constexpr std::size_t kHoldersMin = 2;
   std::vector<Candidate> candidates;
-  std::set<std::uint64_t> serving;
   for (const UncheckedWorker& one : workers) {
     Candidate& candidate = candidates.emplace_back(one.candidate);
     candidate.group ^= one.view->generation;

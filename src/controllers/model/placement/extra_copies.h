@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <span>
 #include <vector>
 
@@ -27,9 +28,11 @@ struct UncheckedWorker {
 
 // Returns the fleet indexes of the workers that keep a copy besides the `chosen` ones. A holder
 // keeps its copy, and each role of a generation that has the model gets two copies. The
-// arguments and the result are sorted by index.
+// model is in the generations `serving` already, on other workers. The spans and the result are
+// sorted by index.
 [[nodiscard]] std::vector<std::size_t> place_extra_copies(std::uint64_t model_key,
                                                           std::span<const UncheckedWorker> workers,
-                                                          std::span<const std::size_t> chosen);
+                                                          std::span<const std::size_t> chosen,
+                                                          std::set<std::uint64_t> serving);
 
 }  // namespace dynamod::controllers::model

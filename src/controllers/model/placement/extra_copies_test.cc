@@ -195,6 +195,17 @@ TEST(ExtraCopies, ReplaceAHolderWhoseDiskFailsButDoNotReachEveryWorker) {
   }
 }
 
+TEST(ExtraCopies, ReachOldWorkersWhenNewerOnesHaveTheSlots) {
+  std::vector<WorkerView> workers = unchecked_workers(3);
+  workers[0].falls_back_to_base = false;
+  workers[1].needs_every_copy = workers[2].needs_every_copy = true;
+  const Fleet fleet(workers);
+  for (std::uint64_t key = 0; key < kExtraCopiesKeys; ++key) {
+    Ledger ledger;
+    EXPECT_THAT(settle_copies(fleet, ledger, key).workers, ::testing::IsSupersetOf({1UZ, 2UZ}));
+  }
+}
+
 // Otherwise the base model would prefill the requests that the decode workers take.
 TEST(ExtraCopies, CoverAPrefillRoleThatIsFull) {
   for (const bool prefills_anywhere : {false, true}) {
@@ -210,7 +221,7 @@ TEST(ExtraCopies, CoverAPrefillRoleThatIsFull) {
     EXPECT_EQ(std::ranges::count_if(assignment.workers, [](std::size_t i) { return i < 3; }),
               prefills_anywhere ? 3 : 2);
     EXPECT_THAT(assignment.shortage.value_or(Obstacle()).message,
-                ::testing::AllOf(StartsWith("0 of 1 copies"), HasSubstr("Extra copies serve")));
+                ::testing::AllOf(StartsWith("0 of 1 copies"), HasSubstr("extra copies")));
   }
 }
 

@@ -103,17 +103,23 @@ void add_substitutes(const CopiesWanted& wanted, std::span<const WorkerView* con
 
 // Extra copies do not end a shortage, because a model without a slot gets no copy when the workers
 // are replaced.
-void add_extra_copies(std::uint64_t model_key, std::span<const UncheckedWorker> unchecked,
-                      Assignment& assignment) {
+void add_extra_copies(const Fleet& fleet, std::uint64_t model_key,
+                      std::span<const UncheckedWorker> unchecked, Assignment& assignment) {
+  if (unchecked.empty()) return;
+  std::set<std::uint64_t> serving;
+  for (const std::size_t index : assignment.workers) {
+    const WorkerView& worker = fleet.workers()[index];
+    if (!worker.falls_back_unchecked() && worker.is_usable()) serving.insert(worker.generation);
+  }
   const std::vector<std::size_t> extra =
-      place_extra_copies(model_key, unchecked, assignment.workers);
+      place_extra_copies(model_key, unchecked, assignment.workers, std::move(serving));
   assignment.workers.insert(assignment.workers.end(), extra.begin(), extra.end());
   std::ranges::sort(assignment.workers);
   for (const UncheckedWorker& one : unchecked) {
     if (std::ranges::binary_search(extra, one.index)) assignment.extra.insert(one.view->pod_uid);
   }
-  if (assignment.shortage && !extra.empty())
-    assignment.shortage->message += ". Extra copies serve the model until their workers end";
+  if (assignment.shortage && !assignment.full.empty() && !extra.empty())
+    assignment.shortage->message += ". Its extra copies have no slots, and are not counted";
 }
 
 Coverage coverage_for(const Occupancy& occupancy) {
@@ -208,7 +214,7 @@ Assignment assign_copies(const Occupancy& occupancy, const CopiesWanted& wanted)
       assignment.workers.push_back(index);
   }
   assignment.shortage = find_shortage(occupancy, assignment, wanted.copies, wanted.accepts_fewer);
-  add_extra_copies(wanted.model_key, unchecked, assignment);
+  add_extra_copies(occupancy.fleet, wanted.model_key, unchecked, assignment);
   return assignment;
 }
 

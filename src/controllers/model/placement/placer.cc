@@ -17,7 +17,7 @@ namespace {
 // Freed slots are offered in batches, because each offer examines every model with kept copies.
 constexpr Duration kSlotOfferPause = std::chrono::seconds(1);
 
-// Returns how many extra copies to assign. An update takes a copy out of service on workers that
+// Returns how many spare copies to assign. An update takes a copy out of service on workers that
 // cannot hold two versions, so one spare serves meanwhile.
 std::size_t spares_for(const ModelWorld& world) {
   const PlacementView& view = *world.placement;

@@ -135,10 +135,11 @@ class Adapters {
 
   // The next poll of the engine comes early, but not more than ten times a second.
   void request_poll();
-  // Also waits for the result of that poll.
+  // These also wait for the result of that poll, the second one only for `limit`.
   Task<> poll_soon();
-  // The same, but only for as long as a dead engine takes to fail it.
-  Task<> poll_briefly();
+  Task<> poll_within(Duration limit);
+  // Polls a Dynamo worker that may have restarted unseen, and reads its instance ID again.
+  Task<> check_for_restart();
 
   // A gateway is following the holdings.
   void note_gateway() { gateway_seen_at_ = services_.clock.now(); }
@@ -226,6 +227,7 @@ class Adapters {
   std::optional<placement::EngineModels> models_;
   std::optional<engines::EngineVersion> version_;
   placement::DynamoInstance instance_;
+  bool doubts_instance_ = true;
   std::uint64_t failed_polls_ = 0;  // in a row
   SteadyTime healthy_at_{};
   engine::HealthCause health_cause_ = engine::HealthCause::kOther;

@@ -73,6 +73,10 @@ class ScriptedEngine final : public engine::Engine {
                                    denial.empty() ? cause : engine::HealthCause::kDenied};
   }
 
+  Task<placement::DynamoInstance> find_instance() override {
+    co_return placement::DynamoInstance{.id = instance_id};
+  }
+
   Task<bool> is_asleep() override { co_return sleeps; }
 
   [[nodiscard]] std::string warning(const std::string& name) const override {
@@ -91,6 +95,7 @@ class ScriptedEngine final : public engine::Engine {
   std::set<std::string> idle;  // folders of adapters without effect
   engine::EngineState state = engine::EngineState::kReady;
   engine::HealthCause cause = engine::HealthCause::kOther;
+  std::uint64_t instance_id = 0;
   Duration latency{};
   Duration unload_latency{};
   Duration lingering{};

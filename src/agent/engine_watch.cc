@@ -6,7 +6,6 @@
 #include "base/wait_for.h"
 #include "agent/engine/engine_http.h"
 #include "agent/engine/keyed_transport.h"
-#include "agent/lease.h"
 #include "base/seconds.h"
 
 namespace dynamod::agent {
@@ -16,6 +15,8 @@ namespace {
 constexpr Duration kStartingPeriod = std::chrono::seconds(1);
 constexpr Duration kReadyPeriod = std::chrono::seconds(5);
 constexpr Duration kPollPauseMin = std::chrono::milliseconds(100);
+// A gateway waits three heartbeats for its snapshot, so this must be well below that.
+constexpr Duration kRestartCheckLimit = std::chrono::seconds(1);
 // This many inconclusive polls in a row make a ready engine unready.
 constexpr std::uint64_t kFailedPollsMax = 3;
 
@@ -57,10 +58,15 @@ Task<> Adapters::poll_soon() {
   while (finished_polls_ < wanted) co_await polls_changed_.wait();
 }
 
-Task<> Adapters::poll_briefly() {
+Task<> Adapters::poll_within(Duration limit) {
   request_poll();
   const auto has_ended = [this, wanted = requested_poll_] { return finished_polls_ >= wanted; };
-  (void)co_await wait_for(services_.clock, polls_changed_, kRecheckAfterDeathLimit, has_ended);
+  (void)co_await wait_for(services_.clock, polls_changed_, limit, has_ended);
+}
+
+Task<> Adapters::check_for_restart() {
+  doubts_instance_ = true;
+  co_await poll_within(kRestartCheckLimit);
 }
 
 void Adapters::warn_if_failed(const char* what, const Result<>& result) const {
@@ -109,8 +115,11 @@ Task<> Adapters::poll_engine() {
     set_readiness(lacks_lora ? Readiness::kWithoutLora : Readiness::kStarting, health.message);
     co_return;
   }
-  if (has_frontend() && (has_started || instance_.id == 0))
-    instance_ = co_await services_.engine.find_instance();
+  if (has_frontend() && (has_started || doubts_instance_)) {
+    const placement::DynamoInstance found = co_await services_.engine.find_instance();
+    doubts_instance_ = found.id == 0;
+    if (has_started || found.id != 0) instance_ = found;
+  }
   Result<> observed;
   if (has_adopted_) {
     observed = co_await observe(false);

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "agent/lease.h"
 #include "base/seconds.h"
 #include "protocol/lora/source_uri.h"
 
@@ -208,7 +209,7 @@ Task<placement::Refusal> DemandLoader::refuse_unplaced(std::shared_ptr<DemandLoa
   if (error.kind == Error::Kind::kMayHaveArrived) refusal.fault = placement::Refusal::Fault::kDied;
   if (error.kind == Error::Kind::kUnavailable || is_followers) load->has_reached_engine = false;
   // An engine may answer a load that ends it with an error. Its requests learn of both.
-  if (!error.is_timeout()) co_await services_.adapters.poll_briefly();
+  if (!error.is_timeout()) co_await services_.adapters.poll_within(kRecheckAfterDeathLimit);
   co_return refusal;
 }
 

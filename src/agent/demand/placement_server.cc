@@ -92,7 +92,7 @@ Async<http::Response> PlacementServer::handle(http::Request request) {
 Async<http::Response> PlacementServer::holdings(http::Request /*request*/) {
   // A gateway follows again when the pod is ready again, perhaps with an engine that has restarted
   // since the last poll. A frontend's requests bypass the agent, so nothing else would show that.
-  if (services_.adapters.has_frontend()) co_await services_.adapters.poll_briefly();
+  if (services_.adapters.has_frontend()) co_await services_.adapters.check_for_restart();
   std::unique_ptr<http::Body> stream = services_.feed.follow();
   if (!stream) {
     co_return error_of(503, fmt::format("the agent is stopping, or already has {} readers of its "

@@ -132,11 +132,13 @@ TEST_F(PlacementRoutesTest, CountsAreCoalescedAndSilenceIsShort) {
 
 TEST_F(PlacementRoutesTest, ASnapshotLacksWhatDynamosWorkerHasLostSinceTheLastPoll) {
   for (const bool has_restarted : {false, true}) {
+    engine.instance_id = 1;
     configure_dynamo(8, Naming::kVersioned);
     keep(model("kept"));
     ask(model("a"));
     loop.run_for(1s);
     if (has_restarted) engine.held.clear();
+    engine.instance_id = has_restarted ? 2 : 0;  // A reading that fails gives 0.
     const auto response = begin_call({.target = "/v1/holdings"});
     while (!response->has_value()) loop.run_for(10ms);
     updates.clear();
@@ -146,6 +148,7 @@ TEST_F(PlacementRoutesTest, ASnapshotLacksWhatDynamosWorkerHasLostSinceTheLastPo
       return copy.name == "a" && copy.state == CopyState::kLoaded;
     };
     EXPECT_EQ(std::ranges::any_of(updates.at(0).copies, is_loaded), !has_restarted);
+    EXPECT_EQ(updates.at(0).instance.id, has_restarted ? 2U : 1U);
   }
 }
 

@@ -8,7 +8,7 @@ from contextlib import ExitStack, contextmanager
 import pytest
 
 from dynamo_graph import BASE, TINY, Clients, Graph, version
-from harness import canary, operator, releases, tiny_model
+from harness import canary, operator, releases, tiny_model, workers
 from harness.cluster import Cluster
 from harness.machine import Machine
 from harness.paths import DYNAMOD
@@ -87,6 +87,21 @@ class RealGraph(Graph):
             stored["metadata"]["generation"],
             "successful",
         )
+
+
+class BareOldGraph(RealGraph):
+    """Clients call the frontend. Besides `support`, each worker has room for two models."""
+
+    dynamo = workers.FALLS_BACK_TO_BASE
+
+    def __init__(self, folder):
+        super().__init__(folder, "kv")
+        del self.manifest["metadata"]["annotations"]
+        for role in ROLES:
+            self.main(role)["args"].append("--max-cpu-loras=3")
+
+    def urls(self, _kind):
+        return super().urls("frontend")
 
 
 @pytest.fixture(scope="module", params=["round-robin", "kv"])
@@ -193,3 +208,24 @@ def test_an_edit_without_surge(graph):
         graph.edit(*ROLES)
         graph.wait_until_halfway(old)
         assert len(graph.workers()) <= sum(ROLES.values())
+
+
+def test_old_dynamo_without_a_gateway_keeps_serving_beyond_the_slots(tmp_path):
+    names = [f"model-{number}" for number in range(4)]
+
+    def send(number):
+        time.sleep(0.05)
+        return graph.ask(names[number])
+
+    with BareOldGraph(tmp_path) as graph:
+        graph.apply(*(lora(name, BASE, BETA.uri, placement=PLACEMENTS["few"]) for name in names))
+        graph.kubectl("wait", "--for=condition=Ready", "--timeout=120s", "dm", "--all")
+        time.sleep(4)  # The frontend learns of the copies later than the operator does.
+        old = graph.workers()
+        with Clients(send, len(names)) as clients:
+            clients.wait_for_more(20)
+            graph.edit(*ROLES)
+            canary.wait_for(graph.has_settled, "the end of the update")
+            clients.wait_for_more(100)
+        assert not old.keys() & graph.workers().keys()
+    assert not Counter(reply.text for reply in clients.replies if reply.text != BETA.answer)

@@ -18,18 +18,26 @@
 
 namespace dynamod::controllers::model {
 
+// With this many holders in a role, the loss of one worker leaves the frontend another.
+inline constexpr std::size_t kHoldersMin = 2;
+
 // A worker for which WorkerView::falls_back_unchecked() holds, whether or not it has room.
 struct UncheckedWorker {
   std::size_t index = 0;  // This is its position in the fleet.
   const WorkerView* view = nullptr;
   Candidate candidate = {};
+  bool is_own = false;    // It has the model's copy, or a slot for it.
   bool can_store = true;  // A worker whose disk fails does not count as a holder.
 };
 
-// Returns the fleet indexes of the workers that keep a copy besides the `chosen` ones. A holder
-// keeps its copy, and each role of a generation that has the model gets two copies. The
-// model is in the generations `serving` already, on other workers. The spans and the result are
-// sorted by index.
+// Returns the fleet indexes of the workers that keep a copy besides the `chosen` ones:
+// - A holder keeps its copy.
+// - Each role of a generation that has the model gets kHoldersMin copies. `serving` names the
+//   generations that have it on other workers than these.
+// - During an update, the model enters the new generation before the last old worker stops.
+// - Once the model is anywhere, every callable worker with `needs_every_copy` gets it. All of these
+//   workers have that flag while Occupancy::fits_everywhere() holds for the Replicas models.
+// The spans and the result are sorted by index.
 [[nodiscard]] std::vector<std::size_t> place_extra_copies(std::uint64_t model_key,
                                                           std::span<const UncheckedWorker> workers,
                                                           std::span<const std::size_t> chosen,

@@ -43,10 +43,16 @@ Assignment settle_copies(const Fleet& fleet, Ledger& ledger, std::uint64_t key,
     if (copy.is_extra) wanted.extra.insert(copy.pod_uid);
   }
   Assignment assignment = assign_copies({fleet, ledger, {}}, wanted);
-  LedgerEntry entry{.model_key = key, .wanted = copies};
-  for (const std::size_t index : assignment.workers) {
-    const Text& pod_uid = fleet.workers()[index].pod_uid;
-    entry.copies.push_back({.pod_uid = pod_uid, .is_extra = assignment.extra.contains(pod_uid)});
+  LedgerEntry entry{
+      .model_key = key, .wanted = copies, .is_short = assignment.shortage.has_value()};
+  for (std::size_t i = 0; i < fleet.workers().size(); ++i) {
+    const WorkerView& worker = fleet.workers()[i];
+    const bool is_assigned = std::ranges::binary_search(assignment.workers, i);
+    const bool may_remain = !worker.callable && std::ranges::binary_search(wanted.own, i);
+    if (!is_assigned && !may_remain) continue;
+    entry.copies.push_back({.pod_uid = worker.pod_uid,
+                            .is_assigned = is_assigned,
+                            .is_extra = assignment.extra.contains(worker.pod_uid)});
   }
   ledger.set(model, std::move(entry));
   return assignment;
@@ -202,7 +208,95 @@ TEST(ExtraCopies, ReachOldWorkersWhenNewerOnesHaveTheSlots) {
   const Fleet fleet(workers);
   for (std::uint64_t key = 0; key < kExtraCopiesKeys; ++key) {
     Ledger ledger;
-    EXPECT_THAT(settle_copies(fleet, ledger, key).workers, ::testing::IsSupersetOf({1UZ, 2UZ}));
+    const std::vector<std::size_t> first = settle_copies(fleet, ledger, key).workers;
+    EXPECT_THAT(first, ::testing::IsSupersetOf({1UZ, 2UZ}));
+    EXPECT_EQ(settle_copies(fleet, ledger, key).workers, first);
+  }
+}
+
+TEST(ExtraCopies, LeaveAnUpgradedWorkerItsShare) {
+  std::vector<WorkerView> workers = unchecked_workers(4);
+  const Fleet before(unchecked_workers(3));
+  workers[3].falls_back_to_base = false;
+  const Fleet during(workers);
+  for (WorkerView& worker : workers) worker.falls_back_to_base = false;
+  const Fleet after(workers);
+  const std::size_t added[] = {3};
+  for (std::uint64_t key = 0; key < kExtraCopiesKeys; ++key) {
+    Ledger unused;
+    const bool belongs = settle_copies(after, unused, key).workers.front() == 3;
+    Ledger ledger;
+    settle_copies(before, ledger, key);
+    EXPECT_EQ(would_move({during, ledger, {}}, ledger.entries().begin()->second, added), belongs);
+    EXPECT_EQ(settle_copies(during, ledger, key).workers.back() == 3, belongs);
+  }
+}
+
+TEST(ExtraCopies, GainNoSlotWhileTheirWorkerIsUnready) {
+  std::vector<WorkerView> workers = unchecked_workers(3, 2);
+  Ledger ledger;
+  for (const bool is_ready : {true, false, true}) {
+    workers[0].callable = is_ready;
+    for (std::uint64_t key = 0; key < 6; ++key) settle_copies(Fleet(workers), ledger, key);
+    for (const WorkerView& worker : workers) EXPECT_EQ(ledger.slots_taken(worker.pod_uid), 2U);
+  }
+}
+
+constexpr std::uint64_t kNewGeneration = 0x100;
+
+// Returns the workers of an update that has started `started` workers in each role, and has stopped
+// `stopped`. The prefill workers come first, and in each role the old ones.
+std::vector<WorkerView> updating_workers(std::size_t size, bool has_prefill, std::size_t started,
+                                         std::size_t stopped, std::uint32_t host_slots) {
+  std::vector<WorkerView> all = unchecked_workers(size * (has_prefill ? 4 : 2), host_slots);
+  std::vector<WorkerView> running;
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    const bool is_new = i / size % 2 == 1;
+    all[i].generation = is_new ? kNewGeneration : 0x200;
+    all[i].is_prefill = has_prefill && i < 2 * size;
+    all[i].group = all[i].is_prefill ? 2 : 1;
+    if (is_new ? i % size < started : i % size >= stopped) running.push_back(all[i]);
+  }
+  return running;
+}
+
+TEST(ExtraCopies, ReachANewGenerationGraduallyAndBeforeTheOldOneEnds) {
+  constexpr std::size_t kSize = 6;
+  constexpr std::uint64_t kModels = 72;
+  for (const auto& [has_prefill, host_slots] :
+       {std::pair(false, 0U), std::pair(false, 12U), std::pair(true, 0U), std::pair(true, 12U)}) {
+    Ledger ledger;
+    std::vector<std::size_t> arrived;
+    for (std::size_t step = 0; step < 2 * kSize; ++step) {
+      const Fleet fleet(updating_workers(kSize, has_prefill, (step + 1) / 2, step / 2, host_slots));
+      arrived.push_back(0);
+      for (std::uint64_t key = 0; key < kModels; ++key) {
+        std::set<std::uint64_t> new_roles;
+        for (const std::size_t index : settle_copies(fleet, ledger, key).workers) {
+          const WorkerView& worker = fleet.workers()[index];
+          if (worker.generation == kNewGeneration) new_roles.insert(worker.group);
+        }
+        EXPECT_THAT(new_roles, ::testing::AnyOf(IsEmpty(), SizeIs(has_prefill ? 2 : 1)));
+        arrived.back() += new_roles.empty() ? 0 : 1;
+      }
+    }
+    EXPECT_GT(arrived[1], 0U);
+    EXPECT_LT(arrived[1], kModels * 2 / 3);
+    EXPECT_EQ(arrived.back(), kModels);
+  }
+}
+
+TEST(ExtraCopies, WaitUntilANewGenerationHasBothRoles) {
+  constexpr std::uint64_t kModels = 65;  // Fewer would be kept in every generation.
+  Ledger ledger;
+  std::vector<WorkerView> workers = updating_workers(1, true, 0, 0, 0);
+  for (std::uint64_t key = 0; key < kModels; ++key) settle_copies(Fleet(workers), ledger, key);
+  workers = updating_workers(1, true, 1, 0, 0);
+  for (const bool prefill_answers : {false, true}) {
+    workers[1].listed_once = prefill_answers;
+    for (std::uint64_t key = 0; key < kModels; ++key)
+      EXPECT_THAT(settle_copies(Fleet(workers), ledger, key).workers,
+                  SizeIs(prefill_answers ? 4 : 2));
   }
 }
 

@@ -17,13 +17,14 @@ namespace {
 constexpr std::size_t kSubstitutesMax = 2;
 
 // Dynamo withdraws and unloads an adapter in one call, so a request can still arrive afterwards. If
-// the base model would answer it, a copy stays where it is and a new worker gets no share.
-Candidate candidate_of(const WorkerView& worker, bool is_usable, bool is_own) {
+// the base model would answer it, a copy stays where it is and a new worker gets no share. While
+// Dynamo is upgraded, the newer workers need their share, so the old copies stay as extra copies.
+Candidate candidate_of(const Fleet& fleet, const WorkerView& worker, bool is_usable, bool is_own) {
   return {.key = worker.key,
           .node = worker.node,
           .group = worker.group,
           .is_usable = is_usable,
-          .must_stay = is_own && worker.falls_back_unchecked()};
+          .must_stay = is_own && worker.falls_back_unchecked() && !fleet.is_mixed(worker.group)};
 }
 
 // A holder keeps its copy while its first answer is awaited, so a restarted operator moves nothing.
@@ -133,12 +134,16 @@ Coverage coverage_for(const Occupancy& occupancy) {
 Fleet::Fleet(std::vector<WorkerView> workers)
     : workers_(std::make_shared<const std::vector<WorkerView>>(std::move(workers))) {
   std::map<std::uint64_t, std::uint64_t> generation_of_group;
+  std::map<std::uint64_t, bool> group_falls_back;
   for (const WorkerView& worker : *workers_) {
     indexes_.emplace(worker.pod_uid, indexes_.size());
     if (!worker.is_in_service) continue;
     ++groups_[worker.group];
     const auto first = generation_of_group.emplace(worker.group, worker.generation).first;
     has_generations_ |= worker.group != 0 && first->second != worker.generation;
+    const bool falls_back = worker.falls_back_unchecked();
+    if (group_falls_back.emplace(worker.group, falls_back).first->second != falls_back)
+      mixed_groups_.insert(worker.group);
   }
 }
 
@@ -164,7 +169,8 @@ bool Occupancy::fits_everywhere(std::size_t models, std::span<const WorkerView> 
 }
 
 Assignment assign_copies(const Occupancy& occupancy, const CopiesWanted& wanted) {
-  Assignment assignment;
+  // A copy that is not assigned again, as on an unready worker, must not gain a slot by that.
+  Assignment assignment{.extra = wanted.extra};
   if (wanted.copies == 0) return assignment;
   const std::vector<WorkerView>& workers = occupancy.fleet.workers();
   std::vector<Candidate> candidates;
@@ -178,11 +184,12 @@ Assignment assign_copies(const Occupancy& occupancy, const CopiesWanted& wanted)
     const bool is_suitable =
         !lacks_agent(worker, wanted.needs) && !wanted.avoided.contains(worker.pod_uid);
     const bool is_usable = is_offered || (is_own ? stays_usable(worker) : worker.is_usable());
-    const Candidate candidate = candidate_of(worker, is_suitable && is_usable, is_own);
+    const Candidate candidate =
+        candidate_of(occupancy.fleet, worker, is_suitable && is_usable, is_own);
     if (worker.falls_back_unchecked()) {
       const bool gets_substitute = wanted.unable_to_store.size() <= kSubstitutesMax &&
                                    wanted.unable_to_store.contains(worker.pod_uid);
-      unchecked.push_back({i, &worker, candidate, !gets_substitute});
+      unchecked.push_back({i, &worker, candidate, is_own, !gets_substitute});
     }
     const bool has_slot = is_own && !wanted.extra.contains(worker.pod_uid);
     if (!has_slot && !occupancy.has_room(worker)) {
@@ -213,6 +220,7 @@ Assignment assign_copies(const Occupancy& occupancy, const CopiesWanted& wanted)
     if (std::ranges::binary_search(chosen, i) || (is_needed && !worker.falls_back_unchecked()))
       assignment.workers.push_back(index);
   }
+  for (const std::size_t index : assignment.workers) assignment.extra.erase(workers[index].pod_uid);
   assignment.shortage = find_shortage(occupancy, assignment, wanted.copies, wanted.accepts_fewer);
   add_extra_copies(occupancy.fleet, wanted.model_key, unchecked, assignment);
   return assignment;
@@ -231,16 +239,22 @@ bool would_move(const Occupancy& occupancy, const LedgerEntry& entry,
     if (!index) continue;
     const WorkerView& worker = fleet.workers()[*index];
     const bool is_usable = stays_usable(worker) && !lacks_agent(worker, entry.needs);
-    candidates.push_back(candidate_of(worker, is_usable, /*is_own=*/true));
+    candidates.push_back(candidate_of(fleet, worker, is_usable, /*is_own=*/true));
     wanted.own.push_back(*index);
     if (copy.is_extra) wanted.extra.insert(copy.pod_uid);
   }
   std::ranges::sort(wanted.own);
-  const auto may_get_extra = [&](std::size_t i) {
-    return fleet.workers()[i].falls_back_unchecked() && !fleet.workers()[i].needs_every_copy;
+  const auto depends_on_others = [&](std::size_t i) {
+    const WorkerView& worker = fleet.workers()[i];
+    if (fleet.is_mixed(worker.group)) return true;
+    const auto holders = std::ranges::count_if(candidates, [&](const Candidate& one) {
+      return one.is_usable && one.group == worker.group;
+    });
+    return worker.falls_back_unchecked() && !worker.needs_every_copy &&
+           (entry.is_short || std::cmp_less(holders, kHoldersMin));
   };
   const bool may_get_slot = entry.is_short && !wanted.extra.empty();
-  if (fleet.has_generations() || may_get_slot || std::ranges::any_of(offered, may_get_extra)) {
+  if (fleet.has_generations() || may_get_slot || std::ranges::any_of(offered, depends_on_others)) {
     const Assignment next = assign_copies(occupancy, wanted);
     return std::ranges::find_first_of(next.workers, offered) != next.workers.end();
   }
@@ -248,7 +262,7 @@ bool would_move(const Occupancy& occupancy, const LedgerEntry& entry,
     if (std::ranges::binary_search(wanted.own, index)) continue;
     if (fleet.workers()[index].needs_every_copy) return entry.wanted > 0;
     candidates.push_back(
-        candidate_of(fleet.workers()[index], /*is_usable=*/true, /*is_own=*/false));
+        candidate_of(fleet, fleet.workers()[index], /*is_usable=*/true, /*is_own=*/false));
   }
   const std::vector<std::size_t> chosen = place_copies(entry.model_key, entry.wanted, candidates);
   return !chosen.empty() && chosen.back() >= wanted.own.size();

@@ -33,12 +33,16 @@ class Fleet {
   // Returns whether some group has workers of several generations.
   [[nodiscard]] bool has_generations() const { return has_generations_; }
 
+  // Returns whether WorkerView::falls_back_unchecked() holds for only some workers of the group.
+  [[nodiscard]] bool is_mixed(std::uint64_t group) const { return mixed_groups_.contains(group); }
+
   [[nodiscard]] std::optional<std::size_t> index_of(const Text& pod_uid) const;
 
  private:
   std::shared_ptr<const std::vector<WorkerView>> workers_;
   std::map<Text, std::size_t> indexes_;
   std::map<std::uint64_t, std::size_t> groups_;
+  std::set<std::uint64_t> mixed_groups_;
   bool has_generations_ = false;
 };
 
@@ -52,7 +56,7 @@ struct Occupancy {
   // Returns whether the worker has a slot for one more kept copy.
   [[nodiscard]] bool has_room(const WorkerView& worker) const;
   // Returns whether each of the workers can keep this many models. Every new worker then loads
-  // them all, so they must also be few.
+  // them all, so the answer is no for more than 64 models.
   [[nodiscard]] bool fits_everywhere(std::size_t models, std::span<const WorkerView> workers) const;
 };
 
@@ -66,13 +70,13 @@ struct CopiesWanted {
   std::set<Text> unable_to_store = {};  // These pods get substitutes if they are chosen.
   std::set<Text> extra = {};            // These pods of `own` have an extra copy, and no slot.
   bool accepts_fewer = false;           // A group with too few workers may have fewer copies.
-  std::span<const std::size_t> offered = {};  // These workers count as usable already.
+  std::span<const std::size_t> offered = {};  // These workers are treated as usable.
 };
 
 struct Assignment {
   std::vector<std::size_t> workers = {};  // sorted indexes
   std::vector<std::size_t> full = {};     // endpoints that were passed over for lack of room
-  std::set<Text> extra = {};  // These pods of `workers` get no slot; see extra_copies.h.
+  std::set<Text> extra = {};              // These pods' copies take no slot; see extra_copies.h.
   std::optional<Obstacle> shortage = {};
 };
 
@@ -82,7 +86,7 @@ struct Assignment {
 
 // Whether one of the workers `offered`, if usable and with room, would get a copy of the model. The
 // cost depends on the copies and the offer, not on the size of the fleet, unless it has
-// generations or extra copies.
+// generations or the model may need an extra copy.
 [[nodiscard]] bool would_move(const Occupancy& occupancy, const LedgerEntry& entry,
                               std::span<const std::size_t> offered);
 

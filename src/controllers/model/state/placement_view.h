@@ -58,8 +58,8 @@ struct PlacementView {
   // The sizes of the groups with fewer workers than `copies`. It is filled only for a published
   // model, which needs no more copies than there are workers.
   std::map<std::uint64_t, std::size_t> small_groups = {};
-  std::set<Text> extra_copies =
-      {};  // These pods keep a copy only so that the base model cannot answer.
+  // These pods keep a copy only so that the base model cannot answer.
+  std::set<Text> extra_copies = {};
   bool wants_substitutes = false;  // Further workers should stand in for assigned ones that fail.
   std::optional<SteadyTime> recheck_at = {};  // A load that still runs then gets a substitute.
   // For a deleted model, this is set until every agent has confirmed the deletion. It names the

@@ -102,9 +102,12 @@ Readiness placed_and_ready(const ModelWorld& world) {
   const auto keeps_all = [](const EndpointView& one) {
     return one.worker->needs_every_copy && !one.worker->is_prefill;
   };
+  const auto keeps_extra = [&](const EndpointView& one) {
+    return one.should_hold && view.extra_copies.contains(one.worker->pod_uid);
+  };
   if (std::ranges::any_of(world.endpoints, keeps_all)) {
     cause.message += ", and on every worker that runs Dynamo before 1.5 without a gateway";
-  } else if (!view.extra_copies.empty()) {
+  } else if (std::ranges::any_of(world.endpoints, keeps_extra)) {
     cause.message += ", and on further workers that run Dynamo before 1.5 without a gateway";
   }
   if (view.is_everywhere) cause.message = "Loaded on every worker, as Dynamo before 1.3 requires";

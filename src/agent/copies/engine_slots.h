@@ -106,8 +106,8 @@ class EngineSlots {
   // Returns how long the engine may still read an adapter's files after an unload.
   [[nodiscard]] Duration lingers() const;
   // Makes these weights the kept copy of `name`, reusing a resident that has them. It evicts idle
-  // spares to make room, and exceeds the host slots if there are none. It fails with kConflict if a
-  // conflicting copy still has requests after kSlotWaitLimit.
+  // spares to make room, and exceeds the host slots if none may go or an eviction is slow. It fails
+  // with kConflict if a conflicting copy still has requests after kSlotWaitLimit.
   [[nodiscard]] Async<> load(std::string name, std::string folder);
   // Waits for the adapter's requests, and unloads it. With versioned names, a copy that gateways
   // know becomes a spare instead, because they may still send requests for it.

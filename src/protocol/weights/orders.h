@@ -65,8 +65,9 @@ inline constexpr int kNoOrigin = -1;
 inline constexpr int kFromSource = -2;
 
 // A worker fetches and hashes several files at a time, each on a core. Agents of 0.3.0 take the
-// minimum. Cold workers together read no more from the source than one of them could, or one file
-// each: fewer files end earlier, and are copied while the next arrive.
+// minimum. Workers that all lack a model share that number for their reads from the source, but
+// each may read at least one file. Fewer files at a time end earlier, so peers can copy them while
+// the next ones arrive.
 inline constexpr std::size_t kFilesAtOnceMin = 4;
 inline constexpr std::size_t kFilesAtOnceMax = 32;
 

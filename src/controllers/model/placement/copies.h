@@ -8,14 +8,15 @@
 
 namespace dynamod::controllers::model {
 
-// A worker that has room for the model, or already has its copy.
+// A worker that has room for the model, or already has its copy. The three flags rank candidates in
+// the order in which they stand here, and count for more than the spread over nodes.
 struct Candidate {
   std::uint64_t key = 0;  // placement::rendezvous_key() of the pod's UID
   std::uint64_t node = 0;
   std::uint64_t group = 0;  // each group gets the full number of copies
   bool is_usable = true;    // others are chosen last, so that the status can say what they lack
-  bool is_paired = true;    // Its generation has the other role. The others come after these.
-  bool must_stay = false;   // It has the copy, and a move is unsafe. The others come after these.
+  bool is_paired = true;    // Its generation has the other role.
+  bool must_stay = false;   // It has the copy, and a move is unsafe.
 };
 
 // Returns indexes into `candidates`, ascending. Within a group, workers are taken in the model's
@@ -39,8 +40,9 @@ struct SlotShares {
   friend bool operator==(const SlotShares&, const SlotShares&) = default;
 };
 
-// Divides a worker's host slots. All models come first. If there are OnDemand models, up to a
-// quarter of the slots is then reserved for requests. A `host_slots` of 0 means no limit.
+// Divides a worker's host slots. All models come first. If there are OnDemand models, a quarter of
+// the host slots, rounded up, is reserved for requests, as far as the All models leave room.
+// A `host_slots` of 0 means no limit.
 [[nodiscard]] SlotShares share_slots(std::uint32_t host_slots, SlotDemand demand);
 
 }  // namespace dynamod::controllers::model

@@ -1,5 +1,6 @@
-// Which model has a copy on which worker of one base model. A slot counts as taken from the moment
-// it is assigned until its copy is unloaded, so concurrent reconciles cannot overfill a worker.
+// Which model has a copy on which worker of one base model. A copy takes a slot once it is
+// assigned to a worker that answers, and keeps it until it is unloaded, so concurrent reconciles
+// cannot overfill a worker. An assignment to a worker that does not answer yet takes no slot.
 // After a restart the ledger is rebuilt from the stored statuses.
 #pragma once
 
@@ -27,7 +28,7 @@ struct KeptCopy {
 struct LedgerEntry {
   std::uint64_t model_key = 0;  // placement::rendezvous_key() of its name
   std::size_t wanted = 0;       // copies in each group
-  bool is_short = false;        // It would use a further worker.
+  bool is_short = false;        // It lacks copies, so a change of the workers concerns it.
   std::vector<KeptCopy> copies = {};
   lora::Enforcement needs = lora::Enforcement::kNone;  // what a worker must be able to enforce
 

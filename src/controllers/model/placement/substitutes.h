@@ -15,7 +15,9 @@ struct Substitutes {
   std::optional<SteadyTime> recheck_at = {};
 };
 
-// Plans for a published model, whose trainer waits, so any failed or slow load gets a substitute.
+// Plans for a published model, whose trainer waits. Each failed load gets a substitute, and so does
+// each load that has run for 3 seconds, up to six in all. Until one copy is loaded, the slow loads
+// share one substitute, because the adapter may just be large.
 // `assigned` has the model's copies, and `source` is the hash of the wanted version's URI.
 [[nodiscard]] Substitutes plan_substitutes(std::span<const AdapterView> assigned,
                                            const Text& source, SteadyTime now);

@@ -31,8 +31,10 @@ void pace_unload(CopyPlan& copy, SteadyTime now);
 // A frontend or a gateway learns of a new copy later than the operator does: Dynamo's frontend took
 // up to 0.7 s. The stored times have whole seconds, so the actual wait is 1 to 2 s.
 inline constexpr Duration kHandoverDelay = std::chrono::seconds(2);
-// How long a terminating worker keeps its copy while no other worker is loading a replacement. A
-// successor pod has an address within this time, unless it cannot be scheduled.
+// If its group has too few copies and no other worker is getting one, a terminating worker with an
+// agent releases its copy after this time. A successor pod has an address by then, unless it cannot
+// be scheduled. The limit does not apply to stock workers, or to a placed model's copy on a worker
+// that would answer with the base model.
 inline constexpr Duration kReplacementWait = std::chrono::seconds(10);
 
 // Blocks the unloads and reloads that would leave a group with too few copies of the version that

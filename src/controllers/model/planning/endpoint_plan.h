@@ -173,6 +173,8 @@ void desire(const ModelWorld& world, const Goal& goal, std::span<EndpointPlan> e
 // version yet, one reads the source, and those that can copy from it wait for up to 5 minutes.
 // They do not wait for a `file:` source, or once a load has failed. A published model that is
 // replaced in place updates all workers at once, unless it keeps copies in several roles or graphs.
+// A placed model whose workers cannot hold two versions reloads one worker at a time, because it
+// has only one spare copy.
 void pace(const ModelWorld& world, const Goal& goal, bool is_rolling_out,
           std::span<EndpointPlan> endpoints, PlanTime now);
 // Returns one operation for each copy that needs a call and is not blocked. A load names the peers

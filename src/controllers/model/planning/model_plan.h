@@ -15,8 +15,9 @@
 namespace dynamod::controllers::model {
 
 struct PlanOptions {
-  // A deleted model loses its finalizer after this time, even if workers may still hold its
-  // adapter. The pending unloads are then recorded on their pods.
+  // After this time, or normally after 5 seconds for a published model, a deletion stops waiting
+  // for unloads. The controller records the pending unloads on their pods, and removes the
+  // finalizer once those writes have succeeded.
   Duration unload_give_up = std::chrono::minutes(5);
 };
 

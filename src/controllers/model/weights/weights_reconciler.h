@@ -8,7 +8,8 @@
 // fails, the fleet keeps its previous orders.
 //
 // Last, it updates each pod's weights::kPodCondition, which covers all models that the pod names.
-// Unless one of them has failed, it first waits for a call to the pod's agent about each.
+// Unless one of them has failed, the condition waits until the pod's agent has been called about
+// every one of them.
 #pragma once
 
 #include <functional>

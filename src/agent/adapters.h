@@ -227,7 +227,7 @@ class Adapters {
   std::optional<placement::EngineModels> models_;
   std::optional<engines::EngineVersion> version_;
   placement::DynamoInstance instance_;
-  bool doubts_instance_ = true;
+  std::optional<SteadyTime> instance_doubted_at_;  // It is read again until a later reading comes.
   std::uint64_t failed_polls_ = 0;  // in a row
   SteadyTime healthy_at_{};
   engine::HealthCause health_cause_ = engine::HealthCause::kOther;

@@ -73,7 +73,7 @@ class ScriptedEngine final : public engine::Engine {
                                    denial.empty() ? cause : engine::HealthCause::kDenied};
   }
 
-  Task<placement::DynamoInstance> find_instance() override {
+  Task<placement::DynamoInstance> find_instance(SteadyTime /*since*/) override {
     co_return placement::DynamoInstance{.id = instance_id};
   }
 

@@ -65,7 +65,7 @@ Task<> Adapters::poll_within(Duration limit) {
 }
 
 Task<> Adapters::check_for_restart() {
-  doubts_instance_ = true;
+  instance_doubted_at_ = services_.clock.now();
   co_await poll_within(kRestartCheckLimit);
 }
 
@@ -115,10 +115,12 @@ Task<> Adapters::poll_engine() {
     set_readiness(lacks_lora ? Readiness::kWithoutLora : Readiness::kStarting, health.message);
     co_return;
   }
-  if (has_frontend() && (has_started || doubts_instance_)) {
-    const placement::DynamoInstance found = co_await services_.engine.find_instance();
-    doubts_instance_ = found.id == 0;
-    if (has_started || found.id != 0) instance_ = found;
+  if (has_frontend() && (has_started || instance_.id == 0)) {
+    instance_ = co_await services_.engine.find_instance(SteadyTime::min());
+  } else if (const std::optional<SteadyTime> since = instance_doubted_at_) {
+    const placement::DynamoInstance found = co_await services_.engine.find_instance(*since);
+    if (found.id != 0 && instance_doubted_at_ == since) instance_doubted_at_.reset();
+    if (found.id != 0 && found.id != instance_.id) instance_ = found;
   }
   Result<> observed;
   if (has_adopted_) {

@@ -124,9 +124,10 @@ std::vector<std::string> base_names_in_metadata(std::string_view body) {
 }
 
 // Only workers with Kubernetes discovery serve their metadata.
-Task<placement::DynamoInstance> DynamoEngine::find_instance() {
+Task<placement::DynamoInstance> DynamoEngine::find_instance(SteadyTime since) {
   const Result<worker::EngineSignals> signals = co_await last_signals();
-  if (!signals || signals->worker_id == 0) co_return placement::DynamoInstance();
+  if (!signals || signals->worker_id == 0 || metrics_->latest()->time < since)
+    co_return placement::DynamoInstance();
   const auto metadata = co_await worker_.get("/metadata", EngineLimits().look);
   if (!metadata && metadata.error().is_timeout()) co_return placement::DynamoInstance();
   if (metadata) base_names_ = base_names_in_metadata(metadata->body);

@@ -56,7 +56,7 @@ class DynamoEngine final : public Engine {
   [[nodiscard]] Task<EngineHealth> health() override;
   // By vLLM's gauge, because a worker has no route that says so.
   [[nodiscard]] Task<bool> is_asleep() override;
-  [[nodiscard]] Task<placement::DynamoInstance> find_instance() override;
+  [[nodiscard]] Task<placement::DynamoInstance> find_instance(SteadyTime since) override;
   [[nodiscard]] Async<bool> caches_by_name() override;
   // A worker cannot preempt its requests.
   [[nodiscard]] Task<worker::CacheReset> reset_prefix_cache(ResetMode mode) override;

@@ -101,10 +101,12 @@ class Engine {
   // asleep_error(), without reaching it.
   [[nodiscard]] virtual Task<bool> is_asleep() { co_return false; }
 
-  // Returns how the frontend knows this worker. It applies only with Traits::has_frontend.
-  [[nodiscard]] virtual Task<placement::DynamoInstance> find_instance() {
+  // Returns how the frontend knows this worker. It applies only with Traits::has_frontend. The ID
+  // is 0 if the worker has not stated it at or after `since`.
+  [[nodiscard]] virtual Task<placement::DynamoInstance> find_instance(SteadyTime /*since*/) {
     co_return placement::DynamoInstance();
   }
+
   // Whether its prefix cache may take new weights under an old name for the old ones.
   [[nodiscard]] virtual Async<bool> caches_by_name() { co_return false; }
 

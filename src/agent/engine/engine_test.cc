@@ -247,6 +247,15 @@ class Turns final : public http::Handler {
   std::vector<std::string> bodies;
 };
 
+TEST_F(EngineTest, DynamosInstanceComesOnlyFromARecentReading) {
+  MetricsReader metrics(loop.executor(), loop, net, url, engines::EngineKind::kDynamo);
+  DynamoEngine engine(net, url, std::nullopt, &metrics);
+  script.answers["GET /metrics"] = {200, R"(requests{worker_id="5"} 0)"};
+  EXPECT_EQ(loop.await(engine.find_instance(loop.now())).id, 5U);
+  EXPECT_EQ(loop.await(engine.find_instance(loop.now() + std::chrono::hours(1))).id, 0U);
+  loop.await(metrics.stop());
+}
+
 TEST_F(EngineTest, DynamoIsAskedUntilItsOwnWorkerAnswers) {
   Turns frontend;
   net.listen("127.0.0.1:8001", frontend);

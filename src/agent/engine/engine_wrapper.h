@@ -43,8 +43,8 @@ class EngineWrapper : public Engine {
 
   [[nodiscard]] Task<bool> is_asleep() override { return inner_.is_asleep(); }
 
-  [[nodiscard]] Task<placement::DynamoInstance> find_instance() override {
-    return inner_.find_instance();
+  [[nodiscard]] Task<placement::DynamoInstance> find_instance(SteadyTime since) override {
+    return inner_.find_instance(since);
   }
 
   [[nodiscard]] Async<bool> caches_by_name() override { return inner_.caches_by_name(); }

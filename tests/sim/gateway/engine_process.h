@@ -100,7 +100,7 @@ class EngineLink final : public engine::Engine {
   Async<engine::NextToken> next_token(std::string adapter) override;
   Task<engine::EngineHealth> health() override;
 
-  Task<placement::DynamoInstance> find_instance() override {
+  Task<placement::DynamoInstance> find_instance(SteadyTime /*since*/) override {
     const auto sequences = static_cast<std::uint32_t>(environment_.options.sequences);
     co_return placement::DynamoInstance{.id = 1, .sequences = sequences};
   }

@@ -26,7 +26,7 @@ struct Candidate {
 [[nodiscard]] std::vector<std::size_t> place_copies(std::uint64_t model_key, std::size_t copies,
                                                     std::span<const Candidate> candidates);
 
-// What uses host slots on every worker of a base model.
+// The models of a base model that need host slots besides the placed copies.
 struct SlotDemand {
   std::size_t all_models = 0;
   bool has_on_demand = false;

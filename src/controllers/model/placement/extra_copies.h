@@ -34,7 +34,8 @@ struct UncheckedWorker {
 // - A holder keeps its copy.
 // - Each role of a generation that has the model gets kHoldersMin copies. `serving` names the
 //   generations that have it on other workers than these.
-// - During an update, the model enters the new generation before the last old worker stops.
+// - During an update, the model enters the new generation, at the latest when one old worker is
+//   left. This needs old holders among `workers`, and the same roles in both generations.
 // - Once the model is anywhere, every callable worker with `needs_every_copy` gets it. All of these
 //   workers have that flag while Occupancy::fits_everywhere() holds for the Replicas models.
 // The spans and the result are sorted by index.

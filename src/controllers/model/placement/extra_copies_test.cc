@@ -232,6 +232,17 @@ TEST(ExtraCopies, LeaveAnUpgradedWorkerItsShare) {
   }
 }
 
+TEST(ExtraCopies, DoNotSpreadOverOldWorkersWhenAnUpgradeStarts) {
+  std::vector<WorkerView> workers = unchecked_workers(10);
+  workers[9].falls_back_to_base = false;
+  for (std::uint64_t key = 0; key < kExtraCopiesKeys; ++key) {
+    Ledger ledger;
+    settle_copies(Fleet(unchecked_workers(2)), ledger, key);
+    EXPECT_THAT(settle_copies(Fleet(workers), ledger, key).workers,
+                ::testing::IsSubsetOf({0UZ, 1UZ, 9UZ}));
+  }
+}
+
 TEST(ExtraCopies, GainNoSlotWhileTheirWorkerIsUnready) {
   std::vector<WorkerView> workers = unchecked_workers(3, 2);
   Ledger ledger;
@@ -260,6 +271,15 @@ std::vector<WorkerView> updating_workers(std::size_t size, bool has_prefill, std
   return running;
 }
 
+std::set<std::uint64_t> new_roles_in(const Fleet& fleet, const Assignment& assignment) {
+  std::set<std::uint64_t> roles;
+  for (const std::size_t index : assignment.workers) {
+    const WorkerView& worker = fleet.workers()[index];
+    if (worker.generation == kNewGeneration) roles.insert(worker.group);
+  }
+  return roles;
+}
+
 TEST(ExtraCopies, ReachANewGenerationGraduallyAndBeforeTheOldOneEnds) {
   constexpr std::size_t kSize = 6;
   constexpr std::uint64_t kModels = 72;
@@ -271,11 +291,7 @@ TEST(ExtraCopies, ReachANewGenerationGraduallyAndBeforeTheOldOneEnds) {
       const Fleet fleet(updating_workers(kSize, has_prefill, (step + 1) / 2, step / 2, host_slots));
       arrived.push_back(0);
       for (std::uint64_t key = 0; key < kModels; ++key) {
-        std::set<std::uint64_t> new_roles;
-        for (const std::size_t index : settle_copies(fleet, ledger, key).workers) {
-          const WorkerView& worker = fleet.workers()[index];
-          if (worker.generation == kNewGeneration) new_roles.insert(worker.group);
-        }
+        const auto new_roles = new_roles_in(fleet, settle_copies(fleet, ledger, key));
         EXPECT_THAT(new_roles, ::testing::AnyOf(IsEmpty(), SizeIs(has_prefill ? 2 : 1)));
         arrived.back() += new_roles.empty() ? 0 : 1;
       }

@@ -17,14 +17,27 @@ namespace {
 constexpr std::size_t kSubstitutesMax = 2;
 
 // Dynamo withdraws and unloads an adapter in one call, so a request can still arrive afterwards. If
-// the base model would answer it, a copy stays where it is and a new worker gets no share. While
-// Dynamo is upgraded, the newer workers need their share, so the old copies stay as extra copies.
-Candidate candidate_of(const Fleet& fleet, const WorkerView& worker, bool is_usable, bool is_own) {
+// the base model would answer it, a copy stays where it is and a new worker gets no share.
+Candidate candidate_of(const WorkerView& worker, bool is_usable, bool is_own) {
   return {.key = worker.key,
           .node = worker.node,
           .group = worker.group,
           .is_usable = is_usable,
-          .must_stay = is_own && worker.falls_back_unchecked() && !fleet.is_mixed(worker.group)};
+          .must_stay = is_own && worker.falls_back_unchecked()};
+}
+
+// While Dynamo is upgraded, the newer workers need their share. So they rank equal with the old
+// holders, which keep an extra copy if they lose the slot. `workers` has each candidate's view.
+void admit_newer_workers(std::span<Candidate> candidates,
+                         std::span<const WorkerView* const> workers) {
+  std::set<std::uint64_t> groups;
+  for (const Candidate& one : candidates) {
+    if (one.must_stay) groups.insert(one.group);
+  }
+  for (std::size_t i = 0; i < candidates.size(); ++i) {
+    if (!workers[i]->falls_back_unchecked() && groups.contains(candidates[i].group))
+      candidates[i].must_stay = true;
+  }
 }
 
 // A holder keeps its copy while its first answer is awaited, so a restarted operator moves nothing.
@@ -102,8 +115,8 @@ void add_substitutes(const CopiesWanted& wanted, std::span<const WorkerView* con
   }
 }
 
-// Extra copies do not end a shortage, because a model without a slot gets no copy when the workers
-// are replaced.
+// Extra copies do not end a shortage, because nothing brings them back once a model without a slot
+// has lost them all.
 void add_extra_copies(const Fleet& fleet, std::uint64_t model_key,
                       std::span<const UncheckedWorker> unchecked, Assignment& assignment) {
   if (unchecked.empty()) return;
@@ -134,16 +147,12 @@ Coverage coverage_for(const Occupancy& occupancy) {
 Fleet::Fleet(std::vector<WorkerView> workers)
     : workers_(std::make_shared<const std::vector<WorkerView>>(std::move(workers))) {
   std::map<std::uint64_t, std::uint64_t> generation_of_group;
-  std::map<std::uint64_t, bool> group_falls_back;
   for (const WorkerView& worker : *workers_) {
     indexes_.emplace(worker.pod_uid, indexes_.size());
     if (!worker.is_in_service) continue;
     ++groups_[worker.group];
     const auto first = generation_of_group.emplace(worker.group, worker.generation).first;
     has_generations_ |= worker.group != 0 && first->second != worker.generation;
-    const bool falls_back = worker.falls_back_unchecked();
-    if (group_falls_back.emplace(worker.group, falls_back).first->second != falls_back)
-      mixed_groups_.insert(worker.group);
   }
 }
 
@@ -184,8 +193,7 @@ Assignment assign_copies(const Occupancy& occupancy, const CopiesWanted& wanted)
     const bool is_suitable =
         !lacks_agent(worker, wanted.needs) && !wanted.avoided.contains(worker.pod_uid);
     const bool is_usable = is_offered || (is_own ? stays_usable(worker) : worker.is_usable());
-    const Candidate candidate =
-        candidate_of(occupancy.fleet, worker, is_suitable && is_usable, is_own);
+    const Candidate candidate = candidate_of(worker, is_suitable && is_usable, is_own);
     if (worker.falls_back_unchecked()) {
       const bool gets_substitute = wanted.unable_to_store.size() <= kSubstitutesMax &&
                                    wanted.unable_to_store.contains(worker.pod_uid);
@@ -199,6 +207,7 @@ Assignment assign_copies(const Occupancy& occupancy, const CopiesWanted& wanted)
     candidates.push_back(candidate);
     views.push_back(&worker);
   }
+  admit_newer_workers(candidates, views);
   const bool has_generations = occupancy.fleet.has_generations();
   const Coverage coverage = has_generations ? coverage_for(occupancy) : Coverage::kSomeGeneration;
   const auto place = [&](std::size_t copies) {
@@ -239,19 +248,20 @@ bool would_move(const Occupancy& occupancy, const LedgerEntry& entry,
     if (!index) continue;
     const WorkerView& worker = fleet.workers()[*index];
     const bool is_usable = stays_usable(worker) && !lacks_agent(worker, entry.needs);
-    candidates.push_back(candidate_of(fleet, worker, is_usable, /*is_own=*/true));
+    candidates.push_back(candidate_of(worker, is_usable, /*is_own=*/true));
     wanted.own.push_back(*index);
     if (copy.is_extra) wanted.extra.insert(copy.pod_uid);
   }
   std::ranges::sort(wanted.own);
   const auto depends_on_others = [&](std::size_t i) {
     const WorkerView& worker = fleet.workers()[i];
-    if (fleet.is_mixed(worker.group)) return true;
-    const auto holders = std::ranges::count_if(candidates, [&](const Candidate& one) {
-      return one.is_usable && one.group == worker.group;
-    });
-    return worker.falls_back_unchecked() && !worker.needs_every_copy &&
-           (entry.is_short || std::cmp_less(holders, kHoldersMin));
+    const auto is_old_holder = [&](const Candidate& one) {
+      return one.must_stay && one.group == worker.group;
+    };
+    if (!worker.falls_back_unchecked()) return std::ranges::any_of(candidates, is_old_holder);
+    const auto holders = std::ranges::count_if(
+        candidates, [&](const Candidate& one) { return is_old_holder(one) && one.is_usable; });
+    return !worker.needs_every_copy && (entry.is_short || std::cmp_less(holders, kHoldersMin));
   };
   const bool may_get_slot = entry.is_short && !wanted.extra.empty();
   if (fleet.has_generations() || may_get_slot || std::ranges::any_of(offered, depends_on_others)) {
@@ -262,7 +272,7 @@ bool would_move(const Occupancy& occupancy, const LedgerEntry& entry,
     if (std::ranges::binary_search(wanted.own, index)) continue;
     if (fleet.workers()[index].needs_every_copy) return entry.wanted > 0;
     candidates.push_back(
-        candidate_of(fleet, fleet.workers()[index], /*is_usable=*/true, /*is_own=*/false));
+        candidate_of(fleet.workers()[index], /*is_usable=*/true, /*is_own=*/false));
   }
   const std::vector<std::size_t> chosen = place_copies(entry.model_key, entry.wanted, candidates);
   return !chosen.empty() && chosen.back() >= wanted.own.size();

@@ -33,16 +33,12 @@ class Fleet {
   // Returns whether some group has workers of several generations.
   [[nodiscard]] bool has_generations() const { return has_generations_; }
 
-  // Returns whether WorkerView::falls_back_unchecked() holds for only some workers of the group.
-  [[nodiscard]] bool is_mixed(std::uint64_t group) const { return mixed_groups_.contains(group); }
-
   [[nodiscard]] std::optional<std::size_t> index_of(const Text& pod_uid) const;
 
  private:
   std::shared_ptr<const std::vector<WorkerView>> workers_;
   std::map<Text, std::size_t> indexes_;
   std::map<std::uint64_t, std::size_t> groups_;
-  std::set<std::uint64_t> mixed_groups_;
   bool has_generations_ = false;
 };
 
@@ -52,6 +48,8 @@ struct Occupancy {
   const Ledger& ledger;
   SlotDemand demand;
 
+  // Divides the worker's host slots. A worker that cannot load on demand reserves none for
+  // requests.
   [[nodiscard]] SlotShares shares(const WorkerView& worker) const;
   // Returns whether the worker has a slot for one more kept copy.
   [[nodiscard]] bool has_room(const WorkerView& worker) const;

@@ -99,6 +99,8 @@ class BareOldGraph(RealGraph):
         del self.manifest["metadata"]["annotations"]
         for role in ROLES:
             self.main(role)["args"].append("--max-cpu-loras=3")
+        # The base model would prefill for a decode worker that got its copy first.
+        self.main("prefill")["args"].append("--load-seconds=2")
 
     def urls(self, _kind):
         return super().urls("frontend")

@@ -19,6 +19,7 @@ namespace dynamod::controllers::model {
 // The pause between adding the annotation to two existing models. 10,000 take under 9 minutes.
 inline constexpr Duration kAdoptionPause = std::chrono::milliseconds(50);
 // After this many failed attempts to record the replaced source, an update proceeds without it.
+// It does so at once if the API server refuses the request, for example as forbidden.
 inline constexpr unsigned kRecordAttemptsMax = 5;
 
 class HistoryRecorder {

@@ -59,7 +59,9 @@ class Placer {
   Placer(Services services, Enqueue enqueue);
 
   // Call for every change of a model. It enters a newly seen placed model in the ledger from its
-  // stored status, and revokes a deleted one. One of the arguments may be null.
+  // stored status. It revokes a deleted model if that is placed, or if it is a LoRA model and one
+  // of its workers has a gateway. Only the deletion of a placed model waits for the agents to
+  // confirm that. One of the arguments may be null.
   void model_changed(const ModelPtr& before, const ModelPtr& now);
   // Marks a fleet as stale after a change of a pod, an EndpointSlice or a worker's traits. `base`
   // is a base key, or a namespace for all of its base models.

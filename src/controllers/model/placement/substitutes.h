@@ -23,7 +23,8 @@ struct Substitutes {
                                            const Text& source, SteadyTime now);
 
 // Returns whether the copy is missing because its worker cannot store the files. Other models get a
-// substitute only then, since other failures would probably recur on the next worker.
+// substitute only then, since other failures would probably recur on the next worker. Each group
+// gets at most two such substitutes.
 [[nodiscard]] bool cannot_store(const AdapterView& copy);
 
 }  // namespace dynamod::controllers::model

@@ -156,7 +156,8 @@ struct EndpointPlan : CopyPlan {
 [[nodiscard]] std::vector<EndpointPlan> inspect(const ModelWorld& world, const Goal& goal);
 // Decides what each worker should hold under each of the model's names. If an update fails, workers
 // that hold nothing get the last good version, so that the model keeps serving. So does one worker
-// of each role or graph that has only the new version, which gateways do not use yet.
+// of each role or graph that has only the new version, which gateways do not use yet. During any
+// update, an empty worker that is not a spare first loads the last good version if a peer has it.
 void desire(const ModelWorld& world, const Goal& goal, std::span<EndpointPlan> endpoints,
             SteadyTime now);
 // Blocks each call that has to wait, and sets `recheck_at` if time alone can end the wait.

@@ -16,8 +16,8 @@ namespace dynamod::controllers::model {
 
 struct PlanOptions {
   // After this time, or normally after 5 seconds for a published model, a deletion stops waiting
-  // for unloads. The controller records the pending unloads on their pods, and removes the
-  // finalizer once those writes have succeeded.
+  // for unloads. The controller records the pending unloads on their pods, and then removes the
+  // finalizer. If one of those writes fails, the finalizer stays, except while discovery fails.
   Duration unload_give_up = std::chrono::minutes(5);
 };
 

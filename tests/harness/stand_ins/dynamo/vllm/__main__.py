@@ -22,7 +22,8 @@ parser.add_argument("--kv-cache-dtype", default="auto")
 parser.add_argument("--block-size", type=int, default=16)
 parser.add_argument("--sequences", type=int, default=64)  # not vLLM's flag, so that only the card tells
 parser.add_argument("--token-seconds", type=float, default=0.02)
-parser.set_defaults(model=MODEL, max_rank=16, load_seconds=0.2)
+parser.add_argument("--load-seconds", type=float, default=0.2)
+parser.set_defaults(model=MODEL, max_rank=16)
 OPTIONS = parser.parse_known_args()[0]
 OPTIONS.name = OPTIONS.name or OPTIONS.repository
 COMPONENT = "prefill" if OPTIONS.role == "prefill" else "backend"

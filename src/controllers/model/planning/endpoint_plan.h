@@ -168,7 +168,8 @@ void desire(const ModelWorld& world, const Goal& goal, std::span<EndpointPlan> e
 // Outside a rollout, a load gets kStatusWrite if the stored status shows the same container as
 // Loaded or Unloading, or if it omits the pod. An omitted pod is no obstacle before the first
 // status, or for an All model with at least kLargeStatusEndpoints. The controller writes the status
-// and then reconciles again at once, which sends the load.
+// as soon as it is not premature (status/status_pacing.h), and then reconciles again at once, which
+// sends the load.
 //
 // A rollout normally reloads a quarter of the workers at a time, and at least one. It waits for
 // loads on empty workers, and pauses while the new version fails on any worker. If no agent has the

@@ -55,7 +55,8 @@ struct Agenda {
 //   3. It writes the annotations and adds the finalizer, unless the object has changed meanwhile.
 //   4. It queues the actions.
 //   5. It writes the status or schedules that write. At the end of a deletion, it instead records
-//      the pending unloads on the pods and removes the finalizer.
+//      the pending unloads on the pods and removes the finalizer. The status write leaves
+//      `status.weights` alone, because another reconciler writes that field.
 //   6. It records the events. They wait for a scheduled status only if changes_health() is true.
 struct ModelPlan {
   Goal goal = {};

@@ -16,8 +16,8 @@ namespace dynamod::controllers::model {
 [[nodiscard]] std::optional<std::string> replaced_source(const ModelWorld& world,
                                                          const Versions& versions);
 // Returns the next value of the annotation dynamod.dev/applied. A restarted operator trusts it, so
-// it records the end of a rollout only when every worker has confirmed it. The caller clears
-// `unsent` if it sends an operation.
+// it records the end of a rollout only when every worker has the wanted version or certainly has no
+// copy, and none needs the last good version. The caller clears `unsent` if it sends an operation.
 [[nodiscard]] std::optional<Applied> next_applied(const ModelWorld& world, const Goal& goal,
                                                   std::span<const EndpointPlan> endpoints);
 

@@ -2,11 +2,16 @@
 // Changes of a few endpoints are merged while the workers keep changing, and written once they
 // stop. Pure: the caller passes the time.
 //
-// A status is paced only once it is due. It is due at once if a call or a user's request waits for
-// it, or if the generation, the routing, or a condition's status or reason changes. Mere progress,
-// such as a new message or one more ready endpoint, waits for the controller's status_period. A
-// first status that lacks only loads waits 100 ms, because they may end by then. The budgets never
-// delay a status that a call waits for, or the first Ready status of a generation.
+// A premature report is never due and has no events. A report is premature while an answer is
+// expected soon: a worker's first list (unless the model has no status yet), a resolve, a trial
+// load, or what a provisional placement waits for.
+//
+// Any other status is paced once it is due. It is due at once if a call or a user's request waits
+// for it, or if the generation, the routing, or a condition's status or reason changes. Mere
+// progress waits for the controller's status_period. That includes a new message, one more ready
+// endpoint (also the first), and a change of CanaryReady or Reconciling that has no event. A first
+// status that lacks only loads waits 100 ms, because they may end by then. The budgets never delay
+// a status that a call waits for, or the first Ready status of a generation.
 #pragma once
 
 #include <cstddef>

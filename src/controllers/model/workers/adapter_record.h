@@ -128,7 +128,8 @@ using RecordEvent =
                  event::Reported, event::ContactLost, event::Cancelled, event::Superseded>;
 
 // These determine FailedOperation::retry_at. The planner waits longer, from 5 to 30 minutes, if the
-// retry would unload the last good version from a stock worker; see retry_is_disruptive().
+// retry would unload the last good version from a stock worker and no worker has loaded the new
+// source since the failure; see retry_is_disruptive().
 struct RetryTimes {
   Duration failed = std::chrono::seconds(30);            // Dynamo documents this interval.
   Duration unreachable_first = std::chrono::seconds(1);  // It doubles up to `failed`.

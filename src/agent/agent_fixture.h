@@ -74,7 +74,7 @@ class ScriptedEngine final : public engine::Engine {
   }
 
   Task<placement::DynamoInstance> find_instance(SteadyTime /*since*/) override {
-    co_return placement::DynamoInstance{.id = instance_id};
+    co_return placement::DynamoInstance{.id = instance_id, .sequences = sequences};
   }
 
   Task<bool> is_asleep() override { co_return sleeps; }
@@ -96,6 +96,7 @@ class ScriptedEngine final : public engine::Engine {
   engine::EngineState state = engine::EngineState::kReady;
   engine::HealthCause cause = engine::HealthCause::kOther;
   std::uint64_t instance_id = 0;
+  std::uint32_t sequences = 0;
   Duration latency{};
   Duration unload_latency{};
   Duration lingering{};

@@ -120,7 +120,7 @@ Task<> Adapters::poll_engine() {
   } else if (const std::optional<SteadyTime> since = instance_doubted_at_) {
     const placement::DynamoInstance found = co_await services_.engine.find_instance(*since);
     if (found.id != 0 && instance_doubted_at_ == since) instance_doubted_at_.reset();
-    if (found.id != 0 && found.id != instance_.id) instance_ = found;
+    if (found.id != 0 && (found.id != instance_.id || found.sequences != 0)) instance_ = found;
   }
   Result<> observed;
   if (has_adopted_) {

@@ -152,6 +152,21 @@ TEST_F(PlacementRoutesTest, ASnapshotLacksWhatDynamosWorkerHasLostSinceTheLastPo
   }
 }
 
+TEST_F(PlacementRoutesTest, ASnapshotGainsTheBatchSizeOfDynamosWorkerAndKeepsIt) {
+  engine.instance_id = 1;
+  configure_dynamo(8, Naming::kVersioned);
+  loop.run_for(1s);
+  for (const std::uint32_t stated : {64U, 0U}) {
+    engine.sequences = stated;
+    const auto response = begin_call({.target = "/v1/holdings"});
+    while (!response->has_value()) loop.run_for(10ms);
+    updates.clear();
+    callers.spawn("follow", read_updates(std::move((*response)->body), &updates));
+    loop.settle();
+    EXPECT_EQ(updates.at(0).instance.sequences, 64U);
+  }
+}
+
 TEST_F(PlacementRoutesTest, AGatewayIsRememberedForFiveMinutes) {
   (void)open_holdings();
   loop.run_for(4min);

@@ -16,7 +16,7 @@ struct Candidate {
   std::uint64_t group = 0;  // each group gets the full number of copies
   bool is_usable = true;    // others are chosen last, so that the status can say what they lack
   bool is_paired = true;    // Its generation has the other role.
-  bool must_stay = false;   // It has the copy, and a move is unsafe.
+  bool must_stay = false;   // It has a copy that is unsafe to move, or ranks equal with one.
 };
 
 // Returns indexes into `candidates`, ascending. Within a group, workers are taken in the model's

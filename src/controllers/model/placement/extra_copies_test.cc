@@ -232,6 +232,20 @@ TEST(ExtraCopies, LeaveAnUpgradedWorkerItsShare) {
   }
 }
 
+TEST(ExtraCopies, PromiseAnOldWorkerNoCopyThatAnUpgradedOneKeeps) {
+  std::vector<WorkerView> workers = unchecked_workers(4);
+  workers[2].falls_back_to_base = false;
+  const Fleet before(std::vector(workers.begin(), workers.end() - 1));
+  const Fleet after(workers);
+  const std::size_t added[] = {3};
+  for (std::uint64_t key = 0; key < kExtraCopiesKeys; ++key) {
+    Ledger ledger;
+    settle_copies(before, ledger, key, 3);
+    EXPECT_FALSE(would_move({after, ledger, {}}, ledger.entries().begin()->second, added));
+    EXPECT_THAT(settle_copies(after, ledger, key, 3).workers, ElementsAre(0, 1, 2));
+  }
+}
+
 TEST(ExtraCopies, DoNotSpreadOverOldWorkersWhenAnUpgradeStarts) {
   std::vector<WorkerView> workers = unchecked_workers(10);
   workers[9].falls_back_to_base = false;

@@ -259,6 +259,10 @@ bool would_move(const Occupancy& occupancy, const LedgerEntry& entry,
       return one.must_stay && one.group == worker.group;
     };
     if (!worker.falls_back_unchecked()) return std::ranges::any_of(candidates, is_old_holder);
+    const auto is_newer_holder = [&](const Candidate& one) {
+      return !one.must_stay && one.group == worker.group;
+    };
+    if (std::ranges::any_of(candidates, is_newer_holder)) return true;
     const auto holders = std::ranges::count_if(
         candidates, [&](const Candidate& one) { return is_old_holder(one) && one.is_usable; });
     return !worker.needs_every_copy && (entry.is_short || std::cmp_less(holders, kHoldersMin));

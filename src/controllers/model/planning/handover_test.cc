@@ -127,6 +127,28 @@ TEST(PlanLoads, AServingModelEntersAGenerationOfOldDynamoThroughPrefill) {
   }
 }
 
+TEST(PlanLoads, OnlyACopyThatTheFrontendWillUseEndsTheWaitForPrefill) {
+  // The first worker is of the old generation. In `roles`, unready workers are in lower case.
+  const struct {
+    std::string_view workers, roles, steps;
+  } cases[] = {
+      {"NEJE", "DPpD", ".L.."}, {"NEJE", "DppD", ".L.L"}, {"NEJE", "DPPD", ".L.L"},
+      {"NENE", "DPDD", ".L.L"}, {"NENE", "DPdD", ".L.."},
+  };
+
+  for (const auto& one : cases) {
+    ModelWorld world = placed_world(1, one.workers);
+    for (std::size_t i = 0; i < one.roles.size(); ++i) {
+      WorkerView& worker = worker_of(world, i);
+      worker.is_prefill = std::string_view("Pp").contains(one.roles[i]);
+      worker.pod_ready = one.roles[i] < 'a';
+      worker.generation = i == 0 ? 0 : 1;
+      worker.falls_back_to_base = true;
+    }
+    EXPECT_EQ(planned_steps(world), one.steps) << one.workers << " " << one.roles;
+  }
+}
+
 TEST(PlanReleases, LeavesThatCopyAlsoWhileTheModelIsSuspended) {
   ModelWorld world = placed_world(1, "Ntt");
   edit_model(world, [](kinds::DynamoModel& model) { model.spec.suspend = true; });

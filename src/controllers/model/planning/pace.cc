@@ -138,20 +138,27 @@ class Pacer {
   // model that is already serving enters a generation of old Dynamo through its prefill workers.
   void await_prefill_copies() {
     const auto is_listed = [](const EndpointPlan& one) { return one.loaded != Loaded::kNo; };
+    const auto is_routed = [](const WorkerView& one) { return one.pod_ready && !one.terminating; };
     std::set<std::uint64_t> awaited;
+    std::set<std::uint64_t> prefilling;
     for (const EndpointPlan& one : all_) {
       const WorkerView& worker = one.worker;
-      if (worker.is_prefill && worker.falls_back_unchecked() && worker.answers() &&
-          one.view.should_hold)
-        awaited.insert(worker.generation);
+      if (!worker.is_prefill || !worker.falls_back_unchecked()) continue;
+      if (worker.answers() && one.view.should_hold) awaited.insert(worker.generation);
+      if (is_routed(worker)) prefilling.insert(worker.generation);
     }
     if (awaited.empty() || std::ranges::none_of(all_, is_listed)) return;
+    // A generation that already gets the model's requests gains nothing by waiting. A copy behind
+    // the adapter gate is enough while no other worker would prefill in its place.
     for (const EndpointPlan& one : all_) {
-      if (is_listed(one) && one.worker.is_prefill) awaited.erase(one.worker.generation);
+      const WorkerView& worker = one.worker;
+      const bool is_first = worker.is_prefill && !prefilling.contains(worker.generation);
+      if (is_listed(one) && (is_routed(worker) || is_first)) awaited.erase(worker.generation);
     }
     for (EndpointPlan& one : all_) {
-      if (one.due() == Step::kLoad && !one.worker.is_prefill &&
-          awaited.contains(one.worker.generation))
+      const bool adds_copy =
+          one.due() == Step::kLoad || (one.due() == Step::kRestore && !is_listed(one));
+      if (adds_copy && !one.worker.is_prefill && awaited.contains(one.worker.generation))
         one.blocker = Blocker::kPrefillCopy;
     }
   }

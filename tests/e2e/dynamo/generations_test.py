@@ -138,6 +138,7 @@ def updating(graph):
     assert {pod["metadata"]["uid"] for pod in graph.pods("frontend")} == frontends
 
 
+# Only one cluster can run at a time, so the tests with their own come before those that use the `graph` fixture.
 def test_an_upgrade_replaces_no_pod_until_an_incompatible_edit(tmp_path):
     def pods():
         return {pod["metadata"]["name"] for pod in graph.get("pods")["items"]}
@@ -161,6 +162,27 @@ def test_an_upgrade_replaces_no_pod_until_an_incompatible_edit(tmp_path):
             canary.wait_for(graph.has_settled, "the end of the update")
         assert {reply.text for reply in clients.replies} == {ALPHA.answer}
         assert {suffix[:4] for suffix in graph.workers().values()} == {"d0d1"}
+
+
+def test_old_dynamo_without_a_gateway_keeps_serving_beyond_the_slots(tmp_path):
+    names = [f"model-{number}" for number in range(4)]
+
+    def send(number):
+        time.sleep(0.05)
+        return graph.ask(names[number])
+
+    with BareOldGraph(tmp_path) as graph:
+        graph.apply(*(lora(name, BASE, BETA.uri, placement=PLACEMENTS["few"]) for name in names))
+        graph.kubectl("wait", "--for=condition=Ready", "--timeout=120s", "dm", "--all")
+        time.sleep(4)  # The frontend learns of the copies later than the operator does.
+        old = graph.workers()
+        with Clients(send, len(names)) as clients:
+            clients.wait_for_more(20)
+            graph.edit(*ROLES)
+            canary.wait_for(graph.has_settled, "the end of the update")
+            clients.wait_for_more(100)
+        assert not old.keys() & graph.workers().keys()
+    assert not Counter(reply.text for reply in clients.replies if reply.text != BETA.answer)
 
 
 def test_an_edit_of_one_role_replaces_both(graph):
@@ -210,24 +232,3 @@ def test_an_edit_without_surge(graph):
         graph.edit(*ROLES)
         graph.wait_until_halfway(old)
         assert len(graph.workers()) <= sum(ROLES.values())
-
-
-def test_old_dynamo_without_a_gateway_keeps_serving_beyond_the_slots(tmp_path):
-    names = [f"model-{number}" for number in range(4)]
-
-    def send(number):
-        time.sleep(0.05)
-        return graph.ask(names[number])
-
-    with BareOldGraph(tmp_path) as graph:
-        graph.apply(*(lora(name, BASE, BETA.uri, placement=PLACEMENTS["few"]) for name in names))
-        graph.kubectl("wait", "--for=condition=Ready", "--timeout=120s", "dm", "--all")
-        time.sleep(4)  # The frontend learns of the copies later than the operator does.
-        old = graph.workers()
-        with Clients(send, len(names)) as clients:
-            clients.wait_for_more(20)
-            graph.edit(*ROLES)
-            canary.wait_for(graph.has_settled, "the end of the update")
-            clients.wait_for_more(100)
-        assert not old.keys() & graph.workers().keys()
-    assert not Counter(reply.text for reply in clients.replies if reply.text != BETA.answer)

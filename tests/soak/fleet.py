@@ -157,8 +157,8 @@ class Fleet(Up):
                     self.record.note(change)
                 for name in {pod.name for pod in self._pods} - {pod.name for pod in pods if not pod.is_deleted}:
                     self.record.deletions.setdefault(name, self.record.now())
-                for name in {pod.name for pod in pods if pod.is_ready}:
-                    self.record.starts.setdefault(name, self.record.now())
+                for start in {f"{pod.name}/{pod.restarts}" for pod in pods if pod.is_ready}:
+                    self.record.starts.setdefault(start, self.record.now())
                 self._pods = pods
             time.sleep(POLL_SECONDS)
 

@@ -85,7 +85,7 @@ class Record:
     commands: list[Command] = field(default_factory=list)
     statuses: list[Status] = field(default_factory=list)
     deletions: dict[str, float] = field(default_factory=dict)  # These are the times at which pods were deleted.
-    starts: dict[str, float] = field(default_factory=dict)  # These are the times at which pods first were ready.
+    starts: dict[str, float] = field(default_factory=dict)  # A pod was first ready then, or after a restart.
     notes: list[tuple[float, str]] = field(default_factory=list)
     unmet: list[tuple[float, str]] = field(default_factory=list)  # These are waits and checks that failed.
     _start: float = field(default_factory=time.monotonic)

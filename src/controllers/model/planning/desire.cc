@@ -54,8 +54,7 @@ void desire_former_name(const ModelWorld& world, const Goal& goal, const std::st
   if (goal.mode != Mode::kActive && !withdraws(world, goal.mode)) return;
   const bool serves = goal.mode == Mode::kActive && serves_until_renamed(world, name);
   const bool has_staying_copy = std::ranges::any_of(endpoints, [&](const EndpointPlan& one) {
-    return one.view.is_endpoint && !one.worker.terminating && one.worker.pod_ready &&
-           one.view.adapter(name).listed;
+    return one.view.is_endpoint && one.worker.gets_requests() && one.view.adapter(name).listed;
   });
   for (EndpointPlan& one : endpoints) {
     const bool yields = one.worker.traits.reads_uids

@@ -84,7 +84,7 @@ void delay_unload(const ModelWorld& world, const Goal& goal, Group& group, Endpo
   }
   group.block(one);
   const Loaded accepted = goal.versions.is_update ? Loaded::kOther : Loaded::kWanted;
-  if (!worker.terminating && worker.pod_ready && one.loaded == accepted) ++group.reachable;
+  if (worker.gets_requests() && one.loaded == accepted) ++group.reachable;
 }
 
 // A reload takes its copy out of service, so it waits until a spare worker serves the new version.

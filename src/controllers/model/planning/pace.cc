@@ -138,14 +138,13 @@ class Pacer {
   // model that is already serving enters a generation of old Dynamo through its prefill workers.
   void await_prefill_copies() {
     const auto is_listed = [](const EndpointPlan& one) { return one.loaded != Loaded::kNo; };
-    const auto is_routed = [](const WorkerView& one) { return one.pod_ready && !one.terminating; };
     std::set<std::uint64_t> awaited;
     std::set<std::uint64_t> prefilling;
     for (const EndpointPlan& one : all_) {
       const WorkerView& worker = one.worker;
       if (!worker.is_prefill || !worker.falls_back_unchecked()) continue;
       if (worker.answers() && one.view.should_hold) awaited.insert(worker.generation);
-      if (is_routed(worker)) prefilling.insert(worker.generation);
+      if (worker.gets_requests()) prefilling.insert(worker.generation);
     }
     if (awaited.empty() || std::ranges::none_of(all_, is_listed)) return;
     // A generation that already gets the model's requests gains nothing by waiting. A copy behind
@@ -153,7 +152,7 @@ class Pacer {
     for (const EndpointPlan& one : all_) {
       const WorkerView& worker = one.worker;
       const bool is_first = worker.is_prefill && !prefilling.contains(worker.generation);
-      if (is_listed(one) && (is_routed(worker) || is_first)) awaited.erase(worker.generation);
+      if (is_listed(one) && (worker.gets_requests() || is_first)) awaited.erase(worker.generation);
     }
     for (EndpointPlan& one : all_) {
       const bool adds_copy =

@@ -82,6 +82,9 @@ struct WorkerView : WorkerIdentity, WorkerContact {
 
   [[nodiscard]] bool is_reachable() const { return callable && !contact; }
 
+  // Returns whether a Service or a frontend may send the worker new requests.
+  [[nodiscard]] bool gets_requests() const { return pod_ready && !terminating; }
+
   // Returns whether this is a prefill worker whose role needs its own copy. Older Dynamo prefills
   // with adapters that it does not list.
   [[nodiscard]] bool prefills() const { return is_prefill && traits.holds_versions; }

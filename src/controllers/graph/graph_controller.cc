@@ -109,7 +109,8 @@ Async<runtime::Requeue> GraphController::bring_about(GraphPtr graph) {
   const GraphPast past = look_back(*graph, components_of(services_.caches, *graph));
   const RestartPlan restart = plan_restart(*graph, progress_of(*graph, past));
   GraphContext context = context_of(services_.caches, *graph, past, restart);
-  const ObservedGraph observed = observe_graph(services_.caches, *graph, past, context);
+  const ObservedGraph observed =
+      observe_graph(services_.caches, *graph, past, context, copy_supply_);
   const GenerationPlan plan =
       plan_generation(*graph, observed, {services_.clock.wall(), started_at_});
   context.generation = plan.generation;

@@ -6,6 +6,7 @@
 #include "controllers/graph/apply/applier.h"
 #include "controllers/graph/apply/past.h"
 #include "controllers/graph/gateway/gateway_applier.h"
+#include "controllers/graph/generations/observed_workers.h"
 #include "controllers/graph/status/report_graph.h"
 #include "controllers/graph/status/status_writer.h"
 #include "controllers/graph/status/tally.h"
@@ -24,8 +25,10 @@ struct ReconcilerServices : Context {
 
 class GraphController final : public runtime::Reconciler {
  public:
-  GraphController(ReconcilerServices services, std::string gateway_image)
+  GraphController(ReconcilerServices services, std::string gateway_image,
+                  CopySupplyOf copy_supply)
       : services_(services),
+        copy_supply_(std::move(copy_supply)),
         gateways_(services.caches, services.applier,
                   PullSecrets(services.client, services.clock, services.log),
                   {.agent_image = std::move(gateway_image)}),
@@ -43,6 +46,7 @@ class GraphController final : public runtime::Reconciler {
               std::string reason, std::string note);
 
   ReconcilerServices services_;
+  CopySupplyOf copy_supply_;
   WallTime started_at_ = services_.clock.wall();
   GatewayApplier gateways_;
   StatusWriter<kinds::DynamoGraphDeployment> statuses_;

@@ -8,6 +8,7 @@
 #include "controllers/model/state/debt_record.h"
 #include "kinds/group_pod.h"
 #include "kinds/model/serving.h"
+#include "kinds/worker/dynamo_pod.h"
 #include "protocol/lora/base_model.h"
 
 namespace dynamod::controllers::model {
@@ -142,6 +143,14 @@ Async<> ModelOperator::begin() {
   services_.log.info("Watching DynamoModels", {{"models", std::to_string(caches_.models.size())},
                                                {"workers", std::to_string(caches_.pods.size())}});
   co_return Result<>{};
+}
+
+kinds::CopySupply ModelOperator::copy_supply(const kube::Pod& pod) {
+  if (decides_) return placer_.copy_supply(pod);
+  const bool may_refill = services_.clock.now() < created_at_ + kRefillLimit &&
+                          pod.metadata.annotation(kinds::kGatewayAnnotation) != "true" &&
+                          kinds::falls_back_to_base(pod.spec);
+  return may_refill ? kinds::CopySupply::kRefilling : kinds::CopySupply::kAmple;
 }
 
 void ModelOperator::model_changed(const ModelPtr& before, const ModelPtr& now) {

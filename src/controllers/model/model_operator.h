@@ -47,6 +47,9 @@ class ModelOperator {
 
   [[nodiscard]] std::size_t idle_connections() const { return pool_.connections(); }
 
+  // Asks the placer. Until the models are known, it assumes the worst for up to kRefillLimit.
+  [[nodiscard]] kinds::CopySupply copy_supply(const kube::Pod& pod);
+
   // Waits until every status says what this process has seen of the pods and heard of the workers;
   // at most `limit` for each of them.
   Async<> wait_settled(Duration limit);
@@ -86,6 +89,7 @@ class ModelOperator {
   runtime::Controller debts_;
   runtime::Controller gates_;
   runtime::Controller weights_;
+  SteadyTime created_at_ = services_.clock.now();
   bool started_ = false;
   bool pods_failed_ = false;  // as watch_contact() saw it last
   bool discovery_failed_ = false;

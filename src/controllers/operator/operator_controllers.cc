@@ -1,6 +1,8 @@
 // Flags become the options of each controller here.
 #include "controllers/operator/operator_controllers.h"
 
+#include <functional>
+
 #include "base/memory/allocator.h"
 #include "controllers/operator/operator_settings.h"
 
@@ -10,6 +12,7 @@ namespace {
 
 using controllers::graph::GraphOperator;
 using controllers::graph::GraphOperatorOptions;
+using controllers::model::ModelOperator;
 using controllers::model::ModelOperatorOptions;
 
 // Of the 10 s in which SIGTERM ends us.
@@ -36,14 +39,15 @@ ModelOperatorOptions model_options(const OperatorOptions& flags,
   return options;
 }
 
-GraphOperatorOptions graph_options(const OperatorOptions& flags) {
+GraphOperatorOptions graph_options(const OperatorOptions& flags, ModelOperator& models) {
   const controllers::graph::RenderOptions render = render_options(flags);
   return {.name_space = flags.name_space,
           .infrastructure = render.infrastructure,
           .ingress = render.ingress,
           .agent_image = render.agent_image,
           .agent_auth = render.agent_auth,
-          .has_ipv6_pods = flags.has_ipv6_pods};
+          .has_ipv6_pods = flags.has_ipv6_pods,
+          .copy_supply = std::bind_front(&ModelOperator::copy_supply, &models)};
 }
 
 }  // namespace
@@ -74,7 +78,7 @@ OperatorControllers::OperatorControllers(Services services, const OperatorOption
   if (options.controllers == ControllerSet::kModel) return;
   graphs_ = std::make_unique<GraphOperator>(
       GraphOperator::Services{services.context(), services.faults, services.client, events_},
-      graph_options(options));
+      graph_options(options, models_));
 }
 
 void OperatorControllers::start() {

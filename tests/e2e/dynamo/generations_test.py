@@ -27,17 +27,18 @@ _numbers = itertools.count()
 class RealGraph(Graph):
     """The stand-in decodes other words if a worker of another generation has prefilled the request."""
 
-    def __init__(self, folder, mode, program=DYNAMOD):
-        super().__init__(folder, ROLES, mode)
+    def __init__(self, folder, mode, program=DYNAMOD, roles=ROLES):
+        super().__init__(folder, roles, mode)
+        self.roles = roles
         self._stack = ExitStack()
         self.program = folder / "dynamod"
         self.program.symlink_to(program)
         self.templates = {one["name"]: one["podTemplate"] for one in self.manifest["spec"]["components"]}
-        for role in ROLES:
+        for role in roles:
             self.main(role)["startupProbe"] = {"periodSeconds": 1, "failureThreshold": 600}
             self.main(role)["env"] = [{"name": "DYN_CANARY_WAIT_TIME", "value": "1"}]
-        # This role starts later, so without pacing the other would lose all its old pods first.
-        self.main("decode")["startupProbe"]["initialDelaySeconds"] = 10
+        # The last role starts later, so without pacing the other would lose all its old pods first.
+        self.main(list(roles)[-1])["startupProbe"]["initialDelaySeconds"] = 10
 
     def images(self):
         """The pods share a network here, so an engine is at its pod's address and not on loopback."""
@@ -69,7 +70,7 @@ class RealGraph(Graph):
 
     def workers(self):
         """Returns the generation of each pod that is not terminating."""
-        pods = [pod["metadata"] for role in ROLES for pod in self.pods(role)]
+        pods = [pod["metadata"] for role in self.roles for pod in self.pods(role)]
         return {
             pod["name"]: pod["labels"].get("nvidia.com/dynamo-worker-hash")
             for pod in pods
@@ -94,13 +95,21 @@ class BareOldGraph(RealGraph):
 
     dynamo = workers.FALLS_BACK_TO_BASE
 
-    def __init__(self, folder):
-        super().__init__(folder, "kv")
+    def __init__(self, folder, roles):
+        super().__init__(folder, "kv", roles=roles)
         del self.manifest["metadata"]["annotations"]
-        for role in ROLES:
+        # When any worker leaves, the frontend drops the requests that this worker has not acknowledged yet.
+        self.main("frontend")["args"].append("--migration-limit=1")
+        for role in roles:
             self.main(role)["args"].append("--max-cpu-loras=3")
-        # The base model would prefill for a decode worker that got its copy first.
-        self.main("prefill")["args"].append("--load-seconds=2")
+        if "worker" in roles:
+            # A lost copy takes longer to replace than its worker takes to stop.
+            self.main("worker")["args"].append("--load-seconds=3")
+            self.main("worker")["env"].append({"name": "DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS", "value": "1"})
+        else:
+            # With slow loads, a decode worker could get its copy first, and the base model would prefill for it.
+            # With slow prefills, some request needs the old decode workers whenever the last one leaves.
+            self.main("prefill")["args"] += ["--load-seconds=2", "--prefill-seconds=2"]
 
     def urls(self, _kind):
         return super().urls("frontend")
@@ -164,28 +173,39 @@ def test_an_upgrade_replaces_no_pod_until_an_incompatible_edit(tmp_path):
         assert {suffix[:4] for suffix in graph.workers().values()} == {"d0d1"}
 
 
-def test_old_dynamo_without_a_gateway_keeps_serving_beyond_the_slots(tmp_path):
-    names = [f"model-{number}" for number in range(4)]
+# With five workers, the default strategy replaces up to three at once.
+@pytest.mark.parametrize(("roles", "models"), [(ROLES, 4), ({"worker": 5}, 8)], ids=["roles", "aggregated"])
+def test_old_dynamo_without_a_gateway_keeps_serving_beyond_the_slots(tmp_path, roles, models):
+    names = [f"model-{number}" for number in range(models)]
 
     def send(number):
         time.sleep(0.05)
-        return graph.ask(names[number])
+        return graph.ask(names[number % models])
 
-    with BareOldGraph(tmp_path) as graph:
+    with BareOldGraph(tmp_path, roles) as graph:
         graph.apply(*(lora(name, BASE, BETA.uri, placement=PLACEMENTS["few"]) for name in names))
         graph.kubectl("wait", "--for=condition=Ready", "--timeout=120s", "dm", "--all")
         time.sleep(4)  # The frontend learns of the copies later than the operator does.
         old = graph.workers()
-        with Clients(send, len(names)) as clients:
+        with Clients(send, 16) as clients:
             clients.wait_for_more(20)
-            graph.edit(*ROLES)
+            graph.edit(*roles)
             canary.wait_for(graph.has_settled, "the end of the update")
             clients.wait_for_more(100)
         assert not old.keys() & graph.workers().keys()
-    failed = [reply for reply in clients.replies if reply.text != BETA.answer]
-    # The frontend fails a request if the old generation's last decode worker leaves during its prefill.
-    assert not Counter(reply.text for reply in failed if not reply.text.startswith("500 "))
-    assert all(one.began < other.began + other.seconds for one in failed for other in failed)
+    assert not Counter(reply.text for reply in clients.replies if reply.text != BETA.answer)
+
+
+def test_old_dynamo_keeps_the_users_pace_within_the_slots(tmp_path):
+    with BareOldGraph(tmp_path, {"worker": 3}) as graph:
+        graph.apply(lora("model", BASE, BETA.uri, placement=PLACEMENTS["few"]))
+        graph.kubectl("wait", "--for=condition=Ready", "--timeout=120s", "dm", "--all")
+        annotations = {"nvidia.com/deployment-rolling-update-max-unavailable": "2"}
+        graph.templates["worker"]["metadata"] = {"annotations": annotations}
+        graph.main("worker")["startupProbe"]["initialDelaySeconds"] = 600
+        graph.edit("worker")
+        canary.wait_for(lambda: "minReadySeconds" in graph.get("deployment", "fleet-worker")["spec"], "the update")
+        assert graph.get("deployment", "fleet-worker")["spec"]["strategy"]["rollingUpdate"]["maxUnavailable"] == 2
 
 
 def test_an_edit_of_one_role_replaces_both(graph):

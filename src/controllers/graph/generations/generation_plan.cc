@@ -146,6 +146,11 @@ class GenerationPlanner {
                              (loaded == nullptr ? kAdapterReportLimit : kAdapterLoadLimit);
   }
 
+  // The deletion timestamp is the end of the grace period. A pod on a lost node stays beyond it.
+  [[nodiscard]] bool is_draining(const kube::Pod& pod) const {
+    return !kube::ended(pod) && times_.now < pod.metadata.deletion_timestamp.value_or(WallTime());
+  }
+
   [[nodiscard]] std::map<std::string, std::int32_t> released_pods(const std::string& suffix) const {
     std::vector<RoleProgress> roles;
     for (const Member& worker : workers_) {
@@ -157,7 +162,12 @@ class GenerationPlanner {
           engines::is_minted_suffix(suffix)
               ? worker_source(graph_, worker.wanted, worker.state.restarted_by, suffix)
               : "";
+      role.copies = worker.state.copies;
       for (const auto& pod : worker.state.pods) {
+        if (kinds::worker_suffix_of(pod->spec) != suffix) {
+          role.old_serving += kube::is_ready(*pod) && !kube::terminating(*pod) ? 1 : 0;
+          role.is_draining |= is_draining(*pod);
+        }
         if (kube::terminating(*pod) || pod->metadata.annotation(kSource) != source) continue;
         role.new_serving += is_serving(*pod, worker) ? 1 : 0;
         role.lacks_room |= lacks_room(*pod);

@@ -101,6 +101,38 @@ TEST_F(GenerationsTest, AnEditOfOneRoleIsPacedThroughBoth) {
   EXPECT_EQ(suffix(), first);
 }
 
+TEST_F(GenerationsTest, TheLastDecodePodWaitsForThePrefillPodUntilItsGracePeriodEnds) {
+  create({.replicas = 1});
+  store({.decode_flags = "--x", .replicas = 1});
+  start_pod("prefill", "new");
+  start_pod("decode", "new");
+  EXPECT_EQ(released("prefill"), "1");
+  EXPECT_EQ(released("decode"), "0");
+
+  // No kubelet ends the pod, as on a lost node.
+  const std::string pod = path_of("v1", "pods", "prefillold");
+  ask("POST", pod + "/binding", R"({"metadata":{"name":"prefillold"},"target":{"name":"node"}})");
+  ask("DELETE", pod + "?gracePeriodSeconds=600");
+  run();
+  EXPECT_EQ(released("decode"), "0");
+  run(std::chrono::minutes(10));
+  run();
+  EXPECT_EQ(released("decode"), "1");
+}
+
+TEST_F(GenerationsTest, WorkersWithScarceCopiesStopOneAtATime) {
+  start({.copy_supply = [](const kube::Pod& pod) {
+    return pod.metadata.name == "decode0" ? kinds::CopySupply::kScarce : kinds::CopySupply::kAmple;
+  }});
+  store({.replicas = 8});
+  for (const std::string role : {"prefill", "decode"}) {
+    for (int number = 0; number < 8; ++number) start_pod(role, std::to_string(number));
+  }
+  store({.decode_flags = "--x", .replicas = 8});
+  EXPECT_EQ(released("prefill"), "2");
+  EXPECT_EQ(released("decode"), "1");
+}
+
 TEST_F(GenerationsTest, ScalingAStrategyARestartAndAFrozenEditKeepTheSuffix) {
   create({});
   const std::string first = suffix();

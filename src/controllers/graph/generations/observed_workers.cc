@@ -91,7 +91,8 @@ std::string find_seeing_graph(const Caches& caches, const kinds::DynamoGraphDepl
 }  // namespace
 
 ObservedGraph observe_graph(const Caches& caches, const kinds::DynamoGraphDeployment& graph,
-                            const GraphPast& past, const GraphContext& context) {
+                            const GraphPast& past, const GraphContext& context,
+                            const CopySupplyOf& copy_supply) {
   const Children& children = caches.children;
   ObservedGraph observed{.components = inherited_components(graph)};
   for (kinds::Component& component : observed.components) {
@@ -109,6 +110,9 @@ ObservedGraph observe_graph(const Caches& caches, const kinds::DynamoGraphDeploy
       state.pods = (running.multinode ? children.group_pods : children.pods)
                        .by_index(kByComponent, key.text());
     if (!kinds::is_worker_type(component.type)) continue;
+    for (const auto& pod : state.pods) {
+      if (copy_supply) state.copies = std::max(state.copies, copy_supply(*pod));
+    }
     ChildPtr workload = children.find(workload_type(running), key);
     // Such a workload goes with a deleted graph of the same name.
     if (workload && !state.stored && workload->metadata.controller_owner() != nullptr)

@@ -1,6 +1,7 @@
 // Reads from the caches what the plan of a graph's generation depends on.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -8,10 +9,14 @@
 #include "controllers/graph/apply/past.h"
 #include "controllers/graph/caches.h"
 #include "controllers/graph/render/render_graph.h"
+#include "kinds/worker/copy_supply.h"
 
 namespace dynamod::controllers::graph {
 
 using Pods = std::vector<std::shared_ptr<const kube::Pod>>;
+
+// Asks the model controller about a worker. An empty function stands for kAmple.
+using CopySupplyOf = std::function<kinds::CopySupply(const kube::Pod&)>;
 
 struct ObservedComponent {
   ComponentPtr stored = nullptr;
@@ -19,6 +24,7 @@ struct ObservedComponent {
   bool is_edited = false;   // The worker differs from the stored one by more than its rollout.
   std::string restarted_by = {};  // This is the restart ID that its pods are to have.
   Pods pods = {};
+  kinds::CopySupply copies = kinds::CopySupply::kAmple;  // This is the worst among the pods.
 };
 
 struct ObservedGraph {
@@ -33,7 +39,8 @@ struct ObservedGraph {
 
 [[nodiscard]] ObservedGraph observe_graph(const Caches& caches,
                                           const kinds::DynamoGraphDeployment& graph,
-                                          const GraphPast& past, const GraphContext& context);
+                                          const GraphPast& past, const GraphContext& context,
+                                          const CopySupplyOf& copy_supply);
 
 // Returns the graph's values in the index kByOtherNamespace.
 [[nodiscard]] std::vector<std::string> other_namespaces(const kinds::DynamoGraphDeployment& graph);

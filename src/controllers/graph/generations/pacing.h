@@ -14,6 +14,7 @@
 
 #include "base/document/json.h"
 #include "kinds/graph/graph_component.h"
+#include "kinds/worker/copy_supply.h"
 
 namespace dynamod::controllers::graph {
 
@@ -25,9 +26,14 @@ struct RoleProgress {
   std::int32_t unavailable_max = 0;  // The user allows this many.
   std::int32_t new_serving = 0;
   bool lacks_room = false;  // One of its new pods cannot be scheduled.
+  std::int32_t old_serving = 0;
+  bool is_draining = false;  // One of its old pods is stopping, and may still have requests.
+  kinds::CopySupply copies = kinds::CopySupply::kAmple;
 };
 
-// Returns how many of its old pods each role may have lost by now.
+// Returns how many of its old pods each role may have lost by now. A role with scarce copies stops
+// one pod at a time. The last old decode pod outlives the old prefill pods, if the new generation
+// serves and the user does not let all decode pods go.
 [[nodiscard]] std::vector<std::int32_t> pace_update(std::span<const RoleProgress> roles);
 
 // Returns the progress of a worker that has no new pod yet. It resolves the user's annotations as

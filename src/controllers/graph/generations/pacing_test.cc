@@ -1,5 +1,6 @@
 #include "controllers/graph/generations/pacing.h"
 
+#include <array>
 #include <random>
 
 #include <gtest/gtest.h>
@@ -35,6 +36,96 @@ TEST(PaceUpdate, ReleasesOldPodsAtThePaceOfTheSlowestRole) {
   };
 
   for (const auto& one : cases) EXPECT_EQ(pace_update(one.roles), one.released) << one.rule;
+}
+
+TEST(PaceUpdate, StopsTheLastPodsAndScarceCopiesInOrder) {
+  using enum RoleProgress::Stage;
+  using enum kinds::CopySupply;
+  constexpr bool kDrains = true;
+
+  const struct {
+    const char* rule;
+    std::vector<RoleProgress> roles;
+    std::vector<std::int32_t> released;
+  } cases[] = {
+      {"prefill ends first", {{kPrefill, 3, 0, 3, false, 1}, {kDecode, 3, 0, 3, false, 1}}, {3, 2}},
+      {"decode waits while it drains",
+       {{kPrefill, 3, 0, 3, false, 0, kDrains}, {kDecode, 3, 0, 3, false, 1}},
+       {3, 2}},
+      {"and then ends", {{kPrefill, 3, 0, 3}, {kDecode, 3, 0, 3, false, 1}}, {3, 3}},
+      {"so does a plain worker beside prefill",
+       {{kPrefill, 3, 0, 3, false, 1}, {kBoth, 3, 0, 3, false, 1}},
+       {3, 2}},
+      {"but not while prefill waits for it",
+       {{kPrefill, 4, 1, 4, false, 1}, {kDecode, 2, 1, 1, false, 1}, {kDecode, 4, 1, 4, false, 1}},
+       {3, 2, 3}},
+      {"an outage is not prolonged",
+       {{kPrefill, 1, 1, 0, false, 0, kDrains}, {kDecode, 2, 0, 1, false, 2}},
+       {1, 2}},
+      {"the user's allowance stays", {{kPrefill, 2, 0, 2, false, 1}, {kDecode, 1, 1, 1}}, {2, 1}},
+      {"ample copies stop together", {{kBoth, 8, 2, 4, false, 6, kDrains}}, {6}},
+      {"scarce copies stop singly", {{kBoth, 8, 2, 0, false, 8, !kDrains, kScarce}}, {1}},
+      {"the next pod waits", {{kBoth, 8, 2, 4, false, 7, kDrains, kScarce}}, {1}},
+      {"also for the new copies", {{kBoth, 8, 2, 4, false, 7, !kDrains, kRefilling}}, {1}},
+      {"and then follows", {{kBoth, 8, 2, 4, false, 7, !kDrains, kScarce}}, {2}},
+      {"but never before its replacement", {{kBoth, 3, 0, 1, false, 2, !kDrains, kScarce}}, {1}},
+      {"decode pods without prefill serve nothing",
+       {{kPrefill, 1, 0, 1}, {kDecode, 8, 2, 6, false, 4, kDrains, kScarce}},
+       {1, 8}},
+      {"the strategy stays valid", {{kBoth, 2, 1, 0, false, 4, kDrains, kScarce}}, {1}},
+  };
+
+  for (const auto& one : cases) EXPECT_EQ(pace_update(one.roles), one.released) << one.rule;
+}
+
+// Each step starts, stops or ends one pod, as far as the Deployments and the GPUs allow.
+TEST(PaceUpdate, EndsInOrderWithOneSpareGpu) {
+  for (unsigned seed = 0; seed < 500; ++seed) {
+    std::mt19937 random(seed);
+    const auto below = [&](int limit) {
+      return static_cast<int>(random() % static_cast<unsigned>(limit));
+    };
+    std::vector<RoleProgress> roles;
+    for (const auto stage : {RoleProgress::Stage::kPrefill, RoleProgress::Stage::kDecode}) {
+      const int replicas = 2 + below(8);
+      roles.push_back(
+          {.stage = stage,
+           .replicas = replicas,
+           .unavailable_max = replicas / 4,
+           .old_serving = replicas,
+           .copies = seed % 2 == 0 ? kinds::CopySupply::kScarce : kinds::CopySupply::kAmple});
+    }
+    std::array<int, 2> draining = {};
+    int free_gpus = 1;
+    for (int step = 0; step < 1000; ++step) {
+      const std::size_t i = random() % 2;
+      RoleProgress& role = roles[i];
+      const int action = below(3);
+      if (action == 0 && free_gpus > 0 && role.new_serving < role.replicas &&
+          role.new_serving + role.old_serving <= role.replicas) {
+        --free_gpus;
+        ++role.new_serving;
+      } else if (action == 1 && role.old_serving > role.replicas - pace_update(roles)[i]) {
+        --role.old_serving;
+        ++draining.at(i);
+      } else if (action == 2 && draining.at(i) > 0) {
+        --draining.at(i);
+        ++free_gpus;
+      }
+      role.is_draining = draining.at(i) > 0;
+      for (RoleProgress& one : roles)
+        one.lacks_room = free_gpus + draining[0] + draining[1] == 0 &&
+                         one.new_serving < one.replicas &&
+                         one.new_serving + one.old_serving <= one.replicas;
+      if (roles[0].old_serving + draining[0] == 0) continue;
+      ASSERT_TRUE(role.copies == kinds::CopySupply::kAmple || draining.at(i) <= 1) << seed;
+      ASSERT_GT(roles[1].old_serving, 0) << seed;
+    }
+    for (const RoleProgress& role : roles) {
+      ASSERT_EQ(role.new_serving, role.replicas) << seed;
+      ASSERT_EQ(role.old_serving, 0) << seed;
+    }
+  }
 }
 
 TEST(PaceUpdate, AlwaysEndsAndAlwaysLeavesACompleteGeneration) {

@@ -99,9 +99,7 @@ std::vector<std::string> GateReconciler::missing_on(const kube::Pod& pod) const 
     // During a rename, clients use the accepted name.
     const auto& accepted = model->status.accepted;
     const std::string& name = accepted ? accepted->model_name : model->spec.model_name;
-    if (services_.pool.holds(pod.metadata.uid, name) ||
-        services_.pool.holds(pod.metadata.uid, model->spec.model_name))
-      continue;
+    if (services_.pool.holds(pod.metadata.uid, *model)) continue;
     const bool is_held = std::ranges::any_of(
         others, [&](const auto& other) { return services_.pool.holds(other->metadata.uid, name); });
     if (is_held) missing.push_back(name);

@@ -288,6 +288,35 @@ std::vector<kube::ObjectKey> Placer::models_for(const kube::Pod& pod) {
   return models;
 }
 
+kinds::CopySupply Placer::copy_supply(const kube::Pod& pod) {
+  using enum kinds::CopySupply;
+  for (const PlacedBase* base : bases_with_prefix(base_key(pod.metadata) + "/")) {
+    const auto index = base->fleet.index_of(pod.metadata.uid);
+    if (!index || base->fits_everywhere) continue;
+    const WorkerView& worker = base->fleet.workers()[*index];
+    if (!worker.falls_back_unchecked()) continue;
+    const bool is_recent = services_.clock.now() < base->left_at.at(worker.graph) + kRefillLimit;
+    return is_recent && awaits_copy(*base, worker) ? kRefilling : kScarce;
+  }
+  return kAmple;
+}
+
+// A model that no worker holds has nothing to lose, and may never load.
+bool Placer::awaits_copy(const PlacedBase& base, const WorkerView& worker) const {
+  const auto is_awaited = [&](const kube::ObjectKey& key) {
+    const ModelPtr model = services_.caches.models.find(key);
+    if (!model || services_.pool.holds(worker.pod_uid, *model)) return false;
+    const auto is_held = [&](const KeptCopy& copy) {
+      return services_.pool.holds(copy.pod_uid, *model);
+    };
+    const std::vector<KeptCopy>& copies = base.ledger.find(key).copies;
+    const auto own = std::ranges::find(copies, worker.pod_uid, &KeptCopy::pod_uid);
+    return own != copies.end() && own->is_assigned && std::ranges::any_of(copies, is_held);
+  };
+  return worker.is_usable() &&
+         std::ranges::any_of(base.ledger.models_on(worker.pod_uid), is_awaited);
+}
+
 Task<> Placer::stop() {
   stopped_ = true;
   if (timer_) services_.clock.cancel(std::exchange(timer_, std::nullopt)->second);

@@ -29,6 +29,20 @@ bool prefills_every_adapter(const Caches& caches, const WorkerView& worker) {
       });
 }
 
+void note_departures(PlacedBase& base, const Fleet& before, SteadyTime now) {
+  std::map<std::string, SteadyTime> left_at;
+  for (const WorkerView& worker : base.fleet.workers()) {
+    const auto known = base.left_at.find(worker.graph);
+    left_at.try_emplace(worker.graph, known == base.left_at.end() ? now : known->second);
+  }
+  for (const WorkerView& worker : before.workers()) {
+    const auto index = base.fleet.index_of(worker.pod_uid);
+    if (!worker.terminating && (!index || base.fleet.workers()[*index].terminating))
+      left_at[worker.graph] = now;
+  }
+  base.left_at = std::move(left_at);
+}
+
 }  // namespace
 
 PlacedBase& Placer::find_or_add(const kinds::DynamoModel& model) {
@@ -160,7 +174,8 @@ std::vector<std::size_t> Placer::rebuild(PlacedBase& base) {
   }
   const std::size_t models =
       caches.models.count(kByPolicy, policy_key(base.key, PlacementPolicy::kReplicas));
-  if (occupancy_of(base).fits_everywhere(models, members.all)) {
+  base.fits_everywhere = occupancy_of(base).fits_everywhere(models, members.all);
+  if (base.fits_everywhere) {
     for (WorkerView& worker : members.all) worker.needs_every_copy |= worker.falls_back_unchecked();
   }
   const Fleet before = std::exchange(base.fleet, Fleet(std::move(members.all)));
@@ -169,6 +184,7 @@ std::vector<std::size_t> Placer::rebuild(PlacedBase& base) {
     for (const std::string& policy : {base.key, policy_key(base.key, PlacementPolicy::kAll)})
       enqueue_indexed(policy, Priority::kNormal);
   }
+  note_departures(base, before, services_.clock.now());
   base.services = members.services;
   base.has_one_batch_slot = members.has_one_batch_slot;
   report_warnings(base, std::move(members.warnings));

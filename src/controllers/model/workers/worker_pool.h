@@ -18,6 +18,7 @@
 #include "base/task_group.h"
 #include "controllers/model/workers/demand_reports.h"
 #include "controllers/model/workers/worker_queue.h"
+#include "kinds/model/dynamo_model.h"
 #include "protocol/worker/worker_client.h"
 
 namespace dynamod::controllers::model {
@@ -96,6 +97,8 @@ class WorkerPool {
 
   // Its last list names the adapter.
   [[nodiscard]] bool holds(const Text& pod_uid, std::string_view name) const;
+  // During a rename, either of the model's names counts.
+  [[nodiscard]] bool holds(const Text& pod_uid, const kinds::DynamoModel& model) const;
 
   [[nodiscard]] const ListedNames& listed_names() const { return listed_names_; }
 

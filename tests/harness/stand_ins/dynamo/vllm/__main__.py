@@ -23,6 +23,7 @@ parser.add_argument("--block-size", type=int, default=16)
 parser.add_argument("--sequences", type=int, default=64)  # not vLLM's flag, so that only the card tells
 parser.add_argument("--token-seconds", type=float, default=0.02)
 parser.add_argument("--load-seconds", type=float, default=0.2)
+parser.add_argument("--prefill-seconds", type=float, default=0)
 parser.set_defaults(model=MODEL, max_rank=16)
 OPTIONS = parser.parse_known_args()[0]
 OPTIONS.name = OPTIONS.name or OPTIONS.repository
@@ -74,6 +75,7 @@ class Worker(light_worker.LightWorker):
         weights = self.weights_of(request.get("model") or OPTIONS.name)
         own = {"weights": word_numbers(weights, 8, 1000), "cache": [OPTIONS.kv_cache_dtype, NAMESPACE]}
         if OPTIONS.role == "prefill":
+            await asyncio.sleep(OPTIONS.prefill_seconds)
             yield {"token_ids": self.tokens[:1], "disaggregated_params": {"kv_transfer_params": own}}
             return
         handed = ((request.get("prefill_result") or {}).get("disaggregated_params") or {}).get(

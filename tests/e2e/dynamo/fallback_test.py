@@ -93,6 +93,16 @@ def test_the_base_model_never_answers_beyond_the_slots(tmp_path, roles, mode):
                 time.sleep(SETTLING_SECONDS)
 
 
+@pytest.mark.parametrize("decoder", ["decode", "worker"])
+def test_the_base_model_never_prefills_for_a_decode_copy_that_loads_first(tmp_path, decoder):
+    graph = BareGraph(tmp_path, ["prefill", decoder], "kv")
+    graph.manifest["spec"]["components"][1]["podTemplate"]["spec"]["containers"][0]["args"].append("--load-seconds=4")
+    with graph, Clients(lambda _: graph.ask("model")) as clients:
+        graph.add("model")
+        clients.wait_for_more(20)
+    assert {reply.text for reply in clients.replies if not reply.text.startswith(("404", "503"))} == {BETA.answer}
+
+
 def test_a_gateway_hides_the_unload_of_a_prefill_copy(tmp_path):
     with OldGraph(tmp_path, {"prefill": 3, "decode": 2}, "kv") as graph:
         graph.add("model")

@@ -107,7 +107,7 @@ class BareOldGraph(RealGraph):
             self.main("worker")["args"].append("--load-seconds=3")
             self.main("worker")["env"].append({"name": "DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS", "value": "1"})
         else:
-            # With slow loads, a decode worker could get its copy first, and the base model would prefill for it.
+            # With slow loads, a new decode worker gets its copy first, and the frontend must not use it yet.
             # With slow prefills, some request needs the old decode workers whenever the last one leaves.
             self.main("prefill")["args"] += ["--load-seconds=2", "--prefill-seconds=2"]
 

@@ -26,7 +26,7 @@ std::set<std::uint64_t> generations_to_enter(std::uint64_t model_key,
   for (const UncheckedWorker& one : workers) {
     Candidate& candidate = candidates.emplace_back(one.candidate);
     candidate.must_stay = false;
-    // A generation needs every role, or the base model would prefill for its decode copies.
+    // A frontend uses a generation for an adapter only if each of its roles has a copy.
     candidate.is_usable &= one.can_store && held_roles.contains(one.view->group) &&
                            usable_roles[one.view->generation] == roles[one.view->graph];
   }

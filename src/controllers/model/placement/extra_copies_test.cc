@@ -330,7 +330,7 @@ TEST(ExtraCopies, WaitUntilANewGenerationHasBothRoles) {
   }
 }
 
-// Otherwise the base model would prefill the requests that the decode workers take.
+// Otherwise the frontend could not use the copies on the decode workers.
 TEST(ExtraCopies, CoverAPrefillRoleThatIsFull) {
   for (const bool prefills_anywhere : {false, true}) {
     std::vector<WorkerView> workers = unchecked_workers(6, 1);

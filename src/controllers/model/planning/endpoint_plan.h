@@ -85,7 +85,6 @@ enum class Blocker : std::uint8_t {
   kHandoverStatus,  // The stored status does not show those replacements as ready yet.
   kRollout,         // Other workers are updated first, or the update has failed on one.
   kFirstCopy,       // Another worker reads the source, and this one will copy from it.
-  kPrefillCopy,     // The base model would prefill for this copy until a prefill worker has one.
 };
 
 // The plan for one adapter name on one worker. The ModelWorld must outlive it.

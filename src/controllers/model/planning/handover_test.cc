@@ -100,55 +100,6 @@ TEST(PlanReleases, LeavesTheCopyOfATerminatingWorkerThatWouldUseTheBaseModel) {
   EXPECT_EQ(planned_steps(world), ".UU");
 }
 
-TEST(PlanLoads, AServingModelEntersAGenerationOfOldDynamoThroughPrefill) {
-  // The letters are the old prefill and decode workers, and then the new ones.
-  const struct {
-    std::string_view workers, steps;
-    bool falls_back = true;
-    bool prefill_answers = true;
-  } cases[] = {
-      {"NNEE", "..L."},
-      {"NNJE", "...L"},
-      {"EEEE", "LLLL"},
-      {.workers = "NNEE", .steps = "..LL", .falls_back = false},
-      {.workers = "NNEE", .steps = "...L", .prefill_answers = false},
-  };
-
-  for (const auto& one : cases) {
-    ModelWorld world = placed_world(1, one.workers);
-    for (std::size_t i = 0; i < 4; ++i) {
-      WorkerView& worker = worker_of(world, i);
-      worker.is_prefill = i % 2 == 0;
-      worker.generation = i / 2;
-      worker.falls_back_to_base = one.falls_back;
-    }
-    worker_of(world, 2).callable = one.prefill_answers;
-    EXPECT_EQ(planned_steps(world), one.steps) << one.workers;
-  }
-}
-
-TEST(PlanLoads, OnlyACopyThatTheFrontendWillUseEndsTheWaitForPrefill) {
-  // The first worker is of the old generation. In `roles`, unready workers are in lower case.
-  const struct {
-    std::string_view workers, roles, steps;
-  } cases[] = {
-      {"NEJE", "DPpD", ".L.."}, {"NEJE", "DppD", ".L.L"}, {"NEJE", "DPPD", ".L.L"},
-      {"NENE", "DPDD", ".L.L"}, {"NENE", "DPdD", ".L.."},
-  };
-
-  for (const auto& one : cases) {
-    ModelWorld world = placed_world(1, one.workers);
-    for (std::size_t i = 0; i < one.roles.size(); ++i) {
-      WorkerView& worker = worker_of(world, i);
-      worker.is_prefill = std::string_view("Pp").contains(one.roles[i]);
-      worker.pod_ready = one.roles[i] < 'a';
-      worker.generation = i == 0 ? 0 : 1;
-      worker.falls_back_to_base = true;
-    }
-    EXPECT_EQ(planned_steps(world), one.steps) << one.workers << " " << one.roles;
-  }
-}
-
 TEST(PlanReleases, LeavesThatCopyAlsoWhileTheModelIsSuspended) {
   ModelWorld world = placed_world(1, "Ntt");
   edit_model(world, [](kinds::DynamoModel& model) { model.spec.suspend = true; });

@@ -1,7 +1,6 @@
 // Why a call has to wait. The rules run in order, and each sees only the loads that are still due.
 // To add a reason, add a Blocker, its rule here, and its text in status/endpoint_status.cc.
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "controllers/model/planning/copy_rules.h"
@@ -40,7 +39,6 @@ class Pacer {
     }
     if (goal_.mode != Mode::kActive) return;
     await_handovers(world_, goal_, all_, now_);
-    if (world_.placement && !world_.placement->is_everywhere) await_prefill_copies();
     if (updates_at_once()) {
       for (EndpointPlan& one : all_) {
         if (one.due() != Step::kNone)
@@ -131,34 +129,6 @@ class Pacer {
     } else if (const auto retry = retry_at(one, success); retry > now_.steady) {
       one.blocker = Blocker::kBackoff;
       wake_at(one.recheck_at, retry);
-    }
-  }
-
-  // The frontend sends a generation requests as soon as a decode worker lists the adapter. So a
-  // model that is already serving enters a generation of old Dynamo through its prefill workers.
-  void await_prefill_copies() {
-    const auto is_listed = [](const EndpointPlan& one) { return one.loaded != Loaded::kNo; };
-    std::set<std::uint64_t> awaited;
-    std::set<std::uint64_t> prefilling;
-    for (const EndpointPlan& one : all_) {
-      const WorkerView& worker = one.worker;
-      if (!worker.is_prefill || !worker.falls_back_unchecked()) continue;
-      if (worker.answers() && one.view.should_hold) awaited.insert(worker.generation);
-      if (worker.gets_requests()) prefilling.insert(worker.generation);
-    }
-    if (awaited.empty() || std::ranges::none_of(all_, is_listed)) return;
-    // A generation that already gets the model's requests gains nothing by waiting. A copy behind
-    // the adapter gate is enough while no other worker would prefill in its place.
-    for (const EndpointPlan& one : all_) {
-      const WorkerView& worker = one.worker;
-      const bool is_first = worker.is_prefill && !prefilling.contains(worker.generation);
-      if (is_listed(one) && (worker.gets_requests() || is_first)) awaited.erase(worker.generation);
-    }
-    for (EndpointPlan& one : all_) {
-      const bool adds_copy =
-          one.due() == Step::kLoad || (one.due() == Step::kRestore && !is_listed(one));
-      if (adds_copy && !one.worker.is_prefill && awaited.contains(one.worker.generation))
-        one.blocker = Blocker::kPrefillCopy;
     }
   }
 

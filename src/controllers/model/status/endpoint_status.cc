@@ -164,8 +164,6 @@ Explanation explain_blocker(const ModelWorld& world, const EndpointPlan& one, Ex
       if (one.desired == Desired::kNothing && one.loaded == Loaded::kOther)
         text.message = "serves the old source until its replacement is loaded";
       break;
-    case Blocker::kPrefillCopy:
-      return {text.reason, "waits until a prefill worker of its generation has the adapter"};
     case Blocker::kNone:
     case Blocker::kStatusWrite:
     case Blocker::kBackoff:

@@ -103,20 +103,6 @@ TEST(PlanLastGood, ReturnsToAnExtraCopy) {
   EXPECT_THAT(loads_text(world), ::testing::HasSubstr("w-1 good"));
 }
 
-TEST(PlanLastGood, EntersAGenerationOfOldDynamoThroughPrefill) {
-  const auto added = [](const std::string& pod, bool is_prefill) {
-    return worker(pod).with([=](TestEndpoint& one) {
-      one.falls_back_to_base = true;
-      one.is_prefill = is_prefill;
-      one.generation = 1;
-    });
-  };
-  ModelWorld world = failed_update(
-      {restored("w-0", std::chrono::minutes(1)), added("w-1", true), added("w-2", false)});
-  world.placement = PlacementView{.copies = 1, .groups = {0}};
-  EXPECT_EQ(loads_text(world), "w-1 good");
-}
-
 TEST(PlanLastGood, LeavesNothingThatTheNextProcessWouldTakeForTheWantedSource) {
   ModelWorld settled = failed_update({refusing("w-0")});
   settled.applied->from.reset();

@@ -188,8 +188,11 @@ Async<http::Response> PlacementServer::drain(http::Request request) {
       200, encode_json(json::object{{"status", "success"}, {"drained", is_drained}}));
 }
 
+// The last judgement may be about an engine that has gone since, and must not end its successor.
 Async<http::Response> PlacementServer::engine_live(http::Request /*request*/) {
-  co_return probe_response(!services_.adapters.progress().wants_restart, services_.adapters);
+  const Adapters& adapters = services_.adapters;
+  co_return probe_response(!adapters.is_engine_up() || !adapters.progress().wants_restart,
+                           adapters);
 }
 
 // An engine that denies the agent has started, and a startup probe must not restart it.

@@ -299,6 +299,15 @@ TEST_F(ProgressTest, ASilentServerStallsWithoutCountersUntilItRestarts) {
   EXPECT_EQ(after(2s), "normal unready /live /health /engine/ready");
 }
 
+TEST_F(ProgressTest, TheDemandForARestartEndsWithTheStalledEngine) {
+  server.is_silent = true;
+  fail_health(engine::HealthCause::kBusy);
+  EXPECT_EQ(after(15min), stalled + " /engine/live");
+  fail_health(engine::HealthCause::kNotListening);
+  ASSERT_TRUE(loop.run_until([&] { return !adapters->is_engine_up(); }, 1min));
+  EXPECT_EQ(call("GET", "/engine/live").first, 200);
+}
+
 TEST_F(ProgressTest, ALongPrefillOfSglangEndsNeitherRequestsNorTheDrain) {
   monitor_as(engines::EngineKind::kSglang);
   const Pending running = begin(model("a"));

@@ -44,7 +44,7 @@ struct WorkerPool::Worker {
   std::size_t resident = 0;   // adapters in its last list, as the metric counts them
   std::uint64_t lists_begun = 0;
   std::uint64_t lists_ended = 0;
-  bool is_starved = false;  // in starved_
+  bool is_starved = false;    // in starved_
   bool removed = false;
 };
 
@@ -62,8 +62,7 @@ WorkerPool::WorkerPool(Services services, WorkerPoolOptions options, OnChange on
   using enum Operation::Kind;
   for (const auto task : {kLoad, kReload, kUnload}) {
     succeeded_.push_back(orders_ended(services.metrics, task, "ok"));
-    orders_ended(services.metrics, task,
-                 "failed");  // rate() misses the event that creates a series
+    orders_ended(services.metrics, task, "failed");  // rate() misses the event that creates a series
   }
 }
 
@@ -468,9 +467,9 @@ Task<> WorkerPool::wait_asked(Duration limit) {
 Task<> WorkerPool::drain(Duration limit) {
   return wait_at_most(limit, "drain worker orders", [this] {
     return orders_running_ == 0 && std::ranges::none_of(workers_, [](const auto& entry) {
-             const WorkerQueue& queue = entry.second->queue;
-             return queue.identity().callable && queue.answers() && queue.unconfirmed();
-           });
+      const WorkerQueue& queue = entry.second->queue;
+      return queue.identity().callable && queue.answers() && queue.unconfirmed();
+    });
   });
 }
 

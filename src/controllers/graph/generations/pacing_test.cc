@@ -11,6 +11,10 @@
 namespace dynamod::controllers::graph {
 namespace {
 
+int below(std::mt19937& random, int limit) {
+  return static_cast<int>(random() % static_cast<unsigned>(limit));
+}
+
 TEST(PaceUpdate, ReleasesOldPodsAtThePaceOfTheSlowestRole) {
   using enum RoleProgress::Stage;
 
@@ -82,12 +86,9 @@ TEST(PaceUpdate, StopsTheLastPodsAndScarceCopiesInOrder) {
 TEST(PaceUpdate, EndsInOrderWithOneSpareGpu) {
   for (unsigned seed = 0; seed < 500; ++seed) {
     std::mt19937 random(seed);
-    const auto below = [&](int limit) {
-      return static_cast<int>(random() % static_cast<unsigned>(limit));
-    };
     std::vector<RoleProgress> roles;
     for (const auto stage : {RoleProgress::Stage::kPrefill, RoleProgress::Stage::kDecode}) {
-      const int replicas = 2 + below(8);
+      const int replicas = 2 + below(random, 8);
       roles.push_back(
           {.stage = stage,
            .replicas = replicas,
@@ -100,7 +101,7 @@ TEST(PaceUpdate, EndsInOrderWithOneSpareGpu) {
     for (int step = 0; step < 1000; ++step) {
       const std::size_t i = random() % 2;
       RoleProgress& role = roles[i];
-      const int action = below(3);
+      const int action = below(random, 3);
       if (action == 0 && free_gpus > 0 && role.new_serving < role.replicas &&
           role.new_serving + role.old_serving <= role.replicas) {
         --free_gpus;
@@ -131,15 +132,12 @@ TEST(PaceUpdate, EndsInOrderWithOneSpareGpu) {
 TEST(PaceUpdate, AlwaysEndsAndAlwaysLeavesACompleteGeneration) {
   for (unsigned seed = 0; seed < 500; ++seed) {
     std::mt19937 random(seed);
-    const auto below = [&](int limit) {
-      return static_cast<int>(random() % static_cast<unsigned>(limit));
-    };
     std::vector<RoleProgress> roles;
     std::vector<int> surges;
     for (const auto stage : {RoleProgress::Stage::kPrefill, RoleProgress::Stage::kDecode}) {
-      const int replicas = 1 + below(9);
-      roles.push_back({stage, replicas, below(replicas)});
-      surges.push_back(below(3) + (roles.back().unavailable_max == 0 ? 1 : 0));
+      const int replicas = 1 + below(random, 9);
+      roles.push_back({stage, replicas, below(random, replicas)});
+      surges.push_back(below(random, 3) + (roles.back().unavailable_max == 0 ? 1 : 0));
     }
     for (int step = 0; step < 200; ++step) {
       const std::vector<std::int32_t> released = pace_update(roles);

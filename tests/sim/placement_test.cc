@@ -104,6 +104,17 @@ class PlacementSim : protected PlacementAgents, public SimTest {
     return !cluster.run_until(has_gap, time);
   }
 
+  [[nodiscard]] kinds::CopySupply worst_supply() {
+    auto worst = kinds::CopySupply::kAmple;
+    for (const PlayedPod* played : cluster.nodes.living()) {
+      std::vector<kube::Problem> problems;
+      const auto pod = kube::from_json<kube::Pod>(
+          cluster.api.find("pods", kNamespace, played->name).value(), problems);
+      worst = std::max(worst, cluster.op().models()->copy_supply(pod));
+    }
+    return worst;
+  }
+
   [[nodiscard]] std::size_t resolves() const {
     std::size_t count = 0;
     for (const ScriptedAgent& agent : agents) count += agent.resolves;
@@ -216,6 +227,33 @@ TEST_P(PlacementSim, ReplacesTheCopyOfAWorkerThatStopsAnswering) {
   cluster.run_for(5s);
   EXPECT_FALSE(cluster.model("m-0"));
   EXPECT_EQ(holders("m-0"), Holders{});
+}
+
+TEST_P(PlacementSim, AnUpdateWaitsForALostCopyButNotForEver) {
+  using enum kinds::CopySupply;
+  cluster.add_pods(4, {.image = "ai-dynamo/vllm-runtime:1.4.2",
+                       .command = {"python3", "-m", "dynamo.vllm", "--max-cpu-loras", "3"}});
+  start();
+  declare_many(2, "Replicas", 1);
+  cluster.run_for(10s);
+  EXPECT_EQ(worst_supply(), kAmple);
+  declare_many(6, "Replicas", 1);
+  cluster.run_for(10s);
+  EXPECT_EQ(worst_supply(), kScarce);
+
+  cluster.kill_operator();
+  SimOperator& successor = cluster.start_operator();
+  ASSERT_TRUE(cluster.run_until([&] { return successor.models() != nullptr; }, 10s));
+  EXPECT_EQ(worst_supply(), kRefilling);
+  cluster.run_for(10s);
+  EXPECT_EQ(worst_supply(), kScarce);
+
+  for (PlayedPod* pod : cluster.nodes.living()) pod->worker->fake().options().load_latency = 1h;
+  cluster.nodes.delete_pod("w-0");
+  cluster.run_for(4min);
+  EXPECT_EQ(worst_supply(), kRefilling);
+  cluster.run_for(2min);
+  EXPECT_EQ(worst_supply(), kScarce);
 }
 
 TEST_P(PlacementSim, StaysWithinHostSlotsAndHandsOnAFreedOne) {

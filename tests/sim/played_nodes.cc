@@ -37,6 +37,7 @@ PlayedPod& PlayedNodes::add_pod(const std::string& name, PodOptions options) {
   const json::object port{{"containerPort", 9090}};
   const json::object container{
       {"name", "main"},
+      {"image", options.image},
       {"command", json::array(options.command.begin(), options.command.end())},
       {"ports", json::array(1, json::value(port))}};
   json::array gates;

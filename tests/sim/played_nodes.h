@@ -32,6 +32,7 @@ struct PodOptions {
   std::string base = kBase;
   Readiness readiness = Readiness::kReady;
   std::map<std::string, std::string> labels = {};
+  std::string image = {};
   std::vector<std::string> command = {"python3", "-m", "dynamo.vllm"};
   bool has_adapter_gate = false;
   testing::FakeWorkerOptions worker = {};     // its flavour is that of the nodes

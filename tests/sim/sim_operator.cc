@@ -97,7 +97,9 @@ Task<> SimOperator::lead() {
       options_);
   events.start();
   models.start();
+  models_ = &models;
   while (gate_.open() && !told_to_stop_) co_await changed_.wait();
+  models_ = nullptr;
   if (gate_.open() && life_.open()) {
     co_await models.finish(kStopLimit);
     co_await events.drain(kEventsLimit);

@@ -49,6 +49,9 @@ class SimOperator {
 
   [[nodiscard]] const std::string& name() const { return name_; }
 
+  // This is null unless the operator leads.
+  [[nodiscard]] controllers::model::ModelOperator* models() const { return models_; }
+
  private:
   class KillingFaults final : public Faults {
    public:
@@ -84,6 +87,7 @@ class SimOperator {
   runtime::LeaderElection election_;
   Broadcast changed_;
   bool told_to_stop_ = false;
+  controllers::model::ModelOperator* models_ = nullptr;
   TaskGroup follower_;
   TaskGroup process_;
 };

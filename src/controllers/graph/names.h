@@ -73,7 +73,7 @@ inline constexpr std::string_view kTracesEndpoint = "dynamod.dev/traces-endpoint
 
 // --- ours, for ourselves ---
 // Hash of what a user wrote for a component: pods are made anew only when it changes.
-inline constexpr std::string_view kSource = "dynamod.dev/source";
+inline constexpr std::string_view kSource = kinds::kSourceAnnotation;
 // On a component of a graph: a type without defaults. v1alpha1 allows any text there, and the
 // v1beta1 schema in which the component is written does not.
 inline constexpr std::string_view kCustomType = "dynamod.dev/type";

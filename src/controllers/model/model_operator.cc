@@ -147,9 +147,8 @@ Async<> ModelOperator::begin() {
 
 kinds::CopySupply ModelOperator::copy_supply(const kube::Pod& pod) {
   if (decides_) return placer_.copy_supply(pod);
-  const bool may_refill = services_.clock.now() < created_at_ + kRefillLimit &&
-                          pod.metadata.annotation(kinds::kGatewayAnnotation) != "true" &&
-                          kinds::falls_back_to_base(pod.spec);
+  const bool may_refill =
+      services_.clock.now() < created_at_ + kRefillLimit && kinds::falls_back_to_base(pod);
   return may_refill ? kinds::CopySupply::kRefilling : kinds::CopySupply::kAmple;
 }
 

@@ -117,8 +117,9 @@ bool predates_holder_routing(const kube::PodSpec& spec) {
   });
 }
 
-bool falls_back_to_base(const kube::PodSpec& worker) {
-  return std::ranges::any_of(worker.containers, [](const kube::Container& container) {
+bool falls_back_to_base(const kube::Pod& worker) {
+  if (worker.metadata.annotation(kGatewayAnnotation) == "true") return false;
+  return std::ranges::any_of(worker.spec.containers, [](const kube::Container& container) {
     return mentions(container, "dynamo.vllm") &&
            engines::dynamo_lacks(engines::dynamo_version(container_fields(container)),
                                  engines::Behavior::kRefusesUnknownNames);

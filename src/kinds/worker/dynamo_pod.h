@@ -33,8 +33,9 @@ namespace dynamod::kinds {
 [[nodiscard]] bool predates_holder_routing(const kube::PodSpec& spec);
 
 // Returns whether the pod states a version of dynamo.vllm that answers for a missing adapter with
-// the base model. A frontend learns of each unload late, so a copy cannot leave such a pod safely.
-[[nodiscard]] bool falls_back_to_base(const kube::PodSpec& worker);
+// the base model, and has no gateway that would discard such an answer. A frontend learns of each
+// unload late, so a copy cannot leave such a pod safely.
+[[nodiscard]] bool falls_back_to_base(const kube::Pod& worker);
 
 // Why a frontend sends requests to workers that lack the adapter.
 enum class FrontendFault : std::uint8_t {

@@ -81,6 +81,10 @@ class RealGraph(Graph):
         canary.wait_for(lambda: len(old.keys() - self.workers().keys()) >= 2, "the end of the first old pods")
         assert old.keys() & self.workers().keys()
 
+    def restarting(self):
+        time.sleep(1)
+        return self.get("dgd", "fleet")["status"].get("restart", {}).get("inProgress")
+
     def has_settled(self):
         time.sleep(1)
         stored = self.get("dgd", "fleet")
@@ -174,23 +178,37 @@ def test_an_upgrade_replaces_no_pod_until_an_incompatible_edit(tmp_path):
 
 
 # With five workers, the default strategy replaces up to three at once.
-@pytest.mark.parametrize(("roles", "models"), [(ROLES, 4), ({"worker": 5}, 8)], ids=["roles", "aggregated"])
-def test_old_dynamo_without_a_gateway_keeps_serving_beyond_the_slots(tmp_path, roles, models):
+@pytest.mark.parametrize(
+    ("roles", "models", "change"),
+    [(ROLES, 4, "generation"), ({"worker": 5}, 8, "generation"), ({"worker": 5}, 8, "restart"), (ROLES, 4, "edit")],
+    ids=["roles", "aggregated", "restart", "edit without a generation"],
+)
+def test_old_dynamo_without_a_gateway_keeps_serving_beyond_the_slots(tmp_path, roles, models, change):
     names = [f"model-{number}" for number in range(models)]
 
     def send(number):
         time.sleep(0.05)
         return graph.ask(names[number % models])
 
-    with BareOldGraph(tmp_path, roles) as graph:
+    graph = BareOldGraph(tmp_path, roles)
+    if change == "edit":
+        graph.manifest["metadata"]["annotations"] = {"dynamod.dev/worker-generations": "false"}
+    with graph:
         graph.apply(*(lora(name, BASE, BETA.uri, placement=PLACEMENTS["few"]) for name in names))
         graph.kubectl("wait", "--for=condition=Ready", "--timeout=120s", "dm", "--all")
         time.sleep(4)  # The frontend learns of the copies later than the operator does.
         old = graph.workers()
         with Clients(send, 16) as clients:
             clients.wait_for_more(20)
-            graph.edit(*roles)
-            canary.wait_for(graph.has_settled, "the end of the update")
+            if change == "restart":
+                # The clients know only the running frontend, so its own restart is held back.
+                graph.kubectl("rollout", "pause", "deployment/fleet-frontend")
+                graph.manifest["spec"]["restart"] = {"id": "1", "strategy": {"order": [*roles, "frontend"]}}
+                graph.apply(graph.manifest)
+                canary.wait_for(lambda: graph.restarting() == ["frontend"], "the end of the workers' restart")
+            else:
+                graph.edit(*roles, flag="--max-num-seqs" if change == "edit" else "--kv-cache-dtype")
+                canary.wait_for(graph.has_settled, "the end of the update")
             clients.wait_for_more(100)
         assert not old.keys() & graph.workers().keys()
     assert not Counter(reply.text for reply in clients.replies if reply.text != BETA.answer)

@@ -1,7 +1,9 @@
 #include "controllers/graph/generations/generation_plan.h"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
+#include <functional>
 #include <set>
 
 #include <fmt/format.h>
@@ -26,6 +28,13 @@ constexpr Duration kAdapterReportLimit = std::chrono::seconds(30);
 constexpr Duration kAdapterLoadLimit = std::chrono::minutes(6);
 constexpr Duration kSchedulingLimit = std::chrono::minutes(1);
 
+using PodTest = std::function<bool(const kube::Pod&)>;
+using ReleasedPods = decltype(Generation::released_pods);
+
+bool can_be_paced(const kinds::Component& worker) {
+  return worker.replicas.value_or(1) > 0 && !worker.multinode && !is_recreated(worker);
+}
+
 class GenerationPlanner {
  public:
   GenerationPlanner(const kinds::DynamoGraphDeployment& graph, const ObservedGraph& observed,
@@ -48,16 +57,20 @@ class GenerationPlanner {
     if (workers_.empty()) return {};
     const std::string suffix = choose_suffix();
     GenerationPlan plan{.generation = {.suffix = suffix}, .notes = notes(suffix)};
-    // Without a suffix of ours, the graph is rendered as it was before there were generations.
-    if (!engines::is_minted_suffix(suffix) &&
-        std::ranges::none_of(live_, engines::is_minted_suffix) &&
-        std::ranges::none_of(stored_, engines::is_minted_suffix))
-      return plan;
-    plan.generation.scope = scope(suffix);
-    plan.generation.updates_frontends = true;
-    if (live_.size() == live_.count(suffix)) return plan;
-    plan.awaits_frontends = !stored_.contains(suffix) && has_blind_frontend(suffix);
-    plan.generation.released_pods = released_pods(suffix);
+    // Without a suffix of ours, the frontends are rendered as before there were generations.
+    const bool has_generations = engines::is_minted_suffix(suffix) ||
+                                 std::ranges::any_of(live_, engines::is_minted_suffix) ||
+                                 std::ranges::any_of(stored_, engines::is_minted_suffix);
+    if (has_generations) {
+      plan.generation.scope = scope(suffix);
+      plan.generation.updates_frontends = true;
+    }
+    if (has_generations && live_.size() != live_.count(suffix)) {
+      plan.awaits_frontends = !stored_.contains(suffix) && has_blind_frontend(suffix);
+      plan.generation.released_pods = pace_generation(suffix);
+    } else {
+      plan.generation.released_pods = pace_in_place(suffix);
+    }
     return plan;
   }
 
@@ -151,37 +164,77 @@ class GenerationPlanner {
     return !kube::ended(pod) && times_.now < pod.metadata.deletion_timestamp.value_or(WallTime());
   }
 
-  [[nodiscard]] std::map<std::string, std::int32_t> released_pods(const std::string& suffix) const {
-    std::vector<RoleProgress> roles;
-    for (const Member& worker : workers_) {
-      RoleProgress& role = roles.emplace_back(role_at_start(worker.wanted));
-      // A LeaderWorkerSet is not paced, and holds up no other role.
-      if (worker.wanted.multinode) role.new_serving = role.replicas;
-      // A restart or another strategy also replaces the pods that the generation has so far.
-      const std::string source =
-          engines::is_minted_suffix(suffix)
-              ? worker_source(graph_, worker.wanted, worker.state.restarted_by, suffix)
-              : "";
-      role.copies = worker.state.copies;
-      for (const auto& pod : worker.state.pods) {
-        if (kinds::worker_suffix_of(pod->spec) != suffix) {
-          role.old_serving += kube::is_ready(*pod) && !kube::terminating(*pod) ? 1 : 0;
-          role.is_draining |= is_draining(*pod);
-        }
-        if (kube::terminating(*pod) || pod->metadata.annotation(kSource) != source) continue;
+  // Returns the kSource of the pods that the worker is to have. A template that an earlier release
+  // or another operator wrote stays until the next edit, and its pods have none.
+  [[nodiscard]] std::string newest_source(const Member& worker, const std::string& suffix) const {
+    const auto& [wanted, state] = worker;
+    std::string source = worker_source(graph_, wanted, state.restarted_by, suffix);
+    if (!state.stored || !state.workload) return source;
+    const ComponentPast past = past_of(graph_, *state.stored);
+    if (!past.adopt && past.adopted_source != source &&
+        state.workload->metadata.annotation(kSource) != source)
+      return source;
+    const json::object& spec = fields_of(state.workload->spec);
+    return std::string(text_in(object_at(spec, "template.metadata.annotations"), kSource));
+  }
+
+  // A pod can be neither old nor new, such as one of the new generation before a restart.
+  [[nodiscard]] RoleProgress progress(const Member& worker, const PodTest& is_old,
+                                      const std::string& source) const {
+    RoleProgress role = role_at_start(worker.wanted);
+    role.copies = worker.state.copies;
+    for (const auto& pod : worker.state.pods) {
+      if (is_old(*pod)) {
+        role.old_serving += kube::is_ready(*pod) && !kube::terminating(*pod) ? 1 : 0;
+        role.is_draining |= is_draining(*pod);
+      } else if (!kube::terminating(*pod) && pod->metadata.annotation(kSource) == source) {
         role.new_serving += is_serving(*pod, worker) ? 1 : 0;
         role.lacks_room |= lacks_room(*pod);
       }
     }
+    // A LeaderWorkerSet is not paced, and holds up no other role.
+    if (worker.wanted.multinode) role.new_serving = role.replicas;
+    return role;
+  }
+
+  [[nodiscard]] ReleasedPods pace_generation(const std::string& suffix) const {
+    // A worker that sets its own suffix would never count as new.
+    if (std::ranges::any_of(observed_.components, names_namespace)) return {};
+    const auto is_old = [&](const kube::Pod& pod) {
+      return kinds::worker_suffix_of(pod.spec) != suffix;
+    };
+    std::vector<RoleProgress> roles;
+    roles.reserve(workers_.size());
+    for (const Member& worker : workers_)
+      roles.push_back(progress(worker, is_old, newest_source(worker, suffix)));
     const std::vector<std::int32_t> paced = pace_update(roles);
-    std::map<std::string, std::int32_t> released;
+    ReleasedPods released;
     for (std::size_t i = 0; i < roles.size(); ++i) {
       const kinds::Component& worker = workers_[i].wanted;
-      if (roles[i].replicas > 0 && !worker.multinode && !is_recreated(worker))
-        released.emplace(worker.name, paced[i]);
+      if (can_be_paced(worker)) released.emplace(worker.name, paced[i]);
     }
-    // A worker that sets its own suffix would never count as new.
-    if (std::ranges::any_of(observed_.components, names_namespace)) released.clear();
+    return released;
+  }
+
+  // A restart, or an edit within one generation, needs pacing only where the loss of an adapter's
+  // holders lets the base model answer. Old and new pods work together, so no role awaits another.
+  [[nodiscard]] ReleasedPods pace_in_place(const std::string& suffix) const {
+    ReleasedPods released;
+    for (const Member& worker : workers_) {
+      if (!worker.state.falls_back || !takes_adapters(worker.wanted) ||
+          !can_be_paced(worker.wanted))
+        continue;
+      const std::string source = newest_source(worker, suffix);
+      const auto is_old = [&](const kube::Pod& pod) {
+        return pod.metadata.annotation(kSource) != source;
+      };
+      const auto remains = [&](const auto& pod) {
+        return is_old(*pod) && !kube::terminating(*pod);
+      };
+      if (std::ranges::none_of(worker.state.pods, remains)) continue;
+      const std::array role{progress(worker, is_old, source)};
+      released.emplace(worker.wanted.name, pace_update(role).front());
+    }
     return released;
   }
 

@@ -3,6 +3,9 @@
 //   2. All workers get the new suffix, and pacing.h releases their old pods.
 //   3. Once no old pod is left, the Deployments get the user's strategy back.
 // Each step follows from the stored objects alone, so the operator may stop at any point. Pure.
+//
+// Workers that can let the base model answer for an adapter are also paced when they are replaced
+// within their generation, such as by a restart.
 #pragma once
 
 #include <vector>

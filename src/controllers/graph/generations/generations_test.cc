@@ -4,6 +4,7 @@
 #include "controllers/graph/generations/graph_fixture.h"
 #include "controllers/graph/operator_fixture.h"
 #include "controllers/graph/render/env.h"
+#include "controllers/graph/render/pod_parts.h"
 #include "kinds/graph/pod_template.h"
 
 namespace dynamod::controllers::graph {
@@ -24,6 +25,14 @@ class GenerationsTest : public GraphOperatorTest {
   void create(const TwoRoles& graph) {
     store(graph);
     for (const std::string role : {"frontend", "prefill", "decode"}) start_pod(role, "old");
+  }
+
+  void create_fleet(const TwoRoles& graph) {
+    store(graph);
+    for (const std::string role : {"prefill", "decode"}) {
+      for (int number = 0; number < graph.replicas; ++number)
+        start_pod(role, std::to_string(number));
+    }
   }
 
   // The stored objects are then those of release 0.3.0, which had no suffix.
@@ -68,6 +77,8 @@ class GenerationsTest : public GraphOperatorTest {
     return encode_json(object_at(spec(role), "strategy.rollingUpdate").at("maxUnavailable"));
   }
 
+  bool is_paced(const std::string& role) { return spec(role).contains("minReadySeconds"); }
+
   std::string reported() {
     return string_at(get(graph_path("g")), "status.components.decode.runtimeNamespace");
   }
@@ -79,7 +90,7 @@ TEST_F(GenerationsTest, AnEditOfOneRoleIsPacedThroughBoth) {
   const json::object frontend = spec("frontend");
   store({.decode_flags = "--x"});
   EXPECT_NE(suffix(), first);
-  EXPECT_TRUE(spec("prefill").contains("minReadySeconds"));
+  EXPECT_TRUE(is_paced("prefill"));
   start_pod("prefill", "new");
   EXPECT_EQ(released("prefill"), "0");
   start_pod("decode", "new");
@@ -94,7 +105,7 @@ TEST_F(GenerationsTest, AnEditOfOneRoleIsPacedThroughBoth) {
   stop_pod("prefill", "old");
   stop_pod("decode", "old");
   EXPECT_EQ(released("prefill"), R"("25%")");
-  EXPECT_FALSE(spec("prefill").contains("minReadySeconds"));
+  EXPECT_FALSE(is_paced("prefill"));
   EXPECT_EQ(reported(), "default-g-" + suffix());
   EXPECT_EQ(spec("frontend"), frontend);
   store({});
@@ -124,12 +135,88 @@ TEST_F(GenerationsTest, WorkersWithScarceCopiesStopOneAtATime) {
   start({.copy_supply = [](const kube::Pod& pod) {
     return pod.metadata.name == "decode0" ? kinds::CopySupply::kScarce : kinds::CopySupply::kAmple;
   }});
-  store({.replicas = 8});
-  for (const std::string role : {"prefill", "decode"}) {
-    for (int number = 0; number < 8; ++number) start_pod(role, std::to_string(number));
-  }
-  store({.decode_flags = "--x", .replicas = 8});
+  TwoRoles graph{.version = "1.4.2", .replicas = 8};
+  create_fleet(graph);
+  graph.decode_flags = "--x";
+  store(graph);
   EXPECT_EQ(released("prefill"), "2");
+  EXPECT_EQ(released("decode"), "1");
+}
+
+TEST_F(GenerationsTest, ARestartOfWorkersThatFallBackWaitsForTheCopies) {
+  auto supply = kinds::CopySupply::kScarce;
+  start({.copy_supply = [&](const kube::Pod&) { return supply; }});
+  create_fleet({.version = "1.4.2", .replicas = 4, .takes_adapters = true});
+  EXPECT_FALSE(is_paced("decode"));
+  patch(graph_path("g"),
+        R"({"spec":{"restart":{"id":"1","strategy":{"order":["decode","prefill","frontend"]}}}})");
+  run();
+  EXPECT_FALSE(is_paced("prefill"));
+  start_pod("decode", "new");
+  run(std::chrono::minutes(1));
+  EXPECT_EQ(released("decode"), "1");
+
+  supply = kinds::CopySupply::kRefilling;
+  stop_pod("decode", "0");
+  EXPECT_EQ(released("decode"), "1");
+  supply = kinds::CopySupply::kScarce;
+  run();
+  EXPECT_EQ(released("decode"), "2");
+
+  for (const std::string name : {"1", "2", "3"}) stop_pod("decode", name);
+  EXPECT_FALSE(is_paced("decode"));
+}
+
+TEST_F(GenerationsTest, AnEditWithoutAGenerationIsPacedOnlyWhereTheBaseModelCouldAnswer) {
+  struct Case {
+    TwoRoles graph;
+    std::string next_version;
+    bool is_paced;
+  };
+
+  const std::string with_gateway = std::string(kNoGenerations) + R"(, dynamod.dev/gateway: "true")";
+  const TwoRoles old{.version = "1.4.2", .annotations = kNoGenerations, .takes_adapters = true};
+  std::vector<Case> cases = {{old, "1.4.2", true},  {old, "1.6.1", true},  {old, "1.5.1", false},
+                             {old, "1.4.2", false}, {old, "1.4.2", false}, {old, "1.4.2", false}};
+  cases[2].graph.version = "1.5.1";
+  cases[3].graph.annotations = with_gateway;
+  cases[4].graph.takes_adapters = false;
+  cases[5].graph.decode_annotations = "nvidia.com/deployment-strategy: Recreate";
+  for (std::size_t i = 0; i < cases.size(); ++i) {
+    TwoRoles& graph = cases[i].graph;
+    store(graph);
+    start_pod("decode", "old");
+    EXPECT_FALSE(is_paced("decode")) << i;
+    graph.version = cases[i].next_version;
+    graph.decode_flags = "--x";
+    store(graph);
+    EXPECT_EQ(is_paced("decode"), cases[i].is_paced) << i;
+    start_pod("decode", "new");
+    stop_pod("decode", "old");
+    EXPECT_FALSE(is_paced("decode")) << i;
+    stop_pod("decode", "new");
+  }
+}
+
+TEST_F(GenerationsTest, PodsOfAnEarlierReleaseAreOldOnlyAfterAnEdit) {
+  TwoRoles graph{.version = "1.4.2", .annotations = kNoGenerations, .takes_adapters = true};
+  store(graph);
+  json::value pods = spec("decode").at("template");
+  ASSERT_TRUE(object_at(pods.get_object(), "metadata.annotations").contains(kSource));
+  erase_metadata(pods.get_object(), "annotations", kSource);
+  const json::object annotations{{kTemplate, encode_json(pods)}};
+  patch(deployment_path("g-decode"),
+        encode_json(json::object{{"metadata", json::object{{"annotations", annotations}}}}));
+  run();
+  ASSERT_FALSE(object_at(spec("decode"), "template.metadata.annotations").contains(kSource));
+  start_pod("decode", "old");
+  EXPECT_FALSE(is_paced("decode"));
+
+  graph.decode_flags = "--x";
+  store(graph);
+  EXPECT_EQ(released("decode"), "0");
+  start_pod("decode", "new");
+  run(std::chrono::minutes(1));
   EXPECT_EQ(released("decode"), "1");
 }
 
@@ -213,11 +300,7 @@ TEST_F(GenerationsTest, TheRolesAgreeAfterADeathAtAnyWrite) {
 
 TEST_F(GenerationsTest, GatesOnlyThePrefillWorkersThatWouldUseTheBaseModel) {
   for (const std::string version : {"1.4.2", "1.5.1"}) {
-    std::string yaml = TwoRoles{.version = version}.yaml();
-    for (const char* role : {"    type: prefill", "    type: decode"})
-      yaml.insert(yaml.find(role), "    modelRef: {name: a/b}\n");
-    apply(yaml);
-    run();
+    store({.version = version, .takes_adapters = true});
     EXPECT_EQ(encode_json(spec("prefill")).contains("readinessGates"), version == "1.4.2");
     EXPECT_FALSE(encode_json(spec("decode")).contains("readinessGates"));
   }

@@ -14,6 +14,7 @@ struct TwoRoles {
   std::string decode_annotations = {};
   std::string name = "g";
   int replicas = 2;
+  bool takes_adapters = false;
 
   [[nodiscard]] std::string yaml() const {
     return fmt::format(
@@ -28,11 +29,13 @@ spec:
     podTemplate: {{spec: {{containers: [{{name: main, image: "ai-dynamo/x:{0}"}}]}}}}
   - name: prefill
     type: prefill
+    {6}
     replicas: {5}
     podTemplate:
       spec: {{containers: [{{name: main, image: "ai-dynamo/x:{0}", command: [python3, -m, dynamo.vllm, --model=a/b, --served-model-name=m]}}]}}
   - name: decode
     type: decode
+    {6}
     replicas: {5}
     podTemplate:
       {3}
@@ -44,7 +47,7 @@ spec:
 )",
         version, annotations, decode_flags,
         decode_annotations.empty() ? "" : "metadata: {annotations: {" + decode_annotations + "}}",
-        name, replicas);
+        name, replicas, takes_adapters ? "modelRef: {name: a/b}" : "");
   }
 };
 

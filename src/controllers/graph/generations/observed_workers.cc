@@ -111,6 +111,8 @@ ObservedGraph observe_graph(const Caches& caches, const kinds::DynamoGraphDeploy
                        .by_index(kByComponent, key.text());
     if (!kinds::is_worker_type(component.type)) continue;
     for (const auto& pod : state.pods) {
+      if (!kinds::falls_back_to_base(*pod)) continue;
+      state.falls_back = true;
       if (copy_supply) state.copies = std::max(state.copies, copy_supply(*pod));
     }
     ChildPtr workload = children.find(workload_type(running), key);
@@ -120,6 +122,7 @@ ObservedGraph observe_graph(const Caches& caches, const kinds::DynamoGraphDeploy
     if (state.stored || workload) observed.is_new = false;
     state.suffix = stored_suffix(graph, state.stored, workload);
     state.is_edited = state.stored && is_edited(graph, component, state);
+    state.workload = std::move(workload);
   }
   if (!observed.is_new) return observed;
   observed.bound_to = find_bound_graph(caches, graph);

@@ -23,7 +23,9 @@ struct ObservedComponent {
   std::string suffix = {};  // A worker has this one now.
   bool is_edited = false;   // The worker differs from the stored one by more than its rollout.
   std::string restarted_by = {};  // This is the restart ID that its pods are to have.
+  ChildPtr workload = nullptr;
   Pods pods = {};
+  bool falls_back = false;  // One of the pods can let the base model answer for an adapter.
   kinds::CopySupply copies = kinds::CopySupply::kAmple;  // This is the worst among the pods.
 };
 

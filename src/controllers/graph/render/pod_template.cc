@@ -11,6 +11,7 @@
 #include "controllers/graph/injection/worker_drain.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/container.h"
+#include "controllers/graph/render/dynamo_settings.h"
 #include "controllers/graph/render/engine.h"
 #include "controllers/graph/render/pod_parts.h"
 #include "controllers/graph/render/volumes.h"
@@ -196,8 +197,10 @@ Result<json::object> render_pod_template(const kinds::DynamoComponentDeployment&
   json::object metadata{{"labels", kube::to_json(labels.pods)}};
   if (!labels.annotations.empty()) metadata["annotations"] = kube::to_json(labels.annotations);
   // A paced update counts the pods of the newest template by this.
-  if (engines::is_minted_suffix(place.worker_suffix))
-    make_object(metadata, "annotations")[kSource] = deployment.metadata.annotation(kSource);
+  const std::string_view source = deployment.metadata.annotation(kSource);
+  if (engines::is_minted_suffix(place.worker_suffix) ||
+      (!source.empty() && takes_adapters(component) && runtime_version(component)))
+    make_object(metadata, "annotations")[kSource] = source;
   return json::object{{"metadata", std::move(metadata)}, {"spec", std::move(pod_spec)}};
 }
 

@@ -8,8 +8,6 @@
 #include "controllers/model/state/placement_view.h"
 #include "kinds/group_pod.h"
 #include "kinds/model/reasons.h"
-#include "kinds/worker/dynamo_pod.h"
-#include "protocol/engines/dynamo_namespace.h"
 #include "protocol/lora/base_model.h"
 #include "protocol/lora/discovery_slug.h"
 #include "protocol/lora/lora_id.h"
@@ -106,7 +104,7 @@ std::vector<std::string> slug_keys(const kinds::DynamoModel& model) {
 }
 
 bool reports_adapters(const kube::Pod& pod) {
-  return has_gate(pod) || engines::is_minted_suffix(kinds::worker_suffix_of(pod.spec));
+  return has_gate(pod) || pod.metadata.annotations.contains(kinds::kSourceAnnotation);
 }
 
 bool has_gate(const kube::Pod& pod) {

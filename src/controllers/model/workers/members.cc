@@ -172,15 +172,16 @@ Members join_members(const std::string& base_model, const std::vector<PodPtr>& p
     WorkerView member = describe_worker(*pod, fixed);
     // The replicas of a workload are neighbours, so most command lines are read only once.
     if (previous == nullptr || previous->spec.containers != pod->spec.containers ||
-        previous->spec.init_containers != pod->spec.init_containers) {
+        previous->spec.init_containers != pod->spec.init_containers ||
+        previous->metadata.annotation(kinds::kGatewayAnnotation) !=
+            pod->metadata.annotation(kinds::kGatewayAnnotation)) {
       stated_slots = stated_host_slots(pod->spec);
-      falls_back = kinds::falls_back_to_base(pod->spec);
+      falls_back = kinds::falls_back_to_base(*pod);
       members.has_one_batch_slot = members.has_one_batch_slot || has_one_batch_slot(pod->spec);
       members.has_old_dynamo = members.has_old_dynamo || kinds::predates_holder_routing(pod->spec);
     }
     previous = pod.get();
-    member.falls_back_to_base =
-        falls_back && pod->metadata.annotation(kinds::kGatewayAnnotation) != "true";
+    member.falls_back_to_base = falls_back;
     const auto annotated =
         parse_number<std::uint32_t>(pod->metadata.annotation(kinds::kHostSlotsAnnotation));
     member.host_slots = annotated > 0U ? *annotated : stated_slots;

@@ -55,7 +55,8 @@ inline constexpr std::string_view kAdapterDebtCondition = "dynamod.dev/AdapterDe
 // controller sets once the worker holds every adapter that another worker of its base holds.
 inline constexpr std::string_view kAdapterGateAnnotation = "dynamod.dev/adapter-gate";
 inline constexpr std::string_view kAdaptersLoadedCondition = "dynamod.dev/AdaptersLoaded";
-// On a graph's objects: a hash of what the user wrote. A pod has it if an update may be paced.
+// On a graph's objects: a hash of what the user wrote. The pods of a generation have it too, and so
+// do those of dynamo.vllm with adapters, because their updates can be paced.
 inline constexpr std::string_view kSourceAnnotation = "dynamod.dev/source";
 
 // "true" on a graph: it gets a gateway, and its workers get agents that carry requests.

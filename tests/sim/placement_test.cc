@@ -242,10 +242,12 @@ TEST_P(PlacementSim, AnUpdateWaitsForALostCopyButNotForEver) {
   EXPECT_EQ(worst_supply(), kScarce);
 
   cluster.kill_operator();
-  SimOperator& successor = cluster.start_operator();
-  ASSERT_TRUE(cluster.run_until([&] { return successor.models() != nullptr; }, 10s));
+  cluster.api.set_stopped(true);
+  cluster.start_operator();
+  cluster.run_for(1s);
   EXPECT_EQ(worst_supply(), kRefilling);
-  cluster.run_for(10s);
+  cluster.api.set_stopped(false);
+  cluster.run_for(1min);
   EXPECT_EQ(worst_supply(), kScarce);
 
   for (PlayedPod* pod : cluster.nodes.living()) pod->worker->fake().options().load_latency = 1h;

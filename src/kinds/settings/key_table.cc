@@ -150,7 +150,7 @@ struct KeyTable {
        "On a workload: what [`inject` added](../plain-engines.md#running-it-again)."},
       {"source", kState,
        "On a graph's objects, a hash of your input, so that an upgrade replaces no pod. On a "
-       "worker, it tells old pods from new ones."},
+       "worker's pod, it distinguishes old pods from new ones."},
       {"adopted-source", kState, "The same hash at the time of a takeover."},
       {"rendered", kState, "A hash of what was made from that input."},
       {"template", kState, "The pod template that a graph's workload uses."},

@@ -19,15 +19,12 @@ namespace {
 // As it was written for this source; nothing when the pods have to be of another one.
 std::optional<json::object> template_to_keep(const Child* live, const PodSource& source,
                                              std::string_view field) {
-  if (live == nullptr) return std::nullopt;
+  if (live == nullptr || !is_made_from(*live, source)) return std::nullopt;
   const std::string_view text = live->metadata.annotation(kTemplate);
   if (text.empty()) {
     const json::object& there = object_in(fields_of(live->spec), field);
-    return source.adopt && !there.empty() ? std::optional(there) : std::nullopt;
+    return there.empty() ? std::nullopt : std::optional(there);
   }
-  const std::string_view made_from = live->metadata.annotation(kSource);
-  if (made_from != source.source && (made_from.empty() || made_from != source.former_source))
-    return std::nullopt;
   auto written = decode_json(text);
   if (!written || !written->is_object()) return std::nullopt;
   return std::move(written->get_object());
@@ -72,6 +69,12 @@ json::value without_pull_secrets(json::object pod_template) {
 }
 
 }  // namespace
+
+bool is_made_from(const Child& live, const PodSource& source) {
+  if (live.metadata.annotation(kTemplate).empty()) return source.adopt;
+  const std::string_view made_from = live.metadata.annotation(kSource);
+  return made_from == source.source || (!made_from.empty() && made_from == source.former_source);
+}
 
 PodUpkeep keep_pods(Wanted& deployment, const Child* live, const PodSource& source) {
   json::object& spec = make_object(deployment.object, "spec");

@@ -23,6 +23,9 @@ struct PodSource {
   std::string worker_namespace = {};  // If it is set, a frontend stays only if it sees this.
 };
 
+// Returns whether the workload's template was made from this source, by us or by another operator.
+[[nodiscard]] bool is_made_from(const Child& live, const PodSource& source);
+
 // Writes the source and the template's text into `deployment`, and puts the template that is to
 // stay into it. `live` may be null. For a LeaderWorkerSet, the template is that of a whole group.
 [[nodiscard]] PodUpkeep keep_pods(Wanted& deployment, const Child* live, const PodSource& source);

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "base/document/json_fields.h"
+#include "controllers/graph/apply/pod_upkeep.h"
 #include "controllers/graph/generations/compatibility.h"
 #include "controllers/graph/generations/pacing.h"
 #include "controllers/graph/generations/suffix.h"
@@ -171,14 +172,13 @@ class GenerationPlanner {
     std::string source = worker_source(graph_, wanted, state.restarted_by, suffix);
     if (!state.stored || !state.workload) return source;
     const ComponentPast past = past_of(graph_, *state.stored);
-    if (!past.adopt && past.adopted_source != source &&
-        state.workload->metadata.annotation(kSource) != source)
-      return source;
+    const bool is_adopted = past.adopt || past.adopted_source == source;
+    if (!is_made_from(*state.workload, {.source = source, .adopt = is_adopted})) return source;
     const json::object& spec = fields_of(state.workload->spec);
     return std::string(text_in(object_at(spec, "template.metadata.annotations"), kSource));
   }
 
-  // A pod can be neither old nor new, such as one of the new generation before a restart.
+  // A pod that `is_old` rejects counts as new only if it was made from `source`.
   [[nodiscard]] RoleProgress progress(const Member& worker, const PodTest& is_old,
                                       const std::string& source) const {
     RoleProgress role = role_at_start(worker.wanted);

@@ -47,6 +47,12 @@ class GenerationsTest : public GraphOperatorTest {
     pod["apiVersion"] = "v1";
     pod["kind"] = "Pod";
     make_object(pod, "metadata")["name"] = role + name;
+    const json::object owner{{"apiVersion", "apps/v1"},
+                             {"kind", "Deployment"},
+                             {"name", "g-" + role},
+                             {"uid", string_at(get(deployment_path("g-" + role)), "metadata.uid")},
+                             {"controller", true}};
+    make_object(pod, "metadata")["ownerReferences"] = json::array(1, json::value(owner));
     ASSERT_EQ(ask("POST", path_of("v1", "pods"), encode_json(pod)).status, 201);
     patch(path_of("v1", "pods", role + name) + "/status",
           R"({"status":{"conditions":[{"type":"Ready","status":"True"}]}})");
@@ -212,12 +218,44 @@ TEST_F(GenerationsTest, PodsOfAnEarlierReleaseAreOldOnlyAfterAnEdit) {
   start_pod("decode", "old");
   EXPECT_FALSE(is_paced("decode"));
 
-  graph.decode_flags = "--x";
+  graph.version = "latest";
   store(graph);
   EXPECT_EQ(released("decode"), "0");
   start_pod("decode", "new");
   run(std::chrono::minutes(1));
   EXPECT_EQ(released("decode"), "1");
+}
+
+TEST_F(GenerationsTest, ARevertToTheSpecOfATakeoverIsPacedFromTheFirstWrite) {
+  const TwoRoles first{.version = "1.4.2", .annotations = kNoGenerations, .takes_adapters = true};
+  store(first);
+  const std::string component = component_path("g-decode");
+  const json::object annotations{
+      {kAdopted, text_in(object_at(get(component), "metadata.annotations"), kSource)}};
+  patch(component,
+        encode_json(json::object{{"metadata", json::object{{"annotations", annotations}}}}));
+  TwoRoles second = first;
+  second.decode_flags = "--x";
+  store(second);
+  start_pod("decode", "old");
+
+  const auto spec_changes = [&] {
+    return integer_in(object_in(get(deployment_path("g-decode")), "metadata"), "generation");
+  };
+  const std::int64_t before = spec_changes();
+  store(first);
+  EXPECT_TRUE(is_paced("decode"));
+  EXPECT_EQ(spec_changes(), before + 1);
+}
+
+TEST_F(GenerationsTest, ADetachedPodHoldsUpNoUpdate) {
+  create({});
+  store({.decode_flags = "--x"});
+  stop_pod("prefill", "old");
+  EXPECT_TRUE(is_paced("decode"));
+  patch(path_of("v1", "pods", "decodeold"), R"({"metadata":{"ownerReferences":null}})");
+  run();
+  EXPECT_FALSE(is_paced("decode"));
 }
 
 TEST_F(GenerationsTest, ScalingAStrategyARestartAndAFrozenEditKeepTheSuffix) {

@@ -4,7 +4,8 @@
 //
 // Each Deployment still replaces its own pods. But its new pods never count as available, so its
 // maxUnavailable is exactly the number of old pods that may go. If the operator stops, the update
-// pauses with both generations serving. Pure.
+// pauses with both generations serving. An update within one generation is paced in the same way,
+// with each role on its own. Pure.
 #pragma once
 
 #include <cstdint>

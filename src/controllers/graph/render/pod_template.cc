@@ -11,7 +11,6 @@
 #include "controllers/graph/injection/worker_drain.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/container.h"
-#include "controllers/graph/render/dynamo_settings.h"
 #include "controllers/graph/render/engine.h"
 #include "controllers/graph/render/pod_parts.h"
 #include "controllers/graph/render/volumes.h"
@@ -199,7 +198,7 @@ Result<json::object> render_pod_template(const kinds::DynamoComponentDeployment&
   // A paced update counts the pods of the newest template by this.
   const std::string_view source = deployment.metadata.annotation(kSource);
   if (engines::is_minted_suffix(place.worker_suffix) ||
-      (!source.empty() && takes_adapters(component) && runtime_version(component)))
+      (!source.empty() && takes_adapters(component) && engine_in_command(component) == "vllm"))
     make_object(metadata, "annotations")[kSource] = source;
   return json::object{{"metadata", std::move(metadata)}, {"spec", std::move(pod_spec)}};
 }

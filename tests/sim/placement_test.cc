@@ -251,7 +251,9 @@ TEST_P(PlacementSim, AnUpdateWaitsForALostCopyButNotForEver) {
   EXPECT_EQ(worst_supply(), kScarce);
 
   for (PlayedPod* pod : cluster.nodes.living()) pod->worker->fake().options().load_latency = 1h;
-  cluster.nodes.delete_pod("w-0");
+  const Holders pair = holders("m-5");
+  ASSERT_EQ(pair.size(), 2U);
+  cluster.nodes.delete_pod(*pair.begin());
   cluster.run_for(4min);
   EXPECT_EQ(worst_supply(), kRefilling);
   cluster.run_for(2min);

@@ -197,7 +197,7 @@ spec:
         nvidia.com/dynamo-namespace: default-my-deployment
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: my-deployment-worker
-      annotations: {nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B}
+      annotations: {nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B, dynamod.dev/source: e97fef5799ad72b8}
     spec:
       containers:
       - name: main

@@ -40,6 +40,16 @@ def workers(data: Path) -> dict[str, Any]:
     return found
 
 
+def attach_pods(data: Path) -> None:
+    """Gives the old pods an owner. No ReplicaSet exists here, and an update does not wait for a pod without one."""
+    for role in ROLES:
+        name = f"pairs-{role}"
+        uid = kubectl(data, "get", "deployment", name, "--output=jsonpath={.metadata.uid}")
+        owner = {"apiVersion": "apps/v1", "kind": "Deployment", "name": name, "uid": uid, "controller": True}
+        patch = json.dumps({"metadata": {"ownerReferences": [owner]}})
+        kubectl(data, "patch", "pod", f"old-{role}", "--type=merge", f"--patch={patch}")
+
+
 def paced_roles(data: Path) -> set[str]:
     """Returns the roles whose Deployment keeps its old pods until the operator releases them."""
     return {role for role, worker in workers(data).items() if worker["spec"].get("minReadySeconds")}

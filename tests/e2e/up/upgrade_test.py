@@ -401,6 +401,7 @@ def test_pins_of_both_rules_keep_their_files_and_holders(fleet, expected):
 def test_an_update_keeps_its_generation_and_ends_with_the_old_pods(programs, state, expected):
     data, recorded = state / "generations", expected["generation"]
     programs.apiserver(data)
+    stored_generation.attach_pods(data)
     kubectl(data, "patch", "dgd/pairs", "--subresource=status", "--type=merge", '--patch={"status":null}')
     programs.operator(data, free_port())
     eventually(lambda: kubectl(data, "get", "dgd/pairs", "--output=jsonpath={.status.conditions}"), "a reconcile")

@@ -70,14 +70,6 @@ class DayTwoTest : public GraphOperatorTest {
   std::string of_gateway(const std::string& name) {
     return field(deployment_path("g-gateway"), "spec.template." + name);
   }
-
-  // As a stored Deployment of an earlier release, or of a backup.
-  void rewrite_annotation(const std::string& name, std::string_view key, const std::string& value) {
-    json::object annotations;
-    annotations[key] = value;
-    patch(deployment_path(name),
-          encode_json(json::object{{"metadata", json::object{{"annotations", annotations}}}}));
-  }
 };
 
 TEST_F(DayTwoTest, TwoAutoscaledComponentsKeepTheirCounts) {
@@ -159,7 +151,7 @@ TEST_F(DayTwoTest, AGatewayOfTheLastReleaseIsReplacedOnlyIfItMayLackATolerationT
   const std::string former = gateway_source(*render_graph(graph, {}).gateway.value()).former_source;
   for (const int ready : {1, 0}) {
     stop();
-    rewrite_annotation("g-gateway", kSource, former);
+    rewrite_annotation(deployment_path("g-gateway"), kSource, former);
     patch(deployment_path("g-gateway") + "/status",
           encode_json(
               json::object{{"status", json::object{{"replicas", 1}, {"readyReplicas", ready}}}}));
@@ -177,7 +169,7 @@ TEST_F(DayTwoTest, PodsFromTheBackupOfAnotherNamespaceAreRenderedAgain) {
         text_in(object_at(get(deployment_path(name)), "metadata.annotations"), kTemplate));
     for (std::size_t at = pods.find("default"); at != std::string::npos; at = pods.find("default"))
       pods.replace(at, std::string_view("default").size(), "elsewhere");
-    rewrite_annotation(name, kTemplate, pods);
+    rewrite_annotation(deployment_path(name), kTemplate, pods);
     patch(deployment_path(name), R"({"metadata":{"ownerReferences":null}})");
   }
   start({.agent_image = "dynamod:1"});

@@ -64,6 +64,13 @@ void GraphOperatorTest::apply(const std::string& yaml) {
   EXPECT_LT(answer.status, 300) << answer.text;
 }
 
+void GraphOperatorTest::rewrite_annotation(const std::string& path, std::string_view key,
+                                           std::string_view value) {
+  json::object annotations;
+  annotations[key] = value;
+  patch(path, encode_json(json::object{{"metadata", json::object{{"annotations", annotations}}}}));
+}
+
 void GraphOperatorTest::patch(const std::string& path, const std::string& merge_patch) {
   http::Headers headers;
   headers.set("Content-Type", "application/merge-patch+json");

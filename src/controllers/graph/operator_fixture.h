@@ -130,6 +130,7 @@ class GraphOperatorTest : public apiserver::ApiServerTest {
   // As `kubectl apply --server-side`.
   void apply(const std::string& yaml);
   void patch(const std::string& path, const std::string& merge_patch);
+  void rewrite_annotation(const std::string& path, std::string_view key, std::string_view value);
 
   [[nodiscard]] json::object get(const std::string& path) { return ask("GET", path).body(); }
 

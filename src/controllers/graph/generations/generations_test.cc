@@ -210,9 +210,7 @@ TEST_F(GenerationsTest, PodsOfAnEarlierReleaseAreOldOnlyAfterAnEdit) {
   json::value pods = spec("decode").at("template");
   ASSERT_TRUE(object_at(pods.get_object(), "metadata.annotations").contains(kSource));
   erase_metadata(pods.get_object(), "annotations", kSource);
-  const json::object annotations{{kTemplate, encode_json(pods)}};
-  patch(deployment_path("g-decode"),
-        encode_json(json::object{{"metadata", json::object{{"annotations", annotations}}}}));
+  rewrite_annotation(deployment_path("g-decode"), kTemplate, encode_json(pods));
   run();
   ASSERT_FALSE(object_at(spec("decode"), "template.metadata.annotations").contains(kSource));
   start_pod("decode", "old");
@@ -230,10 +228,8 @@ TEST_F(GenerationsTest, ARevertToTheSpecOfATakeoverIsPacedFromTheFirstWrite) {
   const TwoRoles first{.version = "1.4.2", .annotations = kNoGenerations, .takes_adapters = true};
   store(first);
   const std::string component = component_path("g-decode");
-  const json::object annotations{
-      {kAdopted, text_in(object_at(get(component), "metadata.annotations"), kSource)}};
-  patch(component,
-        encode_json(json::object{{"metadata", json::object{{"annotations", annotations}}}}));
+  rewrite_annotation(component, kAdopted,
+                     text_in(object_at(get(component), "metadata.annotations"), kSource));
   TwoRoles second = first;
   second.decode_flags = "--x";
   store(second);

@@ -110,7 +110,7 @@ ObservedGraph observe_graph(const Caches& caches, const kinds::DynamoGraphDeploy
       state.pods = (running.multinode ? children.group_pods : children.pods)
                        .by_index(kByComponent, key.text());
     if (!kinds::is_worker_type(component.type)) continue;
-    // No update will ever stop a pod that somebody has detached from its workload.
+    // An update cannot stop a pod that has no controller, so it must not wait for one.
     std::erase_if(state.pods,
                   [](const auto& pod) { return pod->metadata.controller_owner() == nullptr; });
     for (const auto& pod : state.pods) {

@@ -11,7 +11,7 @@ COPY . .
 RUN make image-root
 
 FROM scratch
-ARG VERSION=0.4.0
+ARG VERSION=0.5.0
 COPY --from=build /src/build/image-root/ /
 LABEL org.opencontainers.image.title="dynamod"
 LABEL org.opencontainers.image.description="Kubernetes operator and agent for LoRA adapters"

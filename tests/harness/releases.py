@@ -10,7 +10,9 @@ from pathlib import Path
 
 from .paths import CACHE, REPOSITORY
 
-PREVIOUS = "e9cfcf49"
+PREVIOUS = "3e5fac71"
+# The last release without generations of workers, and whose pins do not name their files.
+BEFORE_GENERATIONS = "e9cfcf49"
 # The last release whose agents and gateways cannot publish adapters.
 BEFORE_PUBLISHING = "0dfa4170"
 

@@ -30,8 +30,6 @@ WORKERS = 2
 PUBLISHED = "policy"
 ADAPTER_FILE = "adapter_model.safetensors"
 PINNED_FILES, LATER_FILES = (sharded_model(seed, shards=8, shard_bytes=100_000) for seed in (1, 2))
-# Release 0.3.0 leaves this file out. Later releases would take it for a new pin, which has another digest.
-HUB_FILES = PINNED_FILES | {"calibration.dat": bytes(1000)}
 OLD_IMAGE = f"localhost/dynamod:{releases.version_of(releases.PREVIOUS)}"
 GATEWAY_PODS = "nvidia.com/dynamo-component-type=gateway"
 WORKER_PODS = "nvidia.com/dynamo-base-model-hash"
@@ -97,7 +95,7 @@ def test_from_the_previous_release(
         check_publishing("step-3")
         check_base_weights(pinned)
         # A new agent reads the index to list the source, and one byte to prove its access. Peers send it the files.
-        listing_bytes = len(HUB_FILES["model.safetensors.index.json"]) + 1
+        listing_bytes = len(PINNED_FILES["model.safetensors.index.json"]) + 1
         assert hub.sent_bytes - base_bytes == len(TEAMS) * WORKERS * listing_bytes
 
 
@@ -105,7 +103,7 @@ def test_from_the_previous_release(
 def hub() -> Iterator[ModelSource]:
     """Serves the base model. Agents take HF_ENDPOINT from their engine."""
     with ModelSource(GATEWAY) as source:
-        source.publish("base", HUB_FILES)
+        source.publish("base", PINNED_FILES)
         yield source
 
 
@@ -179,14 +177,14 @@ def pin(team: str) -> Object:
 
 
 def check_base_weights(pinned: dict[str, Object]) -> None:
-    """Checks the status, the pin and the files that each engine sees. A new agent may add file names to the pin."""
-    status = {"reason": "Verified", "revision": commit_of(HUB_FILES), "digest": digest_of(PINNED_FILES)}
+    """Checks the status, the pin and the files that each engine sees."""
+    status = {"reason": "Verified", "revision": commit_of(PINNED_FILES), "digest": digest_of(PINNED_FILES)}
     files = {name: hashlib.sha256(data).hexdigest() for name, data in PINNED_FILES.items()}
     for team in TEAMS:
         ready = f"--for=jsonpath={{.status.weights.readyWorkers}}={WORKERS}"
         kubectl("wait", "-n", team, ready, "dynamomodel/base", TIMEOUT)
         assert status.items() <= get(team, "dynamomodel/base")["status"]["weights"].items()
-        assert pinned[team].items() <= pin(team).items()
+        assert pin(team) == pinned[team]
         for pod in workloads.worker_pods(team):
             engine = ("-n", team, pod["metadata"]["name"], "--container=main")
             assert json.loads(kubectl("exec", *engine, "--", "python3", "-c", PRINT_ENGINE_FILES)) == files

@@ -156,7 +156,7 @@ def test_an_upgrade_replaces_no_pod_until_an_incompatible_edit(tmp_path):
     def pods():
         return {pod["metadata"]["name"] for pod in graph.get("pods")["items"]}
 
-    with RealGraph(tmp_path, "kv", releases.program_of(releases.PREVIOUS)) as graph:
+    with RealGraph(tmp_path, "kv", releases.program_of(releases.BEFORE_GENERATIONS)) as graph:
         before = pods()
         graph.operator.process.stop()
         graph.program.unlink()

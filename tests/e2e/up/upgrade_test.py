@@ -23,11 +23,11 @@ from harness.workers import call
 from listing_engine import listing_engine
 from stored_state import ADAPTER, FIXTURES, SOURCE, Programs, auth_flags, http, kubectl, listed_adapters
 
-RELEASES = ["f94cd18", "c286421", "0dfa4170", "7345901e", "1d3bbd23"]
+RELEASES = ["f94cd18", "c286421", "0dfa4170", "7345901e", "3e5fac71"]
 since_c286421 = pytest.mark.parametrize("state", RELEASES[1:], indirect=True)
 since_0dfa4170 = pytest.mark.parametrize("state", RELEASES[2:], indirect=True)
 since_7345901e = pytest.mark.parametrize("state", RELEASES[3:], indirect=True)
-since_1d3bbd23 = pytest.mark.parametrize("state", RELEASES[4:], indirect=True)
+since_3e5fac71 = pytest.mark.parametrize("state", RELEASES[4:], indirect=True)
 LOAD = "POST /v1/load_lora_adapter"
 
 
@@ -385,7 +385,7 @@ def test_a_scaled_graph_keeps_its_count_when_its_manifest_is_applied(fleet, expe
     assert json.loads(applied)["spec"]["components"][0]["replicas"] == stored_fleet.WORKERS
 
 
-@since_1d3bbd23
+@since_3e5fac71
 def test_pins_of_both_rules_keep_their_files_and_holders(fleet, expected):
     files, holders = expected["fleet"]["files"], set(expected["fleet"]["holders"])
     assert (files["base"]["rule"], files["draft"]["rule"], len(holders)) == (2, 1, stored_fleet.WORKERS)
@@ -397,7 +397,7 @@ def test_pins_of_both_rules_keep_their_files_and_holders(fleet, expected):
     assert holders < stored_fleet.holders(fleet)
 
 
-@since_1d3bbd23
+@since_3e5fac71
 def test_an_update_keeps_its_generation_and_ends_with_the_old_pods(programs, state, expected):
     data, recorded = state / "generations", expected["generation"]
     programs.apiserver(data)
@@ -416,7 +416,7 @@ def test_an_update_keeps_its_generation_and_ends_with_the_old_pods(programs, sta
         assert workers[role]["spec"]["template"] == before["spec"]["template"]
 
 
-@since_1d3bbd23
+@since_3e5fac71
 def test_a_command_finds_a_recorded_instance(programs, state):
     programs.up(state / "up")  # It registers itself in another XDG_STATE_HOME.
     environment = {"HOME": str(state / "home"), "XDG_STATE_HOME": str(state / "home")}

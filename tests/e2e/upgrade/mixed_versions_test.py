@@ -18,7 +18,6 @@ from harness.mock_fleet import WAIT_SECONDS, post
 from harness.paths import DYNAMOD, REPOSITORY
 from harness.publishing_fleet import LOAD
 
-OLD = releases.program_of(releases.PREVIOUS)
 ROUNDS = 10
 
 
@@ -94,11 +93,15 @@ def traffic(fleet, expected):
 
 @pytest.fixture
 def fleet(request, tmp_path):
-    with Fleet(tmp_path, getattr(request, "param", OLD)) as made:
+    with Fleet(tmp_path, releases.program_of(request.param)) as made:
         yield made
 
 
+@pytest.mark.parametrize(
+    "fleet", [releases.PREVIOUS, releases.BEFORE_GENERATIONS], indirect=True, ids=["previous", "0.3.0"]
+)
 def test_each_part_is_upgraded_beside_the_old_others(fleet):
+    old = fleet.link.resolve()
     policies = {"canaried": "All", "failed": "All", "rare": "OnDemand", "overwritten": "All"}
     expected = {(name, "stable"): fleet.upload(name) for name in policies}
     expected["canaried", "canary"] = fleet.upload("next")
@@ -112,7 +115,7 @@ def test_each_part_is_upgraded_beside_the_old_others(fleet):
         fleet.wait("a failed update", lambda name=name: "SourceNotFound" in fleet.status(name))
     rewritten = fleet.upload("overwritten")
     agents, gateways = fleet.programs("agent"), fleet.programs("gateway")
-    assert [*agents.values(), *gateways.values()] == [OLD] * 3
+    assert [*agents.values(), *gateways.values()] == [old] * 3
 
     with traffic(fleet, expected):
         fleet.process.kill()
@@ -135,8 +138,8 @@ def test_each_part_is_upgraded_beside_the_old_others(fleet):
     expected["overwritten", "stable"] = rewritten
     with traffic(fleet, expected):
         fleet.replace_pod(fleet.pods("worker")[0])
-    assert set(fleet.programs("agent").values()) == {OLD, DYNAMOD.resolve()}
-    # The old agent's requests pass a queue in the gateway, and it still gets its share.
+    assert set(fleet.programs("agent").values()) == {old, DYNAMOD.resolve()}
+    # The old agent still gets its share, although the requests for one of 0.3.0 pass a queue in the gateway.
     shares = Counter(fleet.ask(BASE) for _ in range(40))
     assert len(shares) == fleet.workers
     assert min(shares.values()) >= shares.total() / 4
@@ -149,7 +152,7 @@ def test_each_part_is_upgraded_beside_the_old_others(fleet):
             fleet.plugin("rollout", "undo", name)
 
 
-@pytest.mark.parametrize("fleet", [releases.program_of(releases.BEFORE_PUBLISHING)], indirect=True, ids=["0.2.0"])
+@pytest.mark.parametrize("fleet", [releases.BEFORE_PUBLISHING], indirect=True, ids=["0.2.0"])
 def test_publishing_waits_for_new_gateways_and_uses_only_new_agents(fleet):
     def publish():
         connection = http.client.HTTPConnection(fleet.addresses("gateway")[0], 8000, timeout=WAIT_SECONDS)

@@ -10,7 +10,7 @@ from harness.paths import DYNAMOD
 from harness.up import Up
 from harness.weights_team import BASE, Team, is_ready, sign
 
-OLD = releases.program_of(releases.PREVIOUS)
+OLD = releases.program_of(releases.BEFORE_GENERATIONS)
 KNOWN = sharded_model(1, shards=2, shard_bytes=1000)
 WHOLE = KNOWN | {"mtp.safetensors": KNOWN["model-00001-of-00002.safetensors"]}
 URI = "s3://models/base"

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "adapter/chat_template.h"
+#include "adapter/download/archive.h"
 #include "adapter/verify/slot_use.h"
 #include "base/system/process_doors.h"
 #include "cli/adapters/adapter_argument.h"
@@ -93,6 +94,28 @@ void note_slot_cost(const adapter::BaseModel& base, adapter::EngineLimits engine
                   engines::smaller_slots_advice(adapter::slot_rules_of(engine))));
 }
 
+// Only a directory can be a base model. For any other URI, its listing fails as a matter of course.
+bool names_directory(const std::string& text) {
+  const auto uri = lora::parse_source_uri(text);
+  if (!uri || uri->scheme == lora::SourceScheme::kOci) return false;
+  std::error_code ignored;
+  return text.starts_with("file:") ? std::filesystem::is_directory(uri->path, ignored)
+                                   : !adapter::is_archive_name(uri->path);
+}
+
+// Returns what to add to the error of a URI that has no usable adapter.
+std::string base_model_remark(const CheckFlags& flags, const Result<bool>& is_base_model) {
+  if (is_base_model.value_or(false)) {
+    return "; it is a base model or a merged model, and is checked as one only without "
+           "--max-lora-rank and the --engine flags";
+  }
+  if (is_base_model || flags.is_about_adapter) return "";
+  const Error& error = is_base_model.error();
+  const bool may_hide_model = adapter::is_worth_a_try(error) ||
+                              (error.kind != Error::Kind::kNotFound && names_directory(flags.uri));
+  return may_hide_model ? "; it could not be checked as a base model: " + error.message : "";
+}
+
 Async<> check(AdapterDoors* doors, const CheckFlags* flags,
               std::optional<adapter::BaseModel> base) {
   CO_TRY(const adapter::EngineLimits engine, checked_engine(*flags));
@@ -115,8 +138,10 @@ Async<> check(AdapterDoors* doors, const CheckFlags* flags,
     using enum Error::Kind;
     const Error::Kind kind = fetched.error().kind;
     if (!base && (kind == kInvalid || kind == kNotFound || !lora::parse_source_uri(flags->uri))) {
-      const std::optional<Result<>> checked = co_await check_base_model(doors, flags, terms);
-      if (checked) co_return *checked;
+      const Result<bool> is_base_model = co_await has_base_model(doors, flags);
+      if (is_base_model.value_or(false) && !flags->is_about_adapter)
+        co_return co_await check_base_model(doors, flags, terms);
+      fetched.error().message += base_model_remark(*flags, is_base_model);
     }
     if (is_json) fmt::print("{}\n", check_json(flags->uri, fetched.error()));
     co_return fail(fetched.error().kind, report_line(fetched.error().message));
@@ -161,17 +186,23 @@ Result<adapter::EngineLimits> checked_engine(const CheckFlags& flags) {
 }
 
 void add_engine_flags(Command& command, CheckFlags& flags) {
+  const auto note_given = [&flags] { flags.is_about_adapter = true; };
   add_flag(command, "base", flags.base_dir,
-           "directory or config.json of the base model, to check the adapter's shapes against");
+           "directory or config.json of the base model, to check the adapter's shapes against")
+      .then(note_given);
   add_flag(command, "engine", flags.engine,
            "the engine whose rules apply; dynamo and mock have those of vllm")
-      .one_of(engines::engine_names());
+      .one_of(engines::engine_names())
+      .then(note_given);
   add_flag(command, "engine-version", flags.engine_version,
-           "version of vLLM or SGLang; default: 0.31 or 0.5");
-  add_flag(command, "max-lora-rank", flags.rank_max, "the engine's rank limit; 0 is unknown");
+           "version of vLLM or SGLang; default: 0.31 or 0.5")
+      .then(note_given);
+  add_flag(command, "max-lora-rank", flags.rank_max, "the engine's rank limit; 0 is unknown")
+      .then(note_given);
   add_flag(command, "engine-flags", flags.engine_flags,
            "the engine's flags in one word, such as \"-tp 8 --lora-target-modules o_proj\"; they "
-           "decide what its slots cost and hold");
+           "decide what its slots cost and hold")
+      .then(note_given);
 }
 
 void add_check_flags(Command& command, CheckFlags& flags) {

@@ -16,6 +16,7 @@ struct CheckFlags {
   std::string engine_version;
   unsigned rank_max = 0;
   std::string engine_flags;
+  bool is_about_adapter = false;  // A flag of add_engine_flags() was given.
   std::string output = "table";
   std::optional<std::string> digest;
   std::optional<std::string> public_key_file;

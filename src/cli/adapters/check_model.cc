@@ -13,6 +13,10 @@
 namespace dynamod::cli {
 namespace {
 
+adapter::ModelStore model_store(AdapterDoors& doors, const CheckFlags& flags) {
+  return {doors.services(), make_sources(doors), {.cache = prepare_cache(flags.cache, doors.env)}};
+}
+
 std::vector<std::string> model_notes(const weights::Selection& selection) {
   std::vector<std::string> notes;
   if (std::string unmet =
@@ -52,12 +56,13 @@ json::object model_json(const std::string& uri, const adapter::ModelResult<weigh
 
 }  // namespace
 
-Task<std::optional<Result<>>> check_base_model(AdapterDoors* doors, const CheckFlags* flags,
-                                               lora::SourceTerms terms) {
-  adapter::ModelStore store(doors->services(), make_sources(*doors),
-                            {.cache = prepare_cache(flags->cache, doors->env)});
-  const Result<bool> has_model = co_await store.has_model(flags->uri);
-  if (!has_model.value_or(false)) co_return std::nullopt;
+Async<bool> has_base_model(AdapterDoors* doors, const CheckFlags* flags) {
+  adapter::ModelStore store = model_store(*doors, *flags);
+  co_return co_await store.has_model(flags->uri);
+}
+
+Async<> check_base_model(AdapterDoors* doors, const CheckFlags* flags, lora::SourceTerms terms) {
+  adapter::ModelStore store = model_store(*doors, *flags);
   const std::string digest = std::exchange(terms.digest, "");
   const adapter::ModelRequest request{{.uri = flags->uri,
                                        .terms = std::move(terms),

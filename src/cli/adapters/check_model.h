@@ -1,17 +1,15 @@
 // Implements `dynamod check` for a base model: the checks that precede a pin, without a download.
 #pragma once
 
-#include <optional>
-
 #include "cli/adapters/adapter_world.h"
 #include "cli/adapters/check_command.h"
 
 namespace dynamod::cli {
 
-// Prints the report, and returns the command's result. Returns nothing if the URI has no base
-// model.
-[[nodiscard]] Task<std::optional<Result<>>> check_base_model(AdapterDoors* doors,
-                                                             const CheckFlags* flags,
-                                                             lora::SourceTerms terms);
+// Returns whether the URI has a base model and no adapter. Fails if it cannot be listed.
+[[nodiscard]] Async<bool> has_base_model(AdapterDoors* doors, const CheckFlags* flags);
+// Prints the report, and returns the command's result.
+[[nodiscard]] Async<> check_base_model(AdapterDoors* doors, const CheckFlags* flags,
+                                       lora::SourceTerms terms);
 
 }  // namespace dynamod::cli

@@ -64,7 +64,8 @@ bool loads_for_requests(const DynamoModel& model, const DynamoModelStatus& statu
   if (found.outlook() == Outlook::kAwaitsPods) return false;
   // Without kept copies, the slot that is missing is the one for requests.
   if (found.condition == kReadyCondition && found.reason == Reason::kCapacityExceeded)
-    return !model.spec.placement || model.spec.placement->kept_copies() > 0 ||
+    return model.spec.policy() == PlacementPolicy::kAll ||
+           model.spec.placement->kept_copies() > 0 ||
            true_condition(status, kDegradedCondition) != nullptr;
   // While the policy changes, the operator's check tells whether loads on demand fail.
   if (found.pod.empty() || !find_reason(found.reason).is_failure() ||

@@ -33,7 +33,7 @@ struct SlotDemand {
 };
 
 struct SlotShares {
-  std::size_t all = 0;       // These slots are for All models, which are never refused.
+  std::size_t all = 0;       // These slots are for the admitted All models; see newcomers.h.
   std::size_t reserved = 0;  // These are for copies that requests load.
   std::size_t kept = 0;      // These are for the copies that the operator places.
 

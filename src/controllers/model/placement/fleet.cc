@@ -1,6 +1,7 @@
 #include "controllers/model/placement/fleet.h"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include <fmt/format.h>
@@ -165,6 +166,12 @@ SlotShares Occupancy::shares(const WorkerView& worker) const {
   return share_slots(worker.host_slots,
                      {.all_models = demand.all_models,
                       .has_on_demand = demand.has_on_demand && worker.traits.loads_on_demand});
+}
+
+std::size_t Occupancy::free_slots(const WorkerView& worker) const {
+  if (worker.host_slots == 0) return std::numeric_limits<std::size_t>::max();
+  const std::size_t taken = demand.all_models + ledger.slots_taken(worker.pod_uid);
+  return worker.host_slots - std::min<std::size_t>(worker.host_slots, taken);
 }
 
 bool Occupancy::has_room(const WorkerView& worker) const {

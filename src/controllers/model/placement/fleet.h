@@ -51,6 +51,8 @@ struct Occupancy {
   // Divides the worker's host slots. A worker that cannot load on demand reserves none for
   // requests.
   [[nodiscard]] SlotShares shares(const WorkerView& worker) const;
+  // Counts the slots that neither All models nor kept copies take, and that requests can thus use.
+  [[nodiscard]] std::size_t free_slots(const WorkerView& worker) const;
   // Returns whether the worker has a slot for one more kept copy.
   [[nodiscard]] bool has_room(const WorkerView& worker) const;
   // Returns whether each of the workers can keep this many models. Every new worker then loads

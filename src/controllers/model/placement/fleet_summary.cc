@@ -43,9 +43,7 @@ std::optional<Obstacle> demand_obstacle(const Occupancy& occupancy, bool has_ans
                     "No worker of the base model is ready to load the adapter: check their pods"};
   }
   const auto has_free_slot = [&](const WorkerView& one) {
-    const std::size_t taken =
-        occupancy.demand.all_models + occupancy.ledger.slots_taken(one.pod_uid);
-    return can_load(one) && (one.host_slots == 0 || taken < one.host_slots);
+    return can_load(one) && occupancy.free_slots(one) > 0;
   };
   if (any_answering(fleet, has_free_slot)) return std::nullopt;
   return Obstacle{word_of(kinds::Reason::kCapacityExceeded),

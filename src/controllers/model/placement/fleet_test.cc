@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 
 #include "controllers/model/placement/fleet_summary.h"
+#include "controllers/model/placement/newcomers.h"
 #include "protocol/placement/rendezvous.h"
 
 namespace dynamod::controllers::model {
@@ -214,6 +215,46 @@ TEST(SummarizeFleet, NeedsAReadyAgentWithAFreeSlotForDemand) {
   EXPECT_EQ(obstacle(2)->reason, "CapacityExceeded");
   only.pod_ready = false;
   EXPECT_EQ(obstacle(1)->reason, "NoReadyEndpoints");
+}
+
+TEST(JudgeNewcomer, LeavesEachRoleASlotForRequests) {
+  using enum Admission;
+  const auto agent = [](const std::string& name, std::uint32_t slots) {
+    WorkerView made = fleet_worker(name, slots);
+    made.traits = {.loads_on_demand = true, .has_gateway = true};
+    made.traits.holds_versions = true;
+    made.is_prefill = name.starts_with('p');
+    return made;
+  };
+  WorkerView starting = agent("w", 9);
+  starting.listed_once = false;
+  WorkerView leaving = agent("w", 9);
+  leaving.is_in_service = false;
+  Ledger ledger;
+  ledger.set({"ns", "kept"}, {.wanted = 1, .copies = {{.pod_uid = "keeper"}}});
+
+  const struct {
+    std::string_view name;
+    std::vector<WorkerView> workers;
+    SlotDemand demand;
+    Admission admission;
+  } cases[] = {
+      {"the last but one", {agent("a", 4)}, {2, true}, kGranted},
+      {"the last", {agent("a", 4)}, {3, true}, kRefused},
+      {"none is left", {agent("a", 4)}, {5, true}, kRefused},
+      {"no OnDemand model", {agent("a", 4)}, {5, false}, kGranted},
+      {"no limit", {agent("a", 0)}, {500, true}, kGranted},
+      {"no agent", {fleet_worker("a", 4)}, {3, true}, kGranted},
+      {"a kept copy counts", {agent("keeper", 4)}, {2, true}, kRefused},
+      {"one worker is enough", {agent("keeper", 4), agent("a", 4)}, {2, true}, kGranted},
+      {"prefill is full", {agent("prefill", 4), agent("a", 9)}, {3, true}, kRefused},
+      {"room that is not in service", {agent("a", 4), starting, leaving}, {3, true}, kRefused},
+      {"no answer yet", {starting}, {0, true}, kUndecided},
+      {"no worker", {}, {0, true}, kUndecided},
+  };
+
+  for (const auto& one : cases)
+    EXPECT_EQ(judge_newcomer({Fleet(one.workers), ledger, one.demand}), one.admission) << one.name;
 }
 
 // Each word is a role's letter and a generation's digit.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "controllers/model/placement/newcomers.h"
 #include "controllers/model/placement/substitutes.h"
 #include "controllers/model/planning/plan_parts.h"
 #include "controllers/model/state/witness.h"
@@ -67,6 +68,7 @@ void Placer::model_changed(const ModelPtr& before, const ModelPtr& now) {
   const bool was_placed = before && is_placed(*before);
   const bool stays_placed = is_same && was_placed && is_placed(*now);
   if (was_placed && !stays_placed) find_or_add(*before).ledger.set(before->metadata.key(), {});
+  track_newcomer(before, now, is_same);
   if (before && !is_same) {
     for (const Track track : {Track::kWanted, Track::kCanary})
       resolver_.forget(before->metadata.key(), track);
@@ -89,6 +91,38 @@ void Placer::model_changed(const ModelPtr& before, const ModelPtr& now) {
     base->is_stale |= std::ranges::any_of(base->fleet.workers(), &WorkerView::falls_back_to_base);
     schedule(*base, kSlotOfferPause);
   }
+}
+
+// The stored object shows an admission only later, so a model enters the set only when it begins
+// to be an All model of this base model.
+void Placer::track_newcomer(const ModelPtr& before, const ModelPtr& now, bool is_same) {
+  const bool stays = is_same && before->spec.policy() == now->spec.policy() &&
+                     before->spec.model_type == now->spec.model_type;
+  if (before && !is_placed(*before) && before->spec.model_type == kinds::ModelType::kLora) {
+    std::set<kube::ObjectKey>& newcomers = find_or_add(*before).newcomers;
+    const auto found = newcomers.find(before->metadata.key());
+    if (found != newcomers.end() && !(stays && is_newcomer(*now))) newcomers.erase(found);
+  }
+  if (now && !stays && is_newcomer(*now)) find_or_add(*now).newcomers.insert(now->metadata.key());
+}
+
+// Returns why the All model gets no copies, if that is so. An admission counts at once, so a burst
+// of models cannot share the last slots.
+std::optional<Obstacle> Placer::admit(PlacedBase& base, const ModelWorld& world,
+                                      const std::vector<std::string>& names) {
+  const kube::ObjectKey key = world.model->metadata.key();
+  if (!base.newcomers.contains(key)) return std::nullopt;
+  const Occupancy occupancy = occupancy_of(base);
+  if (occupancy.demand.has_on_demand && holders(base, names).empty()) {
+    // A model that loads nothing takes no slot from one that would.
+    if (mode_of(world) != Mode::kActive) return std::nullopt;
+    const Admission admission = judge_newcomer(occupancy);
+    if (admission == Admission::kUndecided) return std::nullopt;
+    if (admission == Admission::kRefused) return newcomer_refusal(*world.model);
+  }
+  base.newcomers.erase(key);
+  schedule(base, kSlotOfferPause);
+  return std::nullopt;
 }
 
 PlacementView Placer::view_of(const PlacedBase& base, const ModelWorld& world) {
@@ -181,8 +215,9 @@ std::vector<EndpointView> Placer::assign(ModelWorld& world, const std::vector<st
     endpoints.back().should_hold = should_hold;
   };
   if (!is_placed(model)) {
+    world.refusal = admit(base, world, names);
     endpoints.reserve(workers.size());
-    for (const WorkerView& worker : workers) add(worker, worker.is_in_service);
+    for (const WorkerView& worker : workers) add(worker, worker.is_in_service && !world.refusal);
     return endpoints;
   }
   world.placement = view_of(base, world);

@@ -1,6 +1,6 @@
-// Decides which workers should hold each model. An All model goes to every worker in service. A
-// placed model (Replicas or OnDemand) gets workers with free slots, chosen by rendezvous hashing so
-// that a change of the fleet moves few copies.
+// Decides which workers should hold each model. An All model goes to every worker in service, once
+// it is admitted (newcomers.h). A placed model (Replicas or OnDemand) gets workers with free slots,
+// chosen by rendezvous hashing so that a change of the fleet moves few copies.
 //
 // The Placer keeps a Fleet and a Ledger for each base model, and enqueues the models that a
 // worker's change affects. It also owns the Resolver, the Revoker and the FrontendLists.
@@ -41,6 +41,7 @@ struct PlacedBase {
   std::vector<MemberWarning> warnings = {};  // each is reported when it appears
   FleetSummary summary = {};
   Ledger ledger = {};
+  std::set<kube::ObjectKey> newcomers = {};  // These All models are not admitted yet.
   std::size_t services = 0;
   bool has_one_batch_slot = false;
   bool has_old_dynamo = false;   // a worker or its frontend; see kinds::predates_holder_routing()
@@ -82,9 +83,9 @@ class Placer {
   // await.
   [[nodiscard]] PlacedBase& base_of(const kinds::DynamoModel& model);
 
-  // Sets world.placement, and returns the workers that the reconcile must examine, by pod name: for
-  // a placed model, those that have, may have or are to get a copy. `names` are the adapter names
-  // that the model may have on workers.
+  // Sets world.placement or world.refusal, and returns the workers that the reconcile must examine,
+  // by pod name: for a placed model, those that have, may have or are to get a copy. `names` are
+  // the adapter names that the model may have on workers.
   [[nodiscard]] std::vector<EndpointView> assign(ModelWorld& world,
                                                  const std::vector<std::string>& names);
   // Enters the model's copies in the ledger. No await may come between assign() and this call, or
@@ -116,6 +117,9 @@ class Placer {
   [[nodiscard]] PlacementView view_of(const PlacedBase& base, const ModelWorld& world);
   [[nodiscard]] std::set<std::size_t> holders(const PlacedBase& base,
                                               const std::vector<std::string>& names) const;
+  void track_newcomer(const ModelPtr& before, const ModelPtr& now, bool is_same);
+  [[nodiscard]] std::optional<Obstacle> admit(PlacedBase& base, const ModelWorld& world,
+                                              const std::vector<std::string>& names);
   [[nodiscard]] bool awaits_copy(const PlacedBase& base, const WorkerView& worker) const;
   void schedule(PlacedBase& base, Duration delay);
   void refresh(PlacedBase& base);

@@ -4,6 +4,7 @@
 #include <ranges>
 #include <utility>
 
+#include "controllers/model/placement/newcomers.h"
 #include "controllers/model/placement/placer.h"
 #include "kinds/model/serving.h"
 #include "kinds/worker/dynamo_pod.h"
@@ -74,10 +75,11 @@ Occupancy Placer::occupancy_of(const PlacedBase& base) const {
   const auto count = [&](PlacementPolicy policy) {
     return services_.caches.models.count(kByPolicy, policy_key(base.key, policy));
   };
-  return {base.fleet,
-          base.ledger,
-          {.all_models = count(PlacementPolicy::kAll),
-           .has_on_demand = count(PlacementPolicy::kOnDemand) > 0}};
+  SlotDemand demand{.all_models = count(PlacementPolicy::kAll),
+                    .has_on_demand = count(PlacementPolicy::kOnDemand) > 0};
+  // Without OnDemand models, every newcomer is about to be admitted.
+  if (demand.has_on_demand) demand.all_models -= std::min(demand.all_models, base.newcomers.size());
+  return {base.fleet, base.ledger, demand};
 }
 
 bool Placer::has_placed_models(const PlacedBase& base) const {
@@ -144,6 +146,9 @@ void Placer::refresh(PlacedBase& base) {
     for (const auto& [model, entry] : base.ledger.entries()) {
       if (would_move(occupancy, entry, offered)) enqueue_(model, Priority::kNormal);
     }
+  }
+  if (!base.newcomers.empty() && judge_newcomer(occupancy) == Admission::kGranted) {
+    for (const kube::ObjectKey& model : base.newcomers) enqueue_(model, Priority::kNormal);
   }
   std::optional<std::vector<PodPtr>> frontends;
   if (knows_frontends_)

@@ -92,6 +92,7 @@ struct ModelWorld {
   // By pod name. For a placed model, only the workers that have, may have or are to get a copy.
   std::vector<EndpointView> endpoints;
   std::optional<PlacementView> placement;  // if is_placed(*model)
+  std::optional<Obstacle> refusal;         // why a new All model gets no copies
   std::shared_ptr<const ServedModels> served;  // in its namespace; null while it has endpoints
   SourceView source;
   CanaryView canary;  // if the spec has one

@@ -210,6 +210,7 @@ Readiness readiness(const ModelWorld& world, const ModelPlan& plan,
             Scope::kEndpoints,
             ConditionStatus::kUnknown};
   }
+  if (world.refusal) return {*world.refusal, Scope::kModel};
   if (plan.listing.holds_back() && status.ready_endpoints == status.total_endpoints)
     return {{word_of(kinds::Reason::kLoading),
              "The previous version serves until Dynamo's frontend lists the new one"}};

@@ -310,6 +310,8 @@ TEST(Why, ExplainsLoadFailures) {
        kBroken, "adapter", "RankTooHigh", {R"(/containers/0/args/3","value":"64")"}},
       {"slots", [](World& w) { w.endpoint("CapacityExceeded"); },
        kBroken, "placement", "CapacityExceeded", {R"(/args/4","value":"--max-cpu-loras=8")"}},
+      {"last slot", [](World& w) { w.condition("Ready", "CapacityExceeded"); w.model().status.endpoints.clear(); w.model().status.total_endpoints = w.model().status.ready_endpoints = 0; },
+       kBroken, "placement", "CapacityExceeded", {"dynamo set my-lora", "--placement=OnDemand"}},
       {"API error", [](World& w) { w.endpoint("LoadFailed", "HTTP 500"); },
        kBroken, "adapter", "LoadFailed", {"kubectl logs w-0"}},
       {"GPU memory", [](World& w) { w.endpoint("LoadFailed", "CUDA out of memory"); },

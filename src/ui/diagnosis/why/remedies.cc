@@ -268,6 +268,13 @@ Remedy not_enough_workers(const Scene& scene, const Problem& /*problem*/) {
 Remedy capacity_exceeded(const Scene& scene, const Problem& problem) {
   if (cause_of(scene, problem) == lora::Cause::kDiskFull)
     return edit_workers(scene, problem, "Raise the agent's --cache-size, or enlarge its volume.");
+  // The operator has refused the model. A worker's own refusal would name its pod.
+  if (scene.model.spec.policy() == kinds::PlacementPolicy::kAll && problem.pod.empty() &&
+      scene.model.status.total_endpoints == 0) {
+    return {
+        .advice = "Load it when a request needs it, which restarts no worker.",
+        .fix = {scene.commands.plugin({"set", scene.model.metadata.name, "--placement=OnDemand"})}};
+  }
   Remedy remedy = edit_workers(
       scene, problem,
       "The workers have no slot for another adapter. Raise their host slots (--max-cpu-loras or "

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "base/document/json.h"
+#include "protocol/inference/aborted_answer.h"
 #include "protocol/inference/event_framer.h"
 #include "protocol/inference/model_rewriter.h"
 #include "protocol/inference/stream_events.h"
@@ -79,6 +80,11 @@ void check_events(std::string_view input) {
   DYN_ASSERT(status == 200 || (status >= 400 && status < 600));
   DYN_ASSERT(first == 200 || status == first);
   DYN_ASSERT(is_model_output(input) == is_model_output(line));
+  for (const auto operation : {Operation::kChat, Operation::kResponses, Operation::kMessages}) {
+    (void)is_aborted(operation, AnswerFormat::kJson, input);
+    const std::optional<std::size_t> at = find_abort_event(operation, input);
+    if (at) DYN_ASSERT(*at < input.size() && !find_abort_event(operation, input.substr(0, *at)));
+  }
 }
 
 Usage usage_in_pieces(std::string_view input, std::size_t size,

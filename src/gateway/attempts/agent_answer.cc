@@ -3,6 +3,7 @@
 #include <charconv>
 #include <optional>
 
+#include "protocol/inference/aborted_answer.h"
 #include "protocol/inference/api_error.h"
 #include "protocol/inference/event_framer.h"
 #include "protocol/inference/stream_events.h"
@@ -46,7 +47,12 @@ Reading read_agent_answer(const AgentAnswer& answer) {
     return {AttemptResult::kBroken, false};
   const bool is_stream = answer.status == 200 && inference::is_event_stream(answer.headers);
   const int status = is_stream ? inference::status_of_events(answer.body) : answer.status;
-  if (status < 300) return {AttemptResult::kAnswered};
+  if (status < 300) {
+    using enum inference::AnswerFormat;
+    if (inference::is_aborted(answer.operation, is_stream ? kEvents : kJson, answer.body))
+      return {AttemptResult::kDied, false};
+    return {AttemptResult::kAnswered};
+  }
   // vLLM's server outlives its engine process for a moment, and says so.
   if (answer.headers.find(placement::kFaultHeader) ||
       (status >= 500 && answer.body.contains("EngineCore encountered an issue"))) {

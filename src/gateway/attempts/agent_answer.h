@@ -7,6 +7,7 @@
 
 #include "gateway/routing/attempt_result.h"
 #include "http/message.h"
+#include "protocol/inference/routes.h"
 #include "protocol/placement/refusal.h"
 
 namespace dynamod::gateway {
@@ -20,6 +21,7 @@ struct AgentAnswer {
   // The error came well after the hold had ended. An agent refuses a held request by then, so this
   // one must have reached the engine. It matters only without `reports_faults`.
   bool is_after_hold = false;
+  inference::Operation operation = inference::Operation::kChat;
 };
 
 struct Reading {
@@ -40,7 +42,8 @@ struct Reading {
 // Any other answer is classified by its status, which for a stream is that of an error event at its
 // start. The first rule that applies decides:
 // - A success is kAnswered. For an adapter it needs placement::kLoadHeader, which shows that an
-//   agent has checked the version. Without that, it is kBroken and not for the client.
+//   agent has checked the version. Without that, it is kBroken and not for the client. An answer
+//   that its engine has aborted is kDied, and not for the client either.
 // - An error with placement::kFaultHeader, or with vLLM's message of a dead engine, is kDied.
 // - 429, 503 and 529 are kBusy.
 // - The agent's own 404 is kDeclined, and its own 408 is kRefused and not for the client.

@@ -253,7 +253,8 @@ Attempt AgentDispatcher::interpret(Answer answer, SteadyTime hold_end) const {
        .body = answer.start,
        .is_for_adapter = exchange_.target.model != nullptr,
        .reports_faults = answer.worker->judges_progress,
-       .is_after_hold = status >= 400 && services_.clock.now() > hold_end + kHoldOverrun});
+       .is_after_hold = status >= 400 && services_.clock.now() > hold_end + kHoldOverrun,
+       .operation = exchange_.route->operation});
   if (status >= 400 &&
       is_passing_load_failure(placement::read_refusal(status, headers, answer.start)))
     headers.remove("x-should-retry");

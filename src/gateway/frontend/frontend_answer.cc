@@ -6,6 +6,7 @@ namespace dynamod::gateway {
 FrontendVerdict read_frontend_answer(const FrontendAnswer& answer) {
   using enum FrontendVerdict;
   const int status = answer.status;
+  if (answer.is_aborted) return answer.lacks_workers ? kUnready : kBroken;
   if (status == 503 && answer.says_not_ready) return kUnready;
   if (answer.lacks_workers && (status == 404 || status == 500 || status == 503)) return kUnready;
   if (answer.pins != Pins::kNone && answer.may_refuse_pin) {

@@ -24,7 +24,8 @@ enum class Pins : std::uint8_t {
 
 // Describes an answer, and what the gateway knows about the attempt that got it.
 struct FrontendAnswer {
-  int status = 200;  // For a stream, this is the status of its first event.
+  int status = 200;         // For a stream, this is the status of its first event.
+  bool is_aborted = false;  // The status is a success, but the engine has aborted the answer.
   bool is_for_adapter = false;
   bool has_versioned_name = false;
   bool has_prefill = false;  // the request needs a holder of each role

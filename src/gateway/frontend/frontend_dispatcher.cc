@@ -9,6 +9,7 @@
 #include "gateway/frontend/frontend_fleet.h"
 #include "gateway/requests/headers.h"
 #include "protocol/engines/dynamo_runtime.h"
+#include "protocol/inference/aborted_answer.h"
 #include "protocol/inference/event_framer.h"
 #include "protocol/inference/stream_events.h"
 #include "protocol/lora/source_terms.h"
@@ -278,8 +279,11 @@ Task<Attempt> FrontendDispatcher::send(FrontendPlan plan) {
     co_return Attempt{.result = AttemptResult::kRefused};
   }
   if (verdict != FrontendVerdict::kFinal) steering_ = steering_after(seen, verdict);
-  if (verdict == FrontendVerdict::kBroken)
-    co_return note_break(*std::move(answer), std::move(plan));
+  if (verdict == FrontendVerdict::kBroken) {
+    Attempt broken = note_break(*std::move(answer), std::move(plan));
+    if (seen.is_aborted) broken.answer.reset();
+    co_return broken;
+  }
   if (verdict == FrontendVerdict::kDoubtful) {
     was_doubtful_ = true;
     co_return try_again(seen.status);
@@ -309,7 +313,10 @@ FrontendAnswer FrontendDispatcher::describe(const Answer& answer, const Frontend
   const int status = is_stream ? inference::status_of_events(answer.start) : response.status;
   const bool refuses_with_500 = engines::dynamo_lacks(services_.shared.options.frontend_version,
                                                       engines::Behavior::kRefusesUnknownPins);
+  const auto format = is_stream ? inference::AnswerFormat::kEvents : inference::AnswerFormat::kJson;
   return {.status = status,
+          .is_aborted = status < 300 &&
+                        inference::is_aborted(exchange_.route->operation, format, answer.start),
           .is_for_adapter = exchange_.target.model != nullptr,
           .has_versioned_name = plan.may_be_versioned,
           .has_prefill = plan.holders.size() > 1,

@@ -7,7 +7,9 @@
 #include "gateway/requests/errors.h"
 #include "gateway/requests/stored_responses.h"
 #include "http/server/reader_wait.h"
+#include "protocol/inference/aborted_answer.h"
 #include "protocol/inference/event_framer.h"
+#include "protocol/inference/finish_reader.h"
 #include "protocol/inference/stream_events.h"
 
 namespace dynamod::gateway {
@@ -26,6 +28,9 @@ class AnswerBody final : public http::PouringBody {
         rewriter_(std::move(rewriter)) {
     if (is_stream) framer_.emplace();
     if (!is_stream) exchange_->keep_alive = nullptr;
+    const inference::Operation operation = exchange_->route->operation;
+    if (!is_stream && answer_.rest && inference::has_finish_reason(operation))
+      finish_.emplace(operation);
     unsent_ = std::exchange(answer_.start, {});
     pass();
     if (!answer_.rest) unsent_ += end();
@@ -36,17 +41,21 @@ class AnswerBody final : public http::PouringBody {
     if (exchange_) exchange_->record.note_output();
     CO_TRY(http::Flow flow, hand_over(take));
     if (flow == http::Flow::kGoOn && phase_ == Phase::kOpen) {
-      http::Taker relay = [this, &take](std::string_view bytes) {
+      http::Taker relay = [this, &take, &flow](std::string_view bytes) -> Result<http::Flow> {
         unsent_ = bytes;
         pass();
-        return hand_over(take);
+        TRY(flow, hand_over(take));
+        return phase_ == Phase::kAborted ? http::Flow::kPause : flow;
       };
       const Result<bool> has_ended =
           co_await upstream_.pour(answer_.worker.get(), answer_.rest.get(), std::move(relay));
-      if (has_ended == false) co_return pause();
-      unsent_ = has_ended ? end() : break_off(has_ended.error());
-      CO_TRY(flow, hand_over(take));
+      if (phase_ == Phase::kOpen) {
+        if (has_ended == false) co_return pause();
+        unsent_ = has_ended ? end() : break_off(has_ended.error());
+        CO_TRY(flow, hand_over(take));
+      }
     }
+    if (phase_ == Phase::kAborted) close(Phase::kBroken);
     if (flow == http::Flow::kPause) co_return pause();
     if (phase_ == Phase::kEnded) co_return true;
     co_return fail(Error::Kind::kMayHaveArrived, stream_broken().message);
@@ -60,18 +69,38 @@ class AnswerBody final : public http::PouringBody {
   }
 
  private:
-  enum class Phase : std::uint8_t { kOpen, kEnded, kBroken };
+  // kAborted lasts from the engine's abort until the read that brought it has returned.
+  enum class Phase : std::uint8_t { kOpen, kAborted, kEnded, kBroken };
 
   // Rewrites, frames and counts the bytes in unsent_. Every byte from upstream goes through here.
   void pass() {
     if (rewriter_) unsent_ = rewriter_->put(std::move(unsent_));
     if (framer_) unsent_ = framer_->put(std::move(unsent_));
+    if (framer_ && replace_abort_event()) return;
+    if (finish_) finish_->put(unsent_);
     if (!unsent_.empty()) exchange_->record.read_usage(unsent_);
     if (!framer_) return;
     if (exchange_->keep_alive) exchange_->keep_alive->note_output(framer_->is_between_events());
     const int status = inference::status_of_events(unsent_);
     if (status >= 400) exchange_->record.note_error_event(status);
     if (inference::is_engine_error(status)) revise_result(AttemptResult::kInterrupted);
+  }
+
+  // To a client, an aborted stream would look complete. So it ends with an error instead.
+  bool replace_abort_event() {
+    const inference::Route& route = *exchange_->route;
+    const std::optional<std::size_t> at = inference::find_abort_event(route.operation, unsent_);
+    if (!at) return false;
+    unsent_.resize(*at);
+    unsent_ += framer_->fail(inference::error_event(route, stream_broken()));
+    note_abort();
+    phase_ = Phase::kAborted;
+    return true;
+  }
+
+  void note_abort() {
+    exchange_->record.abort_answer();
+    revise_result(AttemptResult::kInterrupted);
   }
 
   // Notes that the client is not reading, and returns false for pour(). If that lasts, the request
@@ -95,6 +124,7 @@ class AnswerBody final : public http::PouringBody {
   // end() and break_off() close the exchange, and return the last bytes for the client.
   std::string end() {
     exchange_->record.end_answer();
+    if (finish_ && finish_->reason() == inference::FinishReason::kAbort) note_abort();
     close(Phase::kEnded);
     return framer_ ? framer_->finish() : "";
   }
@@ -129,10 +159,12 @@ class AnswerBody final : public http::PouringBody {
 
   UpstreamClient& upstream_;
   http::ReaderWait reader_wait_;
-  std::unique_ptr<Exchange> exchange_;  // null after kOpen
+  std::unique_ptr<Exchange> exchange_;  // null in kEnded and kBroken
   Answer answer_;
   std::optional<inference::ModelRewriter> rewriter_;
   std::optional<inference::EventFramer> framer_;  // Only an event stream has one.
+  // Only an answer that was too long for the buffer has one. It could not be checked beforehand.
+  std::optional<inference::FinishReader> finish_;
   std::string unsent_;
   Phase phase_ = Phase::kOpen;
 };

@@ -24,7 +24,7 @@ std::vector<double> latency_buckets() {
 
 telemetry::Total finish_total(inference::FinishReason reason) {
   using enum telemetry::Total;
-  constexpr std::array kByReason = {kStop, kLength, kToolCalls, kOtherFinish};
+  constexpr std::array kByReason = {kStop, kLength, kToolCalls, kOtherFinish, kOtherFinish};
   return kByReason.at(std::to_underlying(reason));
 }
 
@@ -402,6 +402,11 @@ void RequestRecord::count_usage(inference::UsageReader reader, const http::Heade
   usage_.emplace(std::move(reader)).read_headers(headers);
   if (activity_.is_compared())
     finish_ = std::make_unique<inference::FinishReader>(route_->operation);
+}
+
+void RequestRecord::abort_answer() {
+  usage_.reset();
+  break_answer();
 }
 
 void RequestRecord::read_usage(std::string& piece) {

@@ -125,6 +125,9 @@ class RequestRecord {
 
   void break_answer() { outcome_ = Outcome::kInterrupted; }
 
+  // Works like break_answer() for an answer that its engine has aborted, which costs no tokens.
+  void abort_answer();
+
  private:
   // Only the log and the trace use these.
   struct Labels {

@@ -10,6 +10,10 @@ class UsageTest : public GatewayTest {
   static constexpr const char* kCounts =
       R"({"choices":[],"usage":{"prompt_tokens":9,"completion_tokens":5,)"
       R"("prompt_tokens_details":{"cached_tokens":4}}})";
+  static constexpr const char* kAborted = R"({"choices":[{"text":"","finish_reason":"abort"}],)"
+                                          R"("usage":{"prompt_tokens":9,"completion_tokens":1}})";
+
+  static std::string event_of(const std::string& data) { return "data: " + data + "\n\n"; }
 
   UsageTest() {
     options_.access_log = true;
@@ -70,6 +74,49 @@ TEST_F(UsageTest, CountsARetriedRequestOnceAndAFailedOneNotAtAll) {
   EXPECT_EQ(send(chat("a")).status, 400);
   EXPECT_EQ(send(stream()).status, 200);
   EXPECT_EQ(send(post(R"({"model":"a"})", "/tokenize")).status, 200);
+  EXPECT_EQ(counted(), " 9 4 5 0");
+}
+
+TEST_F(UsageTest, AnAbortedAnswerIsRepeatedLikeADeathAndCostsNothing) {
+  const Reply aborted{.pieces = {kAborted}};
+  agents_[0].replies = {aborted,
+                        {.pieces = {kCounts}},
+                        events({event_of(kAborted)}, ScriptedBody::End::kClean),
+                        events({kToken, event_of(kCounts)}, ScriptedBody::End::kClean)};
+  agents_[0].usual = aborted;
+  start();
+  EXPECT_EQ(send(chat("a")).body, kCounts);
+  EXPECT_EQ(send(stream()).body, kToken);
+  const auto failed = send(chat("a"));
+  EXPECT_EQ(failed.status, 502);
+  EXPECT_THAT(failed.body, HasSubstr("worker_failed"));
+  EXPECT_EQ(counted(), " 18 8 10 0");
+  EXPECT_EQ(lines_with("result=ok"), 2);
+  EXPECT_THAT(scrape(), HasSubstr("dynamod_gateway_failed_attempts_total{result=\"died\"} 4\n"));
+}
+
+TEST_F(UsageTest, AStreamThatIsAbortedLaterEndsWithAnErrorAndCostsNothing) {
+  const std::string end = event_of(kAborted) + event_of(kCounts) + "data: [DONE]\n\n";
+  agents_[0].replies = {
+      events({kToken, kToken + end}, ScriptedBody::End::kClean),
+      events({kToken, kToken + end.substr(0, 40), end.substr(40)}, ScriptedBody::End::kHang)};
+  start();
+  for (int count = 1; count <= 2; ++count) {
+    const std::string body = send(stream()).body;
+    EXPECT_THAT(body, ::testing::StartsWith(std::string(kToken) + kToken + "event: error\n"));
+    EXPECT_THAT(body, ::testing::EndsWith("\"code\":\"worker_failed\"}}\n\n"));
+    EXPECT_EQ(lines_with("result=interrupted"), count);
+  }
+  EXPECT_EQ(counted(), " 0 0 0 0");
+}
+
+TEST_F(UsageTest, AnAbortedAnswerBeyondTheBufferIsPassedOnAsAFailure) {
+  const std::string padding(kBufferedAnswerBytesMax, ' ');
+  agents_[0].replies = {{.pieces = {padding, kAborted}}, {.pieces = {padding, kCounts}}};
+  start();
+  EXPECT_EQ(send(chat("a")).body, padding + kAborted);
+  EXPECT_EQ(lines_with("result=interrupted"), 1);
+  EXPECT_EQ(send(chat("a")).status, 200);
   EXPECT_EQ(counted(), " 9 4 5 0");
 }
 

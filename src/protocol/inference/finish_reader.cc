@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "protocol/inference/aborted_answer.h"
+
 namespace dynamod::inference {
 
 namespace {
@@ -22,6 +24,7 @@ FinishReason finish_reason_of(std::string_view word) {
   if (word == "stop" || word == "end_turn" || word == "stop_sequence") return FinishReason::kStop;
   if (word == "length" || word == "max_tokens" || word == "max_output_tokens")
     return FinishReason::kLength;
+  if (is_abort_reason(word)) return FinishReason::kAbort;
   const bool calls_tool = word == "tool_calls" || word == "tool_use" || word == "function_call";
   return calls_tool ? FinishReason::kToolCalls : FinishReason::kOther;
 }
@@ -52,7 +55,8 @@ void FinishReader::put(std::string_view piece) {
   const auto search = [this](std::string_view text) {
     for (std::size_t at = text.find(key_); at != std::string_view::npos; at = text.find(key_, at)) {
       at += key_.size();
-      if (const auto reason = read_finish_value(key_, text.substr(at))) reason_ = reason;
+      const auto reason = read_finish_value(key_, text.substr(at));
+      if (reason && reason_ != FinishReason::kAbort) reason_ = reason;
     }
   };
   search(tail_.append(piece.substr(0, kFinishTailBytes)));

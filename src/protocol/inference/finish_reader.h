@@ -10,7 +10,7 @@
 
 namespace dynamod::inference {
 
-enum class FinishReason : std::uint8_t { kStop, kLength, kToolCalls, kOther };
+enum class FinishReason : std::uint8_t { kStop, kLength, kToolCalls, kOther, kAbort };
 
 class FinishReader {
  public:
@@ -19,7 +19,8 @@ class FinishReader {
   // The answer may be split anywhere.
   void put(std::string_view piece);
 
-  // That of the last choice. Nothing for an answer without one, such as an embedding.
+  // That of the last choice, unless one was aborted. Nothing for an answer without one, such as an
+  // embedding.
   [[nodiscard]] std::optional<FinishReason> reason() const { return reason_; }
 
  private:

@@ -1,155 +1,19 @@
 // Replicas and OnDemand models: where their copies go, that no move leaves a gap, and what the
 // operator writes for them.
 #include <algorithm>
-#include <list>
 #include <map>
 #include <set>
 #include <string>
-#include <vector>
 
 #include <fmt/format.h>
 
-#include "kinds/model/assessment.h"
-#include "kinds/model/serving.h"
-#include "sim/scripted_agent.h"
-#include "sim/sim_test.h"
+#include "sim/placement_sim.h"
 
 namespace dynamod::sim {
 namespace {
 
 using namespace std::chrono_literals;
 using ::testing::HasSubstr;
-using Holders = std::set<std::string>;
-
-// Declared before the cluster, whose coroutines use them until it is destroyed.
-struct PlacementAgents {
-  AgentScript script;
-  std::list<ScriptedAgent> agents;
-  std::set<std::string> written;  // see watch_writes()
-  std::vector<std::string> all_names;
-};
-
-class PlacementSim : protected PlacementAgents, public SimTest {
- protected:
-  static std::string name_of(std::size_t number) { return fmt::format("m-{}", number); }
-
-  void declare_many(std::size_t count, const char* policy, int replicas) {
-    for (std::size_t i = 0; i < count; ++i) {
-      const json::object spec{
-          {"modelName", name_of(i)},
-          {"baseModelName", kBase},
-          {"modelType", "lora"},
-          {"source", json::object{{"uri", "s3://adapters/" + name_of(i)}}},
-          {"placement", json::object{{"policy", policy}, {"replicas", replicas}}}};
-      cluster.api.put(
-          json::object{{"apiVersion", "nvidia.com/v1alpha1"},
-                       {"kind", "DynamoModel"},
-                       {"metadata", json::object{{"namespace", kNamespace}, {"name", name_of(i)}}},
-                       {"spec", spec}});
-      cluster.invariants.note_spec(name_of(i));
-    }
-  }
-
-  void declare_all_models(std::size_t count) {
-    for (std::size_t i = 0; i < count; ++i) {
-      const std::string& name = all_names.emplace_back(fmt::format("all-{}", i));
-      cluster.apply_lora(name, {.name = name, .uri = "s3://adapters/" + name});
-    }
-  }
-
-  // Returns those of declare_all_models() whose condition Ready is this.
-  [[nodiscard]] std::vector<std::string> all_models(std::string_view condition) {
-    std::vector<std::string> found;
-    for (const std::string& name : all_names) {
-      if (cluster.model(name) && ready(name) == condition) found.push_back(name);
-    }
-    return found;
-  }
-
-  void place(const std::string& name, const char* policy, int replicas) {
-    const json::object placement{{"policy", policy}, {"replicas", replicas}};
-    cluster.api.patch("dynamomodels", kNamespace, name,
-                      json::object{{"spec", json::object{{"placement", placement}}}});
-    cluster.invariants.note_spec(name);
-  }
-
-  // Starts an operator, and waits until the base model has its Service and slices.
-  void start() {
-    cluster.api.put(
-        json::object{{"apiVersion", "nvidia.com/v1alpha1"},
-                     {"kind", "DynamoModel"},
-                     {"metadata", json::object{{"namespace", kNamespace}, {"name", "base"}}},
-                     {"spec", json::object{{"modelName", kBase}, {"baseModelName", kBase}}}});
-    cluster.start_operator();
-    cluster.run_for(2s);
-  }
-
-  void add_agents(std::size_t count, Duration load_time = {}) {
-    PodOptions options = loading_for(load_time);
-    options.worker.is_agent = true;
-    options.command = {"dynamod", "agent"};
-    for (std::size_t i = 0; i < count; ++i) {
-      const PlayedPod& pod = cluster.nodes.add_pod(fmt::format("a-{}", agents.size()), options);
-      cluster.net.listen(pod.address(), agents.emplace_back(cluster.loop, script, *pod.worker));
-    }
-  }
-
-  // Among the pods that are not terminating.
-  [[nodiscard]] Holders holders(const std::string& name) {
-    Holders found;
-    for (const PlayedPod* pod : cluster.nodes.living()) {
-      if (pod->adapters().contains(name)) found.insert(pod->name);
-    }
-    return found;
-  }
-
-  [[nodiscard]] std::string ready(const std::string& name) {
-    return cluster.condition(name, "Ready");
-  }
-
-  [[nodiscard]] std::size_t count_ready(std::size_t models, std::string_view condition) {
-    std::size_t count = 0;
-    for (std::size_t i = 0; i < models; ++i) count += ready(name_of(i)) == condition ? 1 : 0;
-    return count;
-  }
-
-  // Runs for `time`, and returns false as soon as a model has fewer copies.
-  [[nodiscard]] bool keeps_copies(std::size_t models, std::size_t copies, Duration time) {
-    const auto has_gap = [&] {
-      for (std::size_t i = 0; i < models; ++i) {
-        if (holders(name_of(i)).size() < copies) return true;
-      }
-      return false;
-    };
-    return !cluster.run_until(has_gap, time);
-  }
-
-  [[nodiscard]] kinds::CopySupply worst_supply() {
-    auto worst = kinds::CopySupply::kAmple;
-    for (const PlayedPod* played : cluster.nodes.living()) {
-      std::vector<kube::Problem> problems;
-      const auto pod = kube::from_json<kube::Pod>(
-          cluster.api.find("pods", kNamespace, played->name).value(), problems);
-      worst = std::max(worst, cluster.op().models()->copy_supply(pod));
-    }
-    return worst;
-  }
-
-  [[nodiscard]] std::size_t resolves() const {
-    std::size_t count = 0;
-    for (const ScriptedAgent& agent : agents) count += agent.resolves;
-    return count;
-  }
-
-  // Collects the models that are written from now on.
-  void watch_writes() {
-    cluster.api.on_write = [this, check = cluster.api.on_write](const auto& write) {
-      check(write);
-      if (write.verb_and_resource.contains(" dynamomodels"))
-        written.insert(string_at(write.object, "metadata.name"));
-    };
-  }
-};
 
 TEST_P(PlacementSim, ScalesAndChangesPolicyWithoutAGap) {
   cluster.add_pods(5, loading_for(3s));
@@ -478,107 +342,6 @@ TEST_P(PlacementSim, KeptCopiesOfOnDemandCarryTheRevisionAndLeaveAQuarterFree) {
     EXPECT_EQ(string_at(load, "revision"), "r1");
     EXPECT_EQ(load.at("moves"), true);
   }
-}
-
-TEST_P(PlacementSim, ABurstOfAllModelsLeavesTheLastSlotAndTakesAFreedOne) {
-  script.host_slots = 4;
-  add_agents(2);
-  start();
-  declare_many(1, "OnDemand", 0);
-  cluster.run_for(2s);
-  declare_all_models(6);
-  cluster.run_for(5s);
-  const std::vector<std::string> admitted = all_models("True EndpointsDiscovered");
-  ASSERT_EQ(admitted.size(), 3U);
-  ASSERT_EQ(all_models("False CapacityExceeded").size(), 3U);
-  EXPECT_EQ(cluster.posts(), 6U);
-  EXPECT_EQ(ready("m-0"), "True OnDemand");
-  EXPECT_THAT(cluster.message(all_models("False CapacityExceeded").front(), "Ready"),
-              HasSubstr("give it the policy OnDemand"));
-
-  watch_writes();
-  cluster.kill_operator();
-  cluster.start_operator();
-  cluster.run_for(1min);
-  EXPECT_THAT(written, ::testing::IsEmpty());
-
-  // The admitted models keep their slots through an update, and when all workers are replaced.
-  cluster.edit_uri(admitted[0], "s3://adapters/next");
-  for (const char* pod : {"a-0", "a-1"}) cluster.nodes.delete_pod(pod);
-  cluster.run_for(20s);
-  cluster.kill_operator();
-  cluster.start_operator();
-  cluster.run_for(30s);
-  add_agents(2);
-  cluster.run_for(10s);
-  EXPECT_EQ(all_models("True EndpointsDiscovered"), admitted);
-
-  cluster.delete_model(admitted[1]);
-  cluster.run_for(5s);
-  EXPECT_EQ(all_models("True EndpointsDiscovered").size(), 3U);
-  EXPECT_EQ(all_models("False CapacityExceeded").size(), 2U);
-  EXPECT_EQ(ready("m-0"), "True OnDemand");
-  cluster.delete_model("m-0");
-  cluster.run_for(5s);
-  EXPECT_EQ(all_models("True EndpointsDiscovered").size(), 5U);
-}
-
-TEST_P(PlacementSim, AllModelsThatWereDeclaredWithoutWorkersLeaveTheLastSlotToo) {
-  script.host_slots = 4;
-  start();
-  declare_many(1, "OnDemand", 0);
-  declare_all_models(6);
-  cluster.run_for(5s);
-  // Gateways hold the requests of an accepted model, which scales the workers up.
-  EXPECT_TRUE(cluster.model("all-5")->status.accepted);
-  add_agents(1);
-  cluster.run_for(10s);
-  EXPECT_EQ(all_models("True EndpointsDiscovered").size(), 3U);
-  EXPECT_EQ(ready("m-0"), "True OnDemand");
-  script.host_slots = 7;
-  cluster.run_for(1min);
-  EXPECT_EQ(all_models("True EndpointsDiscovered").size(), 6U);
-}
-
-TEST_P(PlacementSim, ALaterOnDemandModelDisplacesNoAllModel) {
-  script.host_slots = 4;
-  add_agents(1);
-  start();
-  declare_all_models(5);
-  cluster.run_for(5s);
-  declare_many(1, "OnDemand", 0);
-  cluster.kill_operator();
-  cluster.start_operator();
-  add_agents(1);
-  cluster.run_for(1min);
-  EXPECT_EQ(all_models("True EndpointsDiscovered").size(), 5U);
-  EXPECT_EQ(holders("all-4"), (Holders{"a-0", "a-1"}));
-  EXPECT_EQ(ready("m-0"), "False CapacityExceeded");
-}
-
-TEST_P(PlacementSim, AModelThatMayNotChangeToAllIsStillServedOnDemand) {
-  script.host_slots = 2;
-  add_agents(1);
-  start();
-  declare_many(2, "OnDemand", 0);
-  declare_all_models(1);
-  cluster.run_for(5s);
-  cluster.api.patch("dynamomodels", kNamespace, "m-1",
-                    json::object{{"spec", json::object{{"placement", nullptr}}}});
-  cluster.invariants.note_spec("m-1");
-  for (int restarts = 0; restarts < 2; ++restarts) {
-    cluster.run_for(1min);
-    const kinds::DynamoModel model = *cluster.model("m-1");
-    EXPECT_EQ(ready("m-1"), "False CapacityExceeded");
-    EXPECT_TRUE(kinds::is_served_on_demand(model.spec, model.status.accepted));
-    EXPECT_TRUE(kinds::assess(model, model.status).serves);
-    EXPECT_EQ(ready("m-0"), "True OnDemand");
-    cluster.kill_operator();
-    cluster.start_operator();
-  }
-  cluster.delete_model("all-0");
-  cluster.run_for(1min);
-  EXPECT_EQ(ready("m-1"), "True EndpointsDiscovered");
 }
 
 TEST_P(PlacementSim, ADeletionWaitsForAnAgentThatIsCutOff) {

@@ -127,15 +127,12 @@ void check_source_terms(const DynamoModelSpec& spec, kube::Verdict& verdict) {
     check_pem("publicKey", source.verify->public_key, lora::TrustContent::kPublicKeys, verdict);
   }
   if (spec.model_type == ModelType::kBase) return check_include(source.include, verdict);
+  // Fields such as secretRef need an agent too. But most workers have one, which admission cannot
+  // see, so only the status reports AgentRequired for them.
   if (has_agent_only_scheme(source.uri)) {
     verdict.warnings.emplace_back(
         "spec.source.uri: Dynamo's own workers cannot load from oci://, gs:// and az://: every "
         "worker needs the dynamod agent");
-  }
-  if (const auto paths = agent_fields(source); !paths.empty()) {
-    verdict.warnings.push_back(fmt::format(
-        "{}: not supported by Dynamo's own workers: every worker needs the dynamod agent",
-        fmt::join(paths, ", ")));
   }
 }
 

@@ -33,13 +33,10 @@ ModelSource source_with_every_field() {
           .interval = "0.5h30m"};
 }
 
-TEST(SourceValidation, AcceptsEveryFieldWithOneWarning) {
+TEST(SourceValidation, AcceptsEveryFieldWithoutAWarning) {
   const kube::Verdict verdict = validate_spec(spec_from(source_with_every_field()));
   EXPECT_EQ(kube::problems_text(verdict.problems), kube::problems_text({}));
-  EXPECT_THAT(verdict.warnings,
-              ElementsAre(AllOf(StartsWith("spec.source.digest, spec.source.interval, "
-                                           "spec.source.secretRef, spec.source.verify: "),
-                                HasSubstr("needs the dynamod agent"))));
+  EXPECT_THAT(verdict.warnings, ::testing::IsEmpty());
 }
 
 TEST(SourceValidation, WarnsThatTheNewSchemesNeedTheAgent) {

@@ -167,11 +167,13 @@ Attention sick_item(const View& view, const Worker& worker, const Reading& readi
           .reason = kSickWorker};
 }
 
-// Nothing else can say which models' requests fail while no gateway answers.
-std::string with_affected_models(const View& view, const std::string& ns, std::string message) {
+// Nothing else can say which models' requests fail while no gateway answers. An empty `base` stands
+// for all base models.
+std::string with_affected_models(const View& view, const std::string& ns, std::string_view base,
+                                 std::string message) {
   std::vector<const Model*> models;
   for (const Model& model : view.models) {
-    if (model.ns == ns) models.push_back(&model);
+    if (model.ns == ns && (base.empty() || model.base == base)) models.push_back(&model);
   }
   if (models.empty()) return message;
   return fmt::format("No gateway answers for {}. {}", names_text(models), message);
@@ -183,15 +185,15 @@ bool lacks_gateway(const kube::Pod& pod, const Pods& gateways, const Readings& r
       kube::terminating(pod))
     return false;
   const std::string_view graph = pod.metadata.label(kinds::kGraphDeploymentLabel);
-  // Only the agent knows of a gateway outside the cluster.
+  // Only the agent knows of a gateway outside the cluster, or that another graph's gateway uses it.
   const auto reading = readings.find(pod.metadata.key());
-  if (graph.empty() && reading != readings.end() && reading->second.list &&
-      reading->second.list->has_gateway)
-    return false;
+  const bool is_followed =
+      reading != readings.end() && reading->second.list && reading->second.list->has_gateway;
+  if (graph.empty() && is_followed) return false;
   return std::ranges::none_of(gateways, [&](const auto& gateway) {
     const std::string_view own = gateway->metadata.label(kinds::kGraphDeploymentLabel);
     return gateway->metadata.ns == pod.metadata.ns && !kube::terminating(*gateway) &&
-           (own.empty() || own == graph);
+           (own.empty() || own == graph || is_followed);
   });
 }
 
@@ -212,7 +214,7 @@ void add_missing_gateways(const View& view, const Observation& observation,
          .name = worker->base,
          .summary = "Its workers are set up for a gateway, and none is running.",
          .message = with_affected_models(
-             view, worker->ns,
+             view, worker->ns, worker->base,
              is_graph ? "Check the graph's GatewayReady and dynamod.dev/gateway-replicas."
                       : "Run one in this namespace (the chart's gateway.enabled), or inject "
                         "the agent without --gateway."),
@@ -270,7 +272,7 @@ void add_pods(const View& view, const Observation& observation, const Readings& 
     if (!item || starting.contains({gateway.ns, gateway.name})) continue;
     if (!served_namespaces.contains(gateway.ns)) {
       item->severity = Severity::kError;
-      item->message = with_affected_models(view, gateway.ns, std::move(item->message));
+      item->message = with_affected_models(view, gateway.ns, "", std::move(item->message));
     }
     items.push_back(*std::move(item));
   }

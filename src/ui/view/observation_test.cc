@@ -361,7 +361,17 @@ TEST_F(BuildView, ReportsWorkersThatLackTheirGateway) {
   EXPECT_EQ(is_missing("", alone, ""), 0);
   EXPECT_EQ(is_missing("g", followed, nullptr), 1);  // an agent remembers one for minutes
   EXPECT_EQ(is_missing("g", alone, "other"), 1);
+  EXPECT_EQ(is_missing("g", followed, "other"), 0);
   EXPECT_EQ(is_missing("g", alone, "g"), 0);
+
+  add_model(adapter("own", {"Loaded"}));
+  DynamoModel foreign = adapter("foreign", {"Loaded"});
+  foreign.spec.base_model_name = "second";
+  add_model(foreign);
+  ASSERT_EQ(is_missing("g", alone, nullptr), 1);
+  const View view = build();
+  EXPECT_THAT(std::ranges::find(view.attention, kMissingGateway, &Attention::reason)->message,
+              ::testing::StartsWith("No gateway answers for own. "));
 }
 
 TEST_F(BuildView, KnowsWhereThePreviousVersionServes) {

@@ -289,7 +289,11 @@ Step gateway_link(const Scene& scene) {
   if (ready > 0) return passed("gateway", fmt::format("{} of {} ready", ready, gateways.size()));
   if (!gateways.empty()) return worst_pod(scene, gateways, "gateway");
   const Workload* graph = scene.workload(scene.worker(""));
-  if (graph == nullptr || !graph->has_gateway || scene.facts.gateways.error)
+  // The view knows from the agents whether another graph's gateway serves these workers.
+  const bool has_others = std::ranges::any_of(scene.facts.gateways.items, [](const auto& one) {
+    return !kube::terminating(typed<kube::Pod>(one));
+  });
+  if (graph == nullptr || !graph->has_gateway || scene.facts.gateways.error || has_others)
     return from_attention("gateway", scene.facts.attention, view::kMissingGateway);
   return Finding{"gateway",
                  Verdict::kBroken,

@@ -68,7 +68,9 @@ Discovery::Discovery(const runtime::InformerServices& services, http::Transport&
   pods_.add_index(kByBaseHash, [](const kube::Pod& pod) {
     return std::vector{std::string(pod.metadata.label(kinds::kBaseModelHashLabel))};
   });
-  pods_.on_change([this](const auto& before, const auto& now) {
+  pods_.on_change([this, &clock = services.clock](const auto& before, const auto& now) {
+    if (before && !before->metadata.deleting() && (!now || now->metadata.deleting()))
+      note_stop(*before, clock.now());
     if (now) {
       pod_changed(*now);
     } else {
@@ -125,6 +127,11 @@ void Discovery::model_changed(const runtime::ErasedObject& before,
                {{"name", model->name},
                 {"model", model->object.str()},
                 {"other", rival->model->object.str()}});
+}
+
+void Discovery::note_stop(const kube::Pod& pod, SteadyTime now) {
+  const std::string name = router_.base_with_hash(pod.metadata.label(kinds::kBaseModelHashLabel));
+  if (const BasePtr base = router_.find_base(name)) base->worker_stopped_at() = now;
 }
 
 void Discovery::pod_changed(const kube::Pod& pod) {

@@ -31,6 +31,7 @@ class Discovery {
  private:
   void model_changed(const runtime::ErasedObject& before, const runtime::ErasedObject& now);
   void pod_changed(const kube::Pod& pod);
+  void note_stop(const kube::Pod& pod, SteadyTime now);
 
   Log& log_;
   Router& router_;

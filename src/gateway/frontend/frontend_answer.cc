@@ -6,14 +6,15 @@ namespace dynamod::gateway {
 FrontendVerdict read_frontend_answer(const FrontendAnswer& answer) {
   using enum FrontendVerdict;
   const int status = answer.status;
-  if (answer.is_aborted) return answer.lacks_workers ? kUnready : kBroken;
+  const FrontendVerdict failure = answer.meets_stop ? kStopped : kBroken;
+  if (answer.is_aborted) return answer.lacks_workers ? kUnready : failure;
   if (status == 503 && answer.says_not_ready) return kUnready;
   if (answer.lacks_workers && (status == 404 || status == 500 || status == 503)) return kUnready;
   if (answer.pins != Pins::kNone && answer.may_refuse_pin) {
     if (answer.may_redraw) return kRedraw;
     if (answer.pins == Pins::kPrefill && answer.has_changed) return kLagging;
   }
-  if (status == 500) return kBroken;
+  if (status == 500) return failure;
   if (status == 404) return kLagging;
   if (status != 400 && status != 503) return kFinal;
   // A worker that lacks the name causes 400, and a role without a holder 503.

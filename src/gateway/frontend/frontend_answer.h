@@ -34,6 +34,7 @@ struct FrontendAnswer {
   bool was_doubtful = false;    // An answer since the last load was already kDoubtful.
   bool says_not_ready = false;  // See worker::says_not_ready().
   bool lacks_workers = false;   // The gateway knows no decode worker either.
+  bool meets_stop = false;      // A worker's pod was deleted during the attempt, or just before.
   bool may_refuse_pin = false;  // The frontend would refuse an unknown pin in the same way.
   bool may_redraw = false;      // Several generations serve, and the request has draws left.
 };
@@ -41,6 +42,7 @@ struct FrontendAnswer {
 enum class FrontendVerdict : std::uint8_t {
   kFinal,
   kUnready,   // The frontend is stopping, or a role has no worker. The request is held.
+  kStopped,   // A planned stop explains the failure, so it does not count. The request is held.
   kRedraw,    // The frontend may have drawn another generation than that of the pins.
   kLagging,   // the frontend may not know yet who holds the name
   kDoubtful,  // a bad request, or the chosen worker has just unloaded the adapter or left

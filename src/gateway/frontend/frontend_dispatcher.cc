@@ -274,6 +274,12 @@ Task<Attempt> FrontendDispatcher::send(FrontendPlan plan) {
   const FrontendVerdict verdict = read_frontend_answer(seen);
   if (seen.status == 404 || seen.says_not_ready) ++name_index_;
   if (verdict == FrontendVerdict::kUnready) co_return hold();
+  if (verdict == FrontendVerdict::kStopped) {
+    steering_ = steering_after(seen, verdict);
+    Attempt held = try_again(seen.is_aborted ? 500 : seen.status);
+    held.queued = services_.clock.now() - began;  // The lost answer must not use up the hold.
+    co_return held;
+  }
   if (verdict == FrontendVerdict::kRedraw) {
     ++redraws_;
     co_return Attempt{.result = AttemptResult::kRefused};
@@ -325,6 +331,8 @@ FrontendAnswer FrontendDispatcher::describe(const Answer& answer, const Frontend
           .was_doubtful = was_doubtful_,
           .says_not_ready = status == 503 && worker::says_not_ready(answer.start),
           .lacks_workers = plan.fleet.generations == 0,
+          .meets_stop = exchange_.target.base->worker_stopped_at().load() >=
+                        services_.clock.now() - took - kFrontendLagLimit,
           .may_refuse_pin =
               status == 400 || (status == 500 && refuses_with_500 && took < kPinRefusalLimit),
           .may_redraw =

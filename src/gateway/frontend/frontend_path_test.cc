@@ -164,5 +164,42 @@ TEST_F(FrontendPathTest, AnOldFrontendIsNotBelievedAboutAWorkerThatHasLeft) {
   EXPECT_EQ(finish(call).body, answer_of(2).pieces[0]);
 }
 
+// The frontend answers 500 once a role or an adapter has lost its workers, although others remain.
+TEST_F(FrontendTest, HoldsARequestThatFailsWhileWorkersStop) {
+  add_worker();
+  frontend_.replies.assign(2 * kBrokenAttemptsMax, status(500));
+  frontend_.replies.front().delay = std::chrono::minutes(2);
+  start();
+  ClientCall& call = begin(chat("base"));
+  loop.run_for(std::chrono::minutes(2) - seconds(1));
+  api.remove("pods", "ns", "w1");
+  EXPECT_EQ(finish(call).status, 200);
+  EXPECT_EQ(frontend_.seen.size(), (2 * kBrokenAttemptsMax) + 1);
+}
+
+TEST_F(FrontendTest, CountsFailuresAfterAStopAndAfterACrash) {
+  add_worker();
+  add_worker();
+  frontend_.usual = status(500);
+  start();
+  api.remove("pods", "ns", "w1");
+  loop.run_for(2 * kFrontendLagLimit);
+  api.patch("pods", "ns", "w2",
+            parsed(R"({"status":{"conditions":[{"type":"Ready","status":"False"}]}})"));
+  propagate();
+  EXPECT_EQ(send(chat("base")).status, 500);
+  EXPECT_EQ(frontend_.seen.size(), kBrokenAttemptsMax);
+}
+
+TEST_F(FrontendTest, RepeatsAnAbortedAnswerAndNeverPassesItOn) {
+  const Reply aborted{.headers = {}, .pieces = {R"({"choices":[{"finish_reason":"abort"}]})"}};
+  frontend_.replies = {aborted, status(200)};
+  frontend_.usual = aborted;
+  start();
+  EXPECT_THAT(send(chat("base")).body, Not(HasSubstr("abort")));
+  EXPECT_EQ(frontend_.seen.size(), 2);
+  EXPECT_EQ(send(chat("base")).status, 502);
+}
+
 }  // namespace
 }  // namespace dynamod::gateway

@@ -150,6 +150,9 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
   // When a request last failed at Dynamo's frontend, and was answered once it was pinned.
   [[nodiscard]] std::atomic<SteadyTime>& pin_helped_at() { return pin_helped_at_; }
 
+  // When the pod of one of the workers was last deleted. A crash does not count.
+  [[nodiscard]] std::atomic<SteadyTime>& worker_stopped_at() { return worker_stopped_at_; }
+
   // Returns the base model's fair queue, which is used only in front of Dynamo's frontend.
   [[nodiscard]] const std::shared_ptr<GatewayQueue>& queue() const { return queue_; }
 
@@ -201,6 +204,7 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
   std::atomic<std::uint32_t> max_model_len_ = 0;
   BaseDemand demand_;
   std::atomic<SteadyTime> pin_helped_at_ = SteadyTime::min();
+  std::atomic<SteadyTime> worker_stopped_at_ = SteadyTime::min();
   const std::shared_ptr<GatewayQueue> queue_ =
       std::make_shared<GatewayQueue>(GatewayQueue::Peer::kFrontend);
   mutable std::mutex mutex_;

@@ -1,6 +1,67 @@
-// Detects overload from departures, which are clients that give up before their answer. It learns
-// how long they wait, and whether a further request has any chance. Its times scale with that wait,
-// so no timeout has to be configured. It does no I/O and reads no clock.
+// Detects overload from departures, which are clients that give up before their answer. This
+// comment explains the whole detection, which also spans fair_queue_overload.cc, engine_pace.h,
+// pause_watch.h and batch_cap.h. None of them does I/O or reads a clock.
+//
+// A long queue can end up answering nobody: each request starts just before its client times out,
+// and the engine's work is lost. Queue length does not show that, because a batch job queues
+// thousands of requests and waits for all. So the queue reacts only to clients that leave, and for
+// each tenant by itself. Most of its times scale with their wait, so no timeout is configured.
+//
+// Signals
+//
+// FairQueue::learn() sees how each request ends: answered, left by its client, or otherwise.
+// Errors, refusals, slow readers and moves to another worker are of the last kind, and teach
+// nothing. A departure counts only if the load explains it:
+// - the client spent at least a quarter of its stay in the queue; or
+// - EnginePace finds that a large batch slowed the answer, or that no answer finishes at all; or
+// - the request started in a batch of over twice the present window, so it queued in the engine.
+// Three kinds of departure resemble timeouts and are set aside, because reordering or refusing
+// would only harm the tenant's other clients:
+// - Editors cancel at varying times and before a long answer would be late, while most of the
+//   engine's time for the tenant still reaches clients.
+// - In a pause (PauseWatch), answers stop at once under a load that the engine has just carried.
+//   A pause of over a minute is treated as a flood.
+// - Some clients close their streams when they have read enough. Once most of a tenant's streams
+//   end at other times than its usual stay, they count as answered, and its departures are dropped.
+// The first two cannot begin an overload, but they count during one.
+//
+// States of a tenant
+//
+//   calm        It has no Departures. A departure that counts makes it watched.
+//   watched     It has a patience. Time passes in rounds of a sixteenth of the usual stay, at most
+//               0.5 s. Four rounds in a row with at least one departure for every two answers make
+//               it overloaded. A stopped script or a cancelled group falls into one round.
+//   overloaded  The effects below apply. Good rounds do not end this state, since they are what the
+//               effects are meant to produce.
+// Each departure is remembered for twice its stay. A tenant is calm again when none is remembered,
+// or when it has no request left in the queue or the engine.
+//
+// Effects on an overloaded tenant
+//
+// 1. Its newest request goes first, because that one has the most time left. The excess times out
+//    in the queue, where it costs nothing. A queue that is short enough to start in time keeps its
+//    order, or a fixed pool of clients would never recover (FairQueue::choose_for_tenant()).
+// 2. A request that has outlasted the patience shows that its client waits longer than the others,
+//    and goes before them. That client's later requests start early enough to be answered within
+//    the patience, unless it gives up too (FairQueue::is_due()).
+// 3. If the batch makes even fresh requests time out, BatchCap limits the tenant's running
+//    requests. The cap does not hold back the requests of 2, nor any while the batch is small.
+// 4. While the batch has room, its adapters give up their batch slots to starved ones that have
+//    more fresh requests (FairQueue::rotate_slots()). Only overloaded tenants lose a slot that way.
+// 5. A new request is refused at once, so that its client need not wait for a timeout. Wrong
+//    refusals do the most harm, so all of these must hold (FairQueue::overload_of()):
+//    - Its own client has kept leaving for two patiences, and is not known to wait longer. If
+//      most departures are of clients that have not left lately, all count as one client.
+//    - At least nine of the tenant's requests wait, and more than can start within the patience.
+//    - Three requests have already been let in for each that starts, so a fresh one is at hand.
+//    - The window is full, or the cap is reached in a slowed engine.
+//    - Within the last patience, no client has left an engine that was answering nothing. A paused
+//      engine thus gets time to catch up.
+//    - The request has not already waited elsewhere.
+//
+// These rules infer causes from timing alone, and their constants depend on each other. Add or
+// change one only for a recorded trace that the present rules handle badly, and keep that trace as
+// a test beside those in fair_queue_load_test.cc.
 #pragma once
 
 #include <cstddef>

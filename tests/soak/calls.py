@@ -3,8 +3,10 @@
 import http.client
 import json
 import random
+import re
 import time
 from contextlib import closing, suppress
+from dataclasses import replace
 
 import manifests
 from record import End, Reply, Request
@@ -13,27 +15,42 @@ from weights import WORDS
 
 PATIENCE_SECONDS = 90
 PROMPTS = 500  # They are few, so that a soak's prefix index is full after the warm-up.
+DOCUMENT_BYTES = 200_000
 
 
-def ask(fleet, asked, model, *, tokens=WORDS, stream=False, clients=Clients.PATIENT, timeout=PATIENCE_SECONDS):
-    began = fleet.record.now()
-    reply = complete(fleet, model, tokens, stream, {"User-Agent": clients}, timeout)
-    fleet.record.requests.append(Request(began, fleet.record.now(), asked, model, reply, clients, stream))
-    return reply
+def ask(fleet, asked, model, *, tokens=WORDS, stream=False, clients=Clients.PATIENT, timeout=None, padding=0):
+    began, backlog = fleet.record.now(), fleet.backlog_seconds
+    # A long answer may be repeated once.
+    own_length = 2 * tokens * fleet.token_seconds if tokens >= tokens_beyond_the_hold(fleet) else 0
+    timeout = timeout or PATIENCE_SECONDS + own_length + backlog
+    reply = complete(fleet, model, tokens, stream, {"User-Agent": clients}, timeout, padding)
+    extra = own_length + max(backlog, fleet.backlog_seconds)
+    request = Request(began, fleet.record.now(), asked, model, reply, clients, stream, extra)
+    fleet.record.requests.append(request)
+    return request
 
 
-def complete(fleet, model, tokens=WORDS, stream=False, headers=None, timeout=PATIENCE_SECONDS):
-    """Does not record the request."""
+def tokens_beyond_the_hold(fleet):
+    return round((manifests.hold_seconds(fleet.shape) + 5) / fleet.token_seconds)
+
+
+def complete(fleet, model, tokens=WORDS, stream=False, headers=None, timeout=PATIENCE_SECONDS, padding=0):
+    """Does not record the request. Its body is `padding` bytes larger than usual."""
     prompt = f"{random.randrange(PROMPTS)} " * 40
+    # Dynamo's frontend would refuse a prompt beyond the tiny model's context, so it gets the bytes in another member.
+    unread = {"user": "x" * padding} if padding and fleet.shape.is_dynamo else {}
+    prompt += "" if unread else "x" * padding
     path, body = random.choice(
         [
             ("/v1/completions", {"prompt": prompt}),
             ("/v1/chat/completions", {"messages": [{"role": "user", "content": prompt}]}),
         ]
     )
-    body |= {"model": _name_at_entry(fleet.shape, model), "max_tokens": tokens, "stream": stream}
+    body |= unread | {"model": _name_at_entry(fleet.shape, model), "max_tokens": tokens, "stream": stream}
     reply = _post(fleet, path, body, headers or {}, timeout)
-    return read_answer(reply.text, tokens, stream) if reply.end == End.ANSWERED else reply
+    if reply.end != End.ANSWERED:
+        return reply
+    return replace(read_answer(reply.text, tokens, stream), worker=reply.worker, queued_seconds=reply.queued_seconds)
 
 
 def publishing_call(fleet, verb, model, **members):
@@ -82,7 +99,11 @@ def _post(fleet, path, body, headers, timeout):
         return Reply(End.GAVE_UP)
     except (OSError, http.client.HTTPException) as error:
         return Reply(End.CUT, status, text=f"{error!r} after {data[-300:].decode(errors='replace')!r}")
-    return Reply(End.ANSWERED, status, text=data.decode()) if status == 200 else _read_refusal(status, data.decode())
+    if status != 200:
+        return _read_refusal(status, data.decode())
+    queued = re.search(r"\bqueue;dur=([\d.]+)", response.getheader("Server-Timing", ""))
+    worker = response.getheader("x-dynamod-worker", "")
+    return Reply(End.ANSWERED, status, "", data.decode(), worker, float(queued[1]) / 1000 if queued else 0)
 
 
 def _read_refusal(status, text):

@@ -51,6 +51,9 @@ def broken_rules(event="update", fleet="vllm,one-gateway,own-download,no-fronten
         ("update", request(5, answer("new"), 6), []),
         ("update", request(5, answer("new")), [Rule.WEIGHTS]),
         ("update", request(5, answer("other")), [Rule.WEIGHTS]),
+        ("update", request(21, answer("new"), 60, extra_seconds=40), []),
+        ("update", request(21, answer("new"), 70, extra_seconds=40), [Rule.REQUEST]),
+        ("update", request(5, Reply(End.GAVE_UP), clients=Clients.LONG), [Rule.REQUEST]),
         ("update", request(5, ERROR), [Rule.REQUEST]),
         ("update", request(5, ERROR, clients=None), [Rule.PUBLISHING]),
         ("update", request(5, Reply(End.GAVE_UP), clients=Clients.CANCELLING), []),
@@ -133,19 +136,20 @@ def test_only_the_moment_of_a_move_without_a_gateway_is_excused(entry, began, ru
     assert broken_rules("scale-up", fleet, requests=[refused], starts={"worker": 100}) == rules
 
 
+@pytest.mark.parametrize("entry", ["one-gateway", "previous-gateway", "previous-agents"])
 @pytest.mark.parametrize(
-    ("entry", "began", "rules"),
+    ("event", "seen"),
     [
-        ("previous-gateway", 111, set()),
-        ("previous-gateway", 105, {Rule.REQUEST}),
-        ("previous-gateway", 115, {Rule.REQUEST}),
-        ("one-gateway", 111, {Rule.REQUEST}),
+        ("scale-to-zero", request(101, CUT, is_stream=True)),
+        ("scale-to-zero", request(101, Reply(End.REFUSED, 502, "worker_failed"))),
+        ("scale-up-under-backlog", request(101, Reply(End.REFUSED, 429, "queue_full"))),
+        ("more-adapters-than-slots", request(101, Reply(End.REFUSED, 503), 15)),
+        ("worker-hangs", request(101, Reply(End.ANSWERED, 200, text="new", queued_seconds=35), 40)),
     ],
 )
-def test_only_the_previous_gateway_is_excused_when_a_released_copy_leaves(entry, began, rules):
-    refused = Request(began, began + 0.1, Asked.REPLICAS, "m", Reply(End.REFUSED, 400))
-    fleet = f"dynamo-1.6.1,{entry},own-download,kv,aggregated"
-    assert broken_rules("undo", fleet, requests=[refused], starts={"worker": 100}) == rules
+def test_only_parts_of_the_previous_release_are_excused_for_its_faults(entry, event, seen):
+    rules = broken_rules(event, f"vllm,{entry},own-download,no-frontend,aggregated", requests=[seen])
+    assert rules == ({Rule.REQUEST} if entry == "one-gateway" else set())
 
 
 @pytest.mark.parametrize(

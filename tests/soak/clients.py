@@ -4,7 +4,7 @@ import random
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-from calls import ask
+from calls import DOCUMENT_BYTES, ask, tokens_beyond_the_hold
 from manifests import SEQUENCES, WORKERS
 from table import Clients
 from weights import WORDS
@@ -14,6 +14,7 @@ LONG_ANSWER = 20
 PATIENT_INTERVAL = 2
 GROUP = 10
 OVERLOAD = 2
+LONG_REQUESTS = 2 * WORKERS
 TRAINING_STEP_SECONDS = 3
 STATUS_SECONDS = 4
 OPEN_REQUESTS_MAX = 600
@@ -33,6 +34,8 @@ class Users:
         actors = [self._ask_patiently, self._watch_status]
         actors += [self._train] if self._fleet.shape.has_gateway else []
         actors += {Clients.CANCELLING: [self._cancel_group], Clients.OVERLOADING: [self._flood]}.get(self._clients, [])
+        if self._clients == Clients.LONG:
+            self._begin_long_answers(random.Random(self._seed))
         self._actors = [self._pool.submit(self._repeat, actor) for actor in actors]
         return self
 
@@ -52,6 +55,12 @@ class Users:
     def _ask_patiently(self, rng):
         self._send(self._models.choose(rng), tokens=rng.choice([WORDS, WORDS, LONG_ANSWER]), stream=rng.random() < 0.5)
         return self._seconds(rng.expovariate(1 / PATIENT_INTERVAL))
+
+    def _begin_long_answers(self, rng):
+        """They run when the event begins. Later ones would mostly make the step longer."""
+        options = {"tokens": tokens_beyond_the_hold(self._fleet), "clients": Clients.LONG, "padding": DOCUMENT_BYTES}
+        for number in range(LONG_REQUESTS):
+            self._send(self._models.choose(rng), stream=number % 2 == 0, **options)
 
     def _cancel_group(self, rng):
         """A script starts long requests and is stopped early. Its user then tries a few short ones."""

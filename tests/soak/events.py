@@ -6,6 +6,7 @@ import subprocess
 import time
 from contextlib import contextmanager, suppress
 
+import jobs
 from calls import ask
 from harness.up import lora
 from judge import NAMED_WITHIN_SECONDS, WATCH_DELAY_SECONDS
@@ -92,6 +93,14 @@ class Events:
 
     def scale_up(self):
         self._scale(self._roles[0]["replicas"] + 1)
+
+    def scale_up_under_backlog(self):
+        with self._fault("a job has queued many documents"):
+            jobs.scale_up_under_backlog(self._fleet, self._roles[0]["replicas"], self.scale_up)
+
+    def more_adapters_than_slots(self):
+        with self._fault("a job asks more adapters than there are host slots"):
+            jobs.evaluate_more_adapters_than_slots(self._fleet, self._roles[0]["replicas"])
 
     def scale_down(self):
         """There are more workers than copies afterwards too."""

@@ -7,7 +7,8 @@ The faults of this version go into known_faults.py.
 from collections.abc import Callable
 from typing import NamedTuple
 
-from judge import LATE_SECONDS, NO_FILES_OF_CUT_LOADS, Finding, Rule
+from judge import LATE_SECONDS, NEW_WORKER_TAKES_BACKLOG, NO_FILES_OF_CUT_LOADS, Finding, Rule
+from manifests import hold_seconds
 from record import End
 from table import DYNAMO, PLAIN, Asked, Clients, Engine, Entry, Event, Roles, Router, SoakEvent
 from weights import BASE, MIXED_WEIGHTS
@@ -18,6 +19,7 @@ EDITS = Event.EDIT_ONE_ROLE, Event.EDIT_ALL_ROLES
 NEW_WORKERS = *EDITS, Event.SCALE_UP, Event.SCALE_DOWN, Event.SCALE_TO_ZERO, Event.KILL_ENGINE
 API_OUTAGES = Event.API_DOWN, Event.KILL_OPERATOR
 SICKNESS = Event.WORKER_FAILS, Event.WORKER_HANGS
+OLD_PARTS = Entry.OLD_GATEWAY, Entry.OLD_AGENTS
 # A busy machine may add this much to a time that the manual states.
 MARGIN = 8
 
@@ -42,14 +44,10 @@ def _is_base_for_adapter(it):
     return it.has(Engine.OLDEST_DYNAMO, Rule.WEIGHTS, (BASE, MIXED_WEIGHTS))
 
 
-def _meets_worker_without_adapter(it):
-    """Even an `All` adapter is missing on some workers while it is updated, or while they start."""
-    prefills_anywhere = it.has(Roles.PREFILL_DECODE, Router.ROUND_ROBIN) and (
-        not it.has((Asked.BASE, Asked.ALL)) or (it.has(Asked.ALL) and (it.meets_command or it.has(Event.STORE_DOWN)))
-    )
-    is_symptom = it.has(Rule.REQUEST, 400) or it.has(Rule.UNNAMED) or _is_base_for_adapter(it)
-    has_moved = it.meets_late_unload and not it.has((Asked.BASE, Asked.ALL))
-    return is_symptom and (prefills_anywhere or it.has(NEW_WORKERS) or has_moved)
+def _waits_in_hung_engine(it):
+    """A suspect worker hands its queue back, unless its agent or the gateway is of the previous release."""
+    is_early = it.has(Rule.REQUEST, PLAIN, End.ANSWERED) and it.is_during(Event.WORKER_HANGS, first=6.5 + MARGIN)
+    return is_early and (it.reply.queued_seconds < LATE_SECONDS or it.has(OLD_PARTS))
 
 
 EXCUSES = [
@@ -57,7 +55,9 @@ EXCUSES = [
         "reference/gateway.md",
         "The request waits for up to `--hold-limit`, and then gets 503 with `Retry-After`.",
         lambda it: (
-            it.has(CALL, (503, End.ANSWERED)) and it.is_during(Event.SCALE_TO_ZERO) and it.seen.seconds > LATE_SECONDS
+            it.has(CALL, (503, End.ANSWERED))
+            and it.is_during(Event.SCALE_TO_ZERO)
+            and it.seen.seconds > min(LATE_SECONDS, hold_seconds(it.shape) - 1)
         ),
     ),
     Excuse(
@@ -67,20 +67,8 @@ EXCUSES = [
     ),
     Excuse(
         "reference/failures.md",
-        "The last worker takes requests until its engine is stopped, so a stream that begins in that moment is cut.",
-        lambda it: it.has(End.CUT, 200) and it.seen.is_stream and it.is_during(Event.SCALE_TO_ZERO),
-    ),
-    Excuse(
-        "reference/failures.md",
-        "A request that two stopping engines drop gets 502",
-        lambda it: (
-            it.has(Rule.REQUEST, PLAIN, 502, "worker_failed") and it.is_during(Event.SCALE_TO_ZERO, first=20 + MARGIN)
-        ),
-    ),
-    Excuse(
-        "reference/failures.md",
         "Requests that reached an engine or its agent's queue before it became suspect may wait for `--stall-limit`.",
-        lambda it: it.has(Rule.REQUEST, PLAIN, End.ANSWERED) and it.is_during(Event.WORKER_HANGS, first=6.5 + MARGIN),
+        _waits_in_hung_engine,
     ),
     Excuse(
         "reference/failures.md",
@@ -91,19 +79,6 @@ EXCUSES = [
         "reference/overload.md",
         "the queue lets in three requests for each that it starts, and refuses the others at once",
         lambda it: it.has(429, "overloaded") and it.seen.clients == Clients.OVERLOADING,
-    ),
-    Excuse(
-        "upgrading.md",
-        "can refuse healthy traffic with 429 after a few clients have cancelled",
-        lambda it: it.has(Entry.OLD_GATEWAY, 429, "overloaded") and it.follows_crowd,
-    ),
-    Excuse(
-        "upgrading.md",
-        "A gateway of 0.3.0 also lets one broken or hung worker fail or delay a publishing call.",
-        lambda it: (
-            it.has(Entry.OLD_GATEWAY, Rule.PUBLISHING, ("LoadFailed", "CapacityExceeded", "VolumeFailed", End.ANSWERED))
-            and it.is_during(*SICKNESS, Event.DISK_FULL, Event.DISK_FAILS, Event.KILL_ENGINE)
-        ),
     ),
     Excuse(
         "reference/gateway.md",
@@ -142,11 +117,6 @@ EXCUSES = [
     ),
     # These apply in front of Dynamo.
     Excuse(
-        "reference/failures.md",
-        "Dynamo's frontend answers 500 in that moment, which the gateway passes on until it sees that the pods are gone.",
-        lambda it: it.has(Rule.REQUEST, DYNAMO, 500) and it.is_during(Event.SCALE_TO_ZERO) and it.meets_deletion,
-    ),
-    Excuse(
         "reference/dynamo-gateway.md",
         "It finds a worker that fails or hangs in about 13 s. Within another 12 s, the pod is unready",
         lambda it: it.has(Engine.NEWEST_DYNAMO) and _meets_sick_dynamo_worker(it, 25 + MARGIN),
@@ -169,34 +139,31 @@ EXCUSES = [
             and it.is_during(*API_OUTAGES)
         ),
     ),
+    # These apply to a gateway or to agents of the previous release.
     Excuse(
         "upgrading.md",
-        "If a Dynamo worker restarts between two polls, an old agent still reports the lost adapters for up to 5 s.",
-        lambda it: it.has(Entry.OLD_AGENTS) and _is_base_for_adapter(it) and it.is_during(Event.KILL_ENGINE, first=5),
-    ),
-    # These apply to a gateway of the previous release, in front of Dynamo.
-    Excuse(
-        "upgrading.md",
-        "It lets the frontend choose a worker that lacks the adapter",
-        lambda it: it.has(Entry.OLD_GATEWAY, DYNAMO) and _meets_worker_without_adapter(it),
-    ),
-    Excuse(
-        "upgrading.md",
-        "It passes on the errors of a frontend that is stopping or lacks workers.",
+        "While a gateway or an agent of 0.4.0 remains, a request can fail when the last workers stop.",
         lambda it: (
-            it.has(Rule.REQUEST, Entry.OLD_GATEWAY, DYNAMO, (404, 500, 503))
+            it.has(Rule.REQUEST, OLD_PARTS)
+            and it.is_during(Event.SCALE_TO_ZERO)
             and (
-                it.has((Event.RESTART_FRONTEND, Event.KILL_ENGINE), 503)
-                or it.is_during(Event.SCALE_TO_ZERO, after=MARGIN)
+                (it.has(End.CUT, 200) and it.seen.is_stream)
+                or it.has(PLAIN, 502, "worker_failed")
+                or (it.has(Entry.OLD_GATEWAY, DYNAMO, 500) and it.meets_deletion)
             )
         ),
     ),
     Excuse(
         "upgrading.md",
-        "It may load an `OnDemand` adapter or a canary on workers of different generations.",
+        "While a gateway or an agent of 0.4.0 remains, queued requests stay with their worker, long prompts can get 429, "
+        "and a wait for a host slot can end with 503.",
         lambda it: (
-            it.has(Rule.REQUEST, Entry.OLD_GATEWAY, Roles.PREFILL_DECODE, EDITS)
-            and it.has((Asked.ON_DEMAND, Asked.CANARY), (503, End.ANSWERED))
+            it.has(OLD_PARTS, PLAIN)
+            and (
+                it.has(Rule.UNMET, NEW_WORKER_TAKES_BACKLOG)
+                or (it.has(429, "queue_full") and it.is_during(Event.SCALE_UP_UNDER_BACKLOG))
+                or (it.has(503) and it.is_during(Event.MORE_ADAPTERS_THAN_SLOTS))
+            )
         ),
     ),
     # These apply without a gateway.

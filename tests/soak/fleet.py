@@ -50,6 +50,7 @@ class Fleet(Up):
         self.record, self.shape, self.versions, self.token_seconds = record, record.shape, versions, token_seconds
         self.graph = manifests.graph(self.shape, versions.run_directory, token_seconds)
         self.nats = None
+        self.backlog_seconds = 0  # An event has queued this much work, which any request may have to wait for.
         self._pods = []
         self._api = None
 

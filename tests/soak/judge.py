@@ -5,17 +5,15 @@ from enum import StrEnum
 
 from manifests import BASE
 from record import Command, End, Period, Reply, Request, Status
-from table import Clients, Shape, includes
+from table import IMPATIENT, Clients, Shape, includes
 
 NAMED_WITHIN_SECONDS = 30
-# An answer takes 2 s, so a request that takes this long has waited for something broken.
+# A usual answer takes 2 s, so a request that takes this long has waited for something broken.
 LATE_SECONDS = 25
 # A gateway learns of a change from its own watch, so it may be behind the command or the other gateway that made it.
 WATCH_DELAY_SECONDS = 3
 # The copies that a new worker takes over are unloaded elsewhere within this time.
 HANDOVER_SECONDS = 4
-# With versioned names, an agent keeps such a copy in the engine for this much longer.
-RELEASED_SECONDS = 10
 # The queue needs two of a flood's timeouts to see it. About half of the flood can be answered then, on an idle machine.
 FLOOD_ONSET_SECONDS = 8
 FLOOD_ANSWERS_MIN = 0.1
@@ -23,6 +21,7 @@ FLOOD_ANSWERS_MIN = 0.1
 REQUEST_MEMORY_SECONDS = 40
 FAULT_MEMORY_SECONDS = 130
 NO_FILES_OF_CUT_LOADS = "no cache holds the files of a load that was cut off"
+NEW_WORKER_TAKES_BACKLOG = "a new worker takes its part of the backlog"
 
 
 class Rule(StrEnum):
@@ -50,7 +49,6 @@ class Finding:
     meets_command: bool = False  # Likewise, a command changed a model.
     follows_crowd: bool = False  # This step or an earlier one had clients that give up.
     meets_handover: bool = False  # A pod had just become ready.
-    meets_late_unload: bool = False  # A worker had become ready RELEASED_SECONDS before.
     has_new_gateway: bool = False  # A gateway was replaced within the time that status has to name a model.
 
     @property
@@ -89,9 +87,9 @@ def is_calm_awaited(record):
 
 def has_failed(request):
     """Only a patient client's timeout is a failure."""
-    if request.clients in (Clients.CANCELLING, Clients.OVERLOADING) and request.reply.end == End.GAVE_UP:
+    if request.clients in IMPATIENT and request.reply.end == End.GAVE_UP:
         return False
-    return request.reply.end != End.ANSWERED or request.seconds > LATE_SECONDS
+    return request.reply.end != End.ANSWERED or request.seconds > LATE_SECONDS + request.extra_seconds
 
 
 def _finding(record, rule, what, began, ended, seen=None):
@@ -101,18 +99,13 @@ def _finding(record, rule, what, began, ended, seen=None):
     )
     meets_deletion = any(began - 1 <= time <= ended + 1 for time in record.deletions.values())
     meets_command = any(one.began <= ended and began <= one.ended + WATCH_DELAY_SECONDS for one in record.commands)
-    follows_crowd = any(one.began <= ended and one.step.clients != Clients.PATIENT for one in record.steps)
+    follows_crowd = any(one.began <= ended and one.step.clients in IMPATIENT for one in record.steps)
     meets_handover = any(time <= ended and began <= time + HANDOVER_SECONDS for time in record.starts.values())
-    meets_late_unload = any(
-        time + RELEASED_SECONDS <= ended and began <= time + RELEASED_SECONDS + HANDOVER_SECONDS
-        for pod, time in record.starts.items()
-        if "-gateway-" not in pod and "-frontend-" not in pod
-    )
     has_new_gateway = any(
         "-gateway-" in pod and began - NAMED_WITHIN_SECONDS <= time <= ended + 1
         for pod, time in record.deletions.items()
     )
-    circumstances = meets_deletion, meets_command, follows_crowd, meets_handover, meets_late_unload, has_new_gateway
+    circumstances = meets_deletion, meets_command, follows_crowd, meets_handover, has_new_gateway
     return Finding(rule, what, began, ended, record.shape, step, fault, seen, *circumstances)
 
 

@@ -20,7 +20,7 @@ from table import Base, Clients, Engine
 from versions import Versions
 
 # Clients are at work for this long before an event.
-LEAD_SECONDS = {Clients.PATIENT: 2, Clients.CANCELLING: 4, Clients.OVERLOADING: FLOOD_ONSET_SECONDS}
+LEAD_SECONDS = {Clients.PATIENT: 2, Clients.LONG: 2, Clients.CANCELLING: 4, Clients.OVERLOADING: FLOOD_ONSET_SECONDS}
 AFTERMATH_SECONDS = 5
 _HOLDS = "node/pods/*/volumes/dynamod-adapters/holds/*/" + "?" * 64
 _KINDS = "all,dynamomodels,dynamocomponentdeployments,controllerrevisions,endpointslices,sa,roles,rolebindings,pdb,cm"

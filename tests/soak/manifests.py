@@ -6,6 +6,7 @@ BASE = "org/tiny"
 SERVED_NAME = "chat"
 WORKERS = 3  # Each role has this many, which is more than any model but `All` has copies.
 SEQUENCES = 8
+HOST_SLOTS = 12
 KEY = "the-key-of-the-team"
 TYPE_LABEL = "nvidia.com/dynamo-component-type"
 # The operator fills in the handlers. Its default periods would only make each start slower.
@@ -18,6 +19,11 @@ def roles_of(shape):
 
 def gateways_of(shape):
     return {Entry.NO_GATEWAY: 0, Entry.TWO_WITH_KEYS: 2}.get(shape.entry, 1)
+
+
+def hold_seconds(shape):
+    """A short hold keeps the answers that outlast it short. A busy frontend needs the default to list an adapter."""
+    return 30 if shape.is_dynamo else 15
 
 
 def needs_nats(shape):
@@ -49,7 +55,7 @@ def _settings(shape, run_directory):
     if shape.has_gateway:
         settings["gateway"] = "true"
         settings["gateway-replicas"] = str(gateways_of(shape))
-        settings["gateway-args"] = f"--publish-from={run_directory}"
+        settings["gateway-args"] = f"--publish-from={run_directory} --hold-limit={hold_seconds(shape)}s"
     if shape.has_gateway and shape.is_dynamo:
         settings["versioned-names"] = "true"
     if shape.entry == Entry.TWO_WITH_KEYS:
@@ -60,14 +66,14 @@ def _settings(shape, run_directory):
 
 
 def _worker(shape, role, token_seconds):
-    arguments = ["--model", BASE, "--max-cpu-loras", "12"]
+    arguments = ["--model", BASE, "--max-cpu-loras", str(HOST_SLOTS)]
     if shape.is_dynamo:
         main = _dynamo(shape, "dynamo.vllm")
     elif shape.engine == Engine.VLLM:
         main = {"image": "vllm/vllm-openai:v0.31.0"}
     else:
         main = {"image": "lmsysorg/sglang:v0.5.23"}
-        arguments = ["--model-path", BASE, "--max-loaded-loras", "12", "--enable-metrics"]
+        arguments = ["--model-path", BASE, "--max-loaded-loras", str(HOST_SLOTS), "--enable-metrics"]
     arguments += [f"--sequences={SEQUENCES}", f"--token-seconds={token_seconds}"]
     if role != "worker":
         arguments += ["--disaggregation-mode", role]

@@ -23,6 +23,8 @@ class Reply:
     status: int = 0
     code: str = ""
     text: str = ""  # This is the answer, or the error's message.
+    worker: str = ""  # In front of Dynamo, the gateway seldom knows it.
+    queued_seconds: float = 0  # This is what the gateway's Server-Timing says.
 
 
 @dataclass(frozen=True)
@@ -36,6 +38,7 @@ class Request:
     reply: Reply
     clients: Clients | None = Clients.PATIENT
     is_stream: bool = False
+    extra_seconds: float = 0  # Its own length, or the work that is ahead of it, may delay it by this much.
 
     @property
     def seconds(self):

@@ -56,6 +56,8 @@ class Event(StrEnum):
     EDIT_ONE_ROLE = "edit-one-role"
     EDIT_ALL_ROLES = "edit-all-roles"
     SCALE_UP = "scale-up"
+    SCALE_UP_UNDER_BACKLOG = "scale-up-under-backlog"
+    MORE_ADAPTERS_THAN_SLOTS = "more-adapters-than-slots"
     SCALE_DOWN = "scale-down"
     SCALE_TO_ZERO = "scale-to-zero"
     KILL_ENGINE = "kill-engine"
@@ -89,8 +91,10 @@ class Clients(StrEnum):
     PATIENT = "patient"
     CANCELLING = "cancelling"
     OVERLOADING = "overloading"
+    LONG = "long"  # They send documents, and their answers outlast the gateway's hold.
 
 
+IMPATIENT = Clients.CANCELLING, Clients.OVERLOADING
 PLAIN = Engine.VLLM, Engine.SGLANG
 DYNAMO = Engine.OLDEST_DYNAMO, Engine.NEWEST_DYNAMO
 
@@ -117,7 +121,19 @@ IMPOSSIBLE = {
     ],
 }
 
-_INVALID = [frozenset(values) for values in itertools.chain(REFUSED, *IMPOSSIBLE.values())]
+# No plan has these, but a scenario that is written by hand may.
+LEFT_OUT = {
+    "Without a gateway, nothing holds, queues or moves a request.": [
+        *itertools.product(
+            [Entry.NO_GATEWAY], [Clients.LONG, Event.SCALE_UP_UNDER_BACKLOG, Event.MORE_ADAPTERS_THAN_SLOTS]
+        )
+    ],
+    "A frontend builds a router for each adapter, and so many would starve the other fleets.": [
+        *itertools.product(DYNAMO, [Event.MORE_ADAPTERS_THAN_SLOTS])
+    ],
+}
+
+_INVALID = [frozenset(values) for values in itertools.chain(REFUSED, *IMPOSSIBLE.values(), *LEFT_OUT.values())]
 
 
 def is_valid(values):
@@ -200,6 +216,6 @@ SLICE = [
     ),
     Scenario.parse(
         "vllm,two-gateways-with-keys,managed-weights,no-frontend,aggregated"
-        "/edit-all-roles/publish,overloading/kill-operator,cancelling/restart-gateway"
+        "/edit-all-roles,long/publish,overloading/kill-operator,cancelling/restart-gateway"
     ),
 ]

@@ -176,6 +176,9 @@ class JsonScanner {
     if (key == kUserKey && value.starts_with('"')) facts_.user = value;
     if (key == "stream") facts_.is_stream = is_true(value);
     if (key == kStreamOptionsKey) facts_.stream_options = value;
+    if (key == "max_tokens" || key == "max_completion_tokens" || key == "max_output_tokens") {
+      std::from_chars(value.data(), value.data() + value.size(), facts_.output_tokens_max);
+    }
     if (is_control_member(key)) facts_.has_controls = true;
     note_prompt_member(key, value, facts_);
     if (operation_ == Operation::kResponses) {

@@ -4,6 +4,7 @@
 
 #include <array>
 #include <cstddef>
+#include <cstdint>
 #include <expected>
 #include <optional>
 #include <string>
@@ -82,6 +83,8 @@ struct RequestFacts {
   bool names_media = false;   // A part of the prompt has a `uuid`, which is a key of vLLM's cache.
   // The body names a previous response, even if its ID is not valid for `previous_response`.
   bool names_response = false;
+  // The most tokens that the client allows the answer, or 0 if it states no such limit.
+  std::uint32_t output_tokens_max = 0;
 };
 
 using ScanResult = std::expected<RequestFacts, ApiError>;

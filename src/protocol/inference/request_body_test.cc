@@ -53,6 +53,18 @@ TEST(ScanRequest, FindsTheTopLevelUserIfItIsAString) {
   EXPECT_EQ(user_in(audio(), form, form_part(R"(name="user"; filename="f")", "x") + "--B--"), "");
 }
 
+TEST(ScanRequest, FindsTheLimitOfOutputTokens) {
+  for (const auto& [body, tokens] :
+       {std::pair(R"({"max_tokens": 5})", 5U),
+        {R"({"max_tokens":null,"max_completion_tokens":32000})", 32'000U},
+        {R"({"max_output_tokens":7})", 7U},
+        {R"({"max_tokens":-1})", 0U},
+        {R"({"max_tokens":99999999999})", 0U},
+        {R"({"a":{"max_tokens":5}})", 0U}}) {
+    EXPECT_EQ(scan_request(chat(), {}, body).value().output_tokens_max, tokens) << body;
+  }
+}
+
 TEST(ScanRequest, FindsAUuidOnlyInAPartWithMedia) {
   for (const char* body :
        {R"({"messages":[{"content":[{"type":"image_url","image_url":null,"uuid":"a"}]}]})",

@@ -21,7 +21,8 @@ FairQueue::Handle FairQueue::add(const Request& request, SteadyTime now) {
               .tokens = std::max(request.tokens, kRequestTokensMin),
               .is_stream = request.is_stream,
               .client = request.client,
-              .added_at = now};
+              .added_at = now,
+              .output_tokens_max = request.output_tokens_max};
   Tenant& tenant = entry.tenant->second;
   tenant.weight = std::max(request.weight, 1U);
   forget_old_departures(tenant, now);
@@ -114,6 +115,11 @@ void FairQueue::release(Handle request, SteadyTime now) {
 
 void FairQueue::remove(Handle request, Ending ending, SteadyTime now) {
   learn(*request, ending, now);
+  if (ending.kind == Ending::Kind::kAnswered && request->adapter != nullptr &&
+      request->state == State::kRunning) {
+    for (AnswerTimes* times : {&times_, &request->adapter->second.times})
+      times->note(request->output_tokens_max, now - request->started_at);
+  }
   leave_slot(*request, now);
   auto& [name, tenant] = *request->tenant;
   if (request->state == State::kWaiting) {
@@ -142,7 +148,8 @@ bool FairQueue::may_start(const Entry& entry, SteadyTime now) const {
   const Adapter& adapter = entry.adapter->second;
   if (adapter.running >= adapter.running_max) return false;
   if (batch_slots_ == 0) return true;
-  return adapter.running > 0 ? !adapter.draining_since : used_slots_ < batch_slots_;
+  if (adapter.running == 0) return used_slots_ < batch_slots_;
+  return !adapter.draining_since || passes_drain(entry);
 }
 
 std::optional<FairQueue::Handle> FairQueue::choose_for_drained_slot(SteadyTime now) {
@@ -184,6 +191,7 @@ FairQueue::Handle FairQueue::start(Handle request, SteadyTime now) {
   if (request->adapter == nullptr) return request;
   Adapter& adapter = request->adapter->second;
   --adapter.waiting;
+  request->has_passed_drain = adapter.draining_since.has_value();
   if (adapter.running++ == 0) {
     used_slots_ += adapter.slots;
     adapter.since = now;
@@ -199,11 +207,10 @@ void FairQueue::leave_slot(Entry& entry, SteadyTime now) {
   if (is_running && adapter.running == 0) {
     used_slots_ -= adapter.slots;
     adapter.since = now;
-    if (std::exchange(adapter.draining_since, std::nullopt)) {
-      ++drained_slots_;
-      drain_limit_ = kStarvationLimit;
-    }
+    if (std::exchange(adapter.draining_since, std::nullopt)) ++drained_slots_;
   }
+  // This may have been the request that others could pass.
+  if (is_running && adapter.draining_since) estimate_releases(now);
   if (adapter.running + adapter.waiting == 0) adapters_.erase(adapters_.find(name));
 }
 

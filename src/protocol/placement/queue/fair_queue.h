@@ -2,6 +2,7 @@
 // I/O, reads no clock and takes no lock. Choosing a request is linear in the number that wait.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -12,6 +13,7 @@
 #include <utility>
 
 #include "base/system/clock.h"
+#include "protocol/placement/queue/answer_times.h"
 #include "protocol/placement/queue/batch_cap.h"
 #include "protocol/placement/queue/departures.h"
 #include "protocol/placement/queue/engine_pace.h"
@@ -53,7 +55,8 @@ struct Ending {
 //
 // An engine runs only a few distinct adapters at a time, each in a batch slot, so a request starts
 // only if its adapter has or can get one. To free a slot, the queue drains it: its adapter finishes
-// its running requests, and starts no more.
+// its running requests, and starts only those that should end well before them, since holding these
+// back would not free the slot any sooner.
 //
 // A tenant's requests keep their order unless it is overloaded, which means that its clients keep
 // giving up (departures.h). Then its newest request goes first, its batch may be capped, and
@@ -83,6 +86,16 @@ class FairQueue {
     [[nodiscard]] bool closes_streams() const { return own_stops > 0.5; }
   };
 
+  // Says how much longer the running requests of an adapter should keep its slot.
+  struct SlotRelease {
+    Duration after = {};  // Only the requests from before a drain count.
+    // The same for the longest of those that started during the drain, and its limit of tokens.
+    Duration late_after = {};
+    std::uint32_t late_tokens_max = 0;
+
+    [[nodiscard]] Duration of_all() const { return std::max(after, late_after); }
+  };
+
   struct Adapter {
     std::size_t waiting = 0;
     std::size_t running = 0;  // above 0, it has a batch slot
@@ -90,6 +103,8 @@ class FairQueue {
     std::optional<SteadyTime> draining_since = std::nullopt;
     std::size_t running_max = SIZE_MAX;
     std::size_t slots = 1;  // It takes this many batch slots.
+    AnswerTimes times = {};
+    SlotRelease release = {};  // It is kept current while an adapter is starved.
     // These three are valid during review().
     double least_service = 0;  // The least service among the tenants of its running requests.
     std::size_t fresh = 0;     // waiting requests of overloaded tenants that can still be answered
@@ -111,6 +126,8 @@ class FairQueue {
     State state = State::kWaiting;
     SteadyTime started_at = {};
     std::size_t batch_at_start = 0;  // the started requests of all tenants, with this one
+    std::uint32_t output_tokens_max = 0;
+    bool has_passed_drain = false;
   };
 
  public:
@@ -126,6 +143,7 @@ class FairQueue {
     std::size_t slots = 1;
     bool has_waited = false;  // it has given up a place in a queue, so overload does not refuse it
     ClientId client = 0;
+    std::uint32_t output_tokens_max = 0;  // 0 if the client states no limit
   };
 
   // What the queue does about overload.
@@ -222,7 +240,11 @@ class FairQueue {
   // These are in fair_queue_slots.cc.
   [[nodiscard]] static bool is_starved(const Adapter& adapter, SteadyTime now);
   [[nodiscard]] Starvation find_starvation(SteadyTime now) const;
-  [[nodiscard]] std::size_t end_needless_drains(std::size_t starved, SteadyTime now);
+  [[nodiscard]] Duration expected_time(const Entry& entry) const;
+  void estimate_releases(SteadyTime now);
+  [[nodiscard]] bool passes_drain(const Entry& entry) const;
+  [[nodiscard]] std::size_t end_needless_drains(std::size_t starved);
+  [[nodiscard]] bool end_slower_drain(const Adapter& quicker, SteadyTime now);
   [[nodiscard]] std::size_t rotate_slots(SteadyTime now);
   [[nodiscard]] Adapter* choose_to_drain(const Starvation& starvation, SteadyTime now);
 
@@ -237,7 +259,7 @@ class FairQueue {
   double level_ = 0;  // the service at which tenants start
   std::size_t used_slots_ = 0;
   std::size_t drained_slots_ = 0;  // free, and not yet handed on
-  Duration drain_limit_ = kStarvationLimit;
+  AnswerTimes times_;              // It stands in for an adapter that has had no answer yet.
   std::uint64_t last_id_ = 0;
   std::uint64_t turns_ = 0;
   std::uint64_t handovers_ = 0;

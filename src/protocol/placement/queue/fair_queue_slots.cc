@@ -1,6 +1,7 @@
 // The part of FairQueue that takes batch slots from some adapters for others. A slot is drained:
-// its adapter finishes its running requests, and starts no further ones.
+// its adapter finishes its running requests, and starts none that would keep the slot for longer.
 #include <algorithm>
+#include <chrono>
 #include <limits>
 #include <tuple>
 
@@ -17,12 +18,17 @@ constexpr double kMostService = std::numeric_limits<double>::infinity();
 // For fairness, at most half of the slots drain at a time, so that the others keep the batch full.
 std::size_t FairQueue::review(SteadyTime now) {
   const Starvation starvation = find_starvation(now);
-  const std::size_t draining = end_needless_drains(starvation.adapters, now);
-  if (draining >= starvation.adapters) return 0;
-  if (const std::size_t rotated = rotate_slots(now); rotated > 0) return rotated;
-  if (draining >= std::max(batch_slots_ / 2, 1U)) return 0;
+  const std::size_t draining = end_needless_drains(starvation.adapters);
+  if (starvation.adapters == 0) return 0;
+  estimate_releases(now);
+  if (draining < starvation.adapters) {
+    if (const std::size_t rotated = rotate_slots(now); rotated > 0) return rotated;
+  }
   Adapter* const drained = choose_to_drain(starvation, now);
   if (drained == nullptr) return 0;
+  const std::size_t draining_max =
+      std::min<std::size_t>(starvation.adapters, std::max(batch_slots_ / 2, 1U));
+  if (draining >= draining_max && !end_slower_drain(*drained, now)) return 0;
   drained->draining_since = now;
   return 1;
 }
@@ -48,24 +54,68 @@ FairQueue::Starvation FairQueue::find_starvation(SteadyTime now) const {
   return found;
 }
 
-// Returns the number of slots that go on draining. A drain that one long request holds up is given
-// up, and the next one gets twice the time.
-std::size_t FairQueue::end_needless_drains(std::size_t starved, SteadyTime now) {
+Duration FairQueue::expected_time(const Entry& entry) const {
+  const std::uint32_t tokens_max = entry.output_tokens_max;
+  std::optional<Duration> time = entry.adapter->second.times.expected(tokens_max);
+  if (!time) time = times_.expected(tokens_max);
+  return time.value_or(AnswerTimes::assumed(tokens_max));
+}
+
+// An answer that is overdue is taken to need as long again as it is overdue.
+void FairQueue::estimate_releases(SteadyTime now) {
+  for (const Entry& entry : running_) {
+    if (entry.adapter != nullptr) entry.adapter->second.release = {};
+  }
+  for (Entry& entry : running_) {
+    if (entry.adapter == nullptr) continue;
+    Adapter& adapter = entry.adapter->second;
+    SlotRelease& release = adapter.release;
+    const Duration left = std::chrono::abs(expected_time(entry) - (now - entry.started_at));
+    if (!adapter.draining_since) entry.has_passed_drain = false;
+    if (!entry.has_passed_drain) {
+      release.after = std::max(release.after, left);
+    } else if (left > release.late_after) {
+      release.late_after = left;
+      release.late_tokens_max = entry.output_tokens_max;
+    }
+  }
+}
+
+// A request that has passed the drain may turn out to be long. Only requests with a much lower
+// limit can pass that one in turn, so that a drain always ends.
+bool FairQueue::passes_drain(const Entry& entry) const {
+  const SlotRelease& release = entry.adapter->second.release;
+  const std::uint32_t own_max = entry.output_tokens_max;
+  const bool has_lower_limit =
+      own_max > 0 && (release.late_tokens_max == 0 || own_max <= release.late_tokens_max / 2);
+  return 2 * expected_time(entry) <= (has_lower_limit ? release.of_all() : release.after);
+}
+
+// Returns the number of slots that go on draining.
+std::size_t FairQueue::end_needless_drains(std::size_t starved) {
   std::size_t draining = 0;
-  bool has_given_up = false;
   for (auto& [name, adapter] : adapters_) {
     if (!adapter.draining_since) continue;
-    const bool is_too_slow = now - *adapter.draining_since >= drain_limit_;
-    if (!is_too_slow && draining < starved) {
+    if (draining < starved) {
       ++draining;
-      continue;
+    } else {
+      adapter.draining_since.reset();
     }
-    adapter.draining_since.reset();
-    if (is_too_slow) adapter.since = now;
-    has_given_up = has_given_up || is_too_slow;
   }
-  if (has_given_up) drain_limit_ = std::min<Duration>(2 * drain_limit_, std::chrono::hours(24));
   return draining;
+}
+
+// Gives up one drain that a long request holds up, if `quicker` should free its slot in half the
+// time.
+bool FairQueue::end_slower_drain(const Adapter& quicker, SteadyTime now) {
+  for (auto& [name, adapter] : adapters_) {
+    if (!adapter.draining_since || now - *adapter.draining_since < kStarvationLimit ||
+        adapter.release.of_all() <= 2 * quicker.release.of_all())
+      continue;
+    adapter.draining_since.reset();
+    return true;
+  }
+  return false;
 }
 
 // Under overload, an adapter's requests time out while a trickle of others keeps a slot busy. So
@@ -97,8 +147,9 @@ std::size_t FairQueue::rotate_slots(SteadyTime now) {
   return rotated;
 }
 
-// The adapter of the best served tenants, and of several the one with the fewest requests. No
-// tenant loses its slot to one that has been served better.
+// Of the adapters that should free their slots soon, this is that of the best served tenants, and
+// of several the one with the fewest requests. If none should, it is the quickest. No tenant loses
+// its slot to one that has been served better.
 FairQueue::Adapter* FairQueue::choose_to_drain(const Starvation& starvation, SteadyTime now) {
   for (auto& [name, adapter] : adapters_) adapter.least_service = kMostService;
   for (const Entry& entry : running_) {
@@ -106,10 +157,9 @@ FairQueue::Adapter* FairQueue::choose_to_drain(const Starvation& starvation, Ste
     double& least = entry.adapter->second.least_service;
     least = std::min(least, entry.tenant->second.service);
   }
-  // An adapter whose drain was given up has the latest `since`.
-  const auto rank = [this](const Adapter& adapter) {
-    const SteadyTime since = drain_limit_ > kStarvationLimit ? adapter.since : SteadyTime();
-    return std::tuple(since, -adapter.least_service, adapter.running);
+  const auto rank = [](const Adapter& adapter) {
+    const Duration release = std::max(adapter.release.of_all(), kStarvationLimit / 2);
+    return std::tuple(release, -adapter.least_service, adapter.running);
   };
   Adapter* chosen = nullptr;
   for (const Entry& entry : running_) {

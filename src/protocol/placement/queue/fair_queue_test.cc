@@ -145,7 +145,7 @@ TEST_F(FairQueueTest, ABetterServedTenantGetsASlotDrainedOnlyWhenItIsOverdue) {
   EXPECT_TRUE(review_after(1ms));
 }
 
-TEST_F(FairQueueTest, ADrainEndsWhenItIsNotNeededAndMovesWhenItTakesTooLong) {
+TEST_F(FairQueueTest, ADrainEndsWhenItIsNotNeeded) {
   add("a", 2, "x");
   add("b", 1, "y");
   EXPECT_EQ(start(), "aba");
@@ -153,12 +153,102 @@ TEST_F(FairQueueTest, ADrainEndsWhenItIsNotNeededAndMovesWhenItTakesTooLong) {
   EXPECT_TRUE(review_after(kBatchSlotPatience));
   add("a", 1, "x");
   EXPECT_EQ(start(), "");
-  EXPECT_TRUE(review_after(kStarvationLimit));
-  add("b", 1, "y");
-  EXPECT_EQ(start(), "a");
   queue_.remove(starved, {}, now_);
   EXPECT_FALSE(review_after(1ms));
-  EXPECT_EQ(start(), "b");
+  EXPECT_EQ(start(), "a");
+}
+
+// There is one batch slot, for which the adapter "z" waits. A token takes 100 ms.
+class SlotDrainTest : public FairQueueTest {
+ protected:
+  SlotDrainTest() { queue_.set_batch_slots(1); }
+
+  void ask(const std::string& adapter, std::uint32_t tokens_max) {
+    (void)queue_.add({.tenant = adapter, .adapter = adapter, .output_tokens_max = tokens_max},
+                     now_);
+  }
+
+  void answer_newest(Duration after) {
+    (void)review_after(after);
+    queue_.remove(running_.back(), {Ending::Kind::kAnswered}, now_);
+    running_.pop_back();
+  }
+
+  // Starts a long answer beside one chat of half a second, and lets the drain begin.
+  void drain_behind(std::uint32_t long_max, std::uint32_t chat_max) {
+    ask("x", long_max);
+    ask("x", chat_max);
+    ASSERT_EQ(start(), "xx");
+    answer_newest(500ms);
+    ask("z", 0);
+    ASSERT_TRUE(review_after(kStarvationLimit));
+  }
+};
+
+TEST_F(SlotDrainTest, ChatsPassALongAnswerWhateverLimitsTheirClientsState) {
+  for (const auto& [long_max, chat_max] :
+       {std::pair(1000U, 5U), {0U, 5U}, {4096U, 4096U}, {0U, 0U}}) {
+    SCOPED_TRACE(long_max);
+    queue_ = FairQueue(1);
+    running_.clear();
+    drain_behind(long_max, chat_max);
+    for (int count = 0; count < 100; ++count) {
+      ask("x", chat_max);
+      ASSERT_EQ(start(), "x") << count;
+      answer_newest(500ms);
+    }
+    finish_oldest();
+    ask("x", chat_max);
+    EXPECT_EQ(start(), "z");
+  }
+}
+
+TEST_F(SlotDrainTest, ARequestThatWouldKeepTheSlotForLongerIsHeldBack) {
+  drain_behind(1000, 5);
+  ask("x", 1000);
+  EXPECT_EQ(start(), "");
+  ask("x", 5);
+  EXPECT_EQ(start(), "x");
+}
+
+TEST_F(SlotDrainTest, NothingPassesOnceOnlyShortAnswersAreLeft) {
+  drain_behind(1000, 5);
+  ask("x", 5);
+  EXPECT_EQ(start(), "x");
+  finish_oldest();
+  ask("x", 5);
+  EXPECT_EQ(start(), "");
+  finish_oldest();
+  EXPECT_EQ(start(), "z");
+}
+
+TEST_F(SlotDrainTest, OnlyALowerLimitPassesALongAnswerThatHasItselfPassed) {
+  drain_behind(0, 5);
+  ask("x", 0);
+  ASSERT_EQ(start(), "x");
+  finish_oldest();
+  (void)review_after(60s);
+  ask("x", 0);
+  EXPECT_EQ(start(), "");
+  ask("x", 5);
+  EXPECT_EQ(start(), "x");
+}
+
+TEST_F(SlotDrainTest, ADrainMovesToASlotThatWillBeFreeMuchSooner) {
+  queue_.set_batch_slots(2);
+  ask("x", 10'000);
+  ask("y", 20'000);
+  ask("z", 0);
+  ASSERT_EQ(start(), "xy");
+  ASSERT_TRUE(review_after(kStarvationLimit));
+  EXPECT_FALSE(review_after(kStarvationLimit));
+  ask("y", 100);
+  ASSERT_EQ(start(), "y");
+  queue_.remove(running_[1], {}, now_);
+  EXPECT_TRUE(review_after(1ms));
+  ask("x", 10'000);
+  ask("y", 100);
+  EXPECT_EQ(start(), "x");
 }
 
 TEST_F(FairQueueTest, TheNewestRequestOfTheLargestTenantIsRefused) {

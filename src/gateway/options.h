@@ -23,6 +23,8 @@ inline constexpr Duration kHoldLimitMax = std::chrono::minutes(5);
 // Load balancers usually cut a connection that has been silent for 60 s.
 inline constexpr Duration kStreamKeepAlive = std::chrono::seconds(45);
 
+inline constexpr std::size_t kBodyMemoryDefault = std::size_t{256} << 20;
+
 // The --router-mode of Dynamo's frontend, which decides whether a request can be pinned.
 enum class RouterMode : std::uint8_t { kOther, kRoundRobin, kKv };
 
@@ -31,9 +33,10 @@ struct GatewayOptions {
   std::vector<std::string> base_models = {};  // empty: all of the namespace
   // If it is set, requests go to Dynamo's frontend instead of to the agents.
   std::optional<Url> frontend = std::nullopt;
-  // How long a request waits for its adapter, a worker or memory.
+  // How long a request waits for a worker, for its adapter's download and load, or for the
+  // gateway's own memory.
   Duration hold_limit = std::chrono::seconds(30);
-  std::size_t body_memory_bytes = std::size_t{256} << 20;
+  std::size_t body_memory_bytes = kBodyMemoryDefault;
   bool access_log = false;
   bool awaits_models = false;  // see Router::startup()
   // Limits the wait for the start of an answer, and for each further piece. Agents end the requests
@@ -64,7 +67,11 @@ struct GatewayOptions {
   http::ProcessLimits process = options.process;
   if (process.memory_bytes == 0)
     process.memory_bytes = http::gateway_memory_bytes(options.body_memory_bytes);
-  return http::memory_limits(process, options.body_memory_bytes, options.request_bytes);
+  const http::MemoryLimits limits =
+      http::memory_limits(process, options.body_memory_bytes, options.request_bytes);
+  // A user who has lowered the budget wants to save memory, so then it also bounds long prompts.
+  return options.body_memory_bytes < kBodyMemoryDefault ? limits
+                                                        : http::with_room_for_prompts(limits);
 }
 
 [[nodiscard]] inline Upstream upstream_of(const GatewayOptions& options) {

@@ -72,7 +72,8 @@ void MemoryBudget::Account::remove(MemoryUse use, std::size_t bytes) {
 MemoryBudget::MemoryBudget(const MemoryLimits& limits)
     : total_limit_(limits.total_bytes),
       request_bytes_(limits.request_bytes),
-      limits_{limits.requests * limits.request_bytes, limits.total_bytes, limits.body_bytes / 4,
+      limits_{limits.requests * limits.request_bytes, limits.total_bytes,
+              std::max(limits.body_bytes / 4, limits.prompt_bytes),
               limits.body_bytes - (limits.body_bytes / 4)} {}
 
 std::optional<Reservation> MemoryBudget::try_admit_request(std::string_view owner) {

@@ -20,6 +20,9 @@ struct MemoryLimits {
   std::size_t requests = 0;
   // Limits incoming connections. Those beyond `requests` are for probes and refusals.
   std::size_t connections = 0;
+  // Bodies up to kMediumBodyBytesMax may use this much of the total, if that is more than their
+  // part of `body_bytes`.
+  std::size_t prompt_bytes = 0;
 
   friend bool operator==(const MemoryLimits&, const MemoryLimits&) = default;
 };
@@ -39,5 +42,11 @@ inline constexpr std::uint64_t kAgentMemoryBytes = std::uint64_t{512} << 20;
 
 [[nodiscard]] MemoryLimits memory_limits(const ProcessLimits& process, std::size_t body_bytes,
                                          std::size_t request_bytes = kRequestBytes);
+
+// Lets long prompts use half of the total, because thousands of them may wait in a queue.
+[[nodiscard]] constexpr MemoryLimits with_room_for_prompts(MemoryLimits limits) {
+  limits.prompt_bytes = limits.total_bytes / 2;
+  return limits;
+}
 
 }  // namespace dynamod::http

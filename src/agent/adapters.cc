@@ -395,6 +395,7 @@ std::vector<std::string> Adapters::capabilities() const {
   if (options_.naming == Naming::kVersioned) words.emplace_back(placement::kCanHoldVersions);
   if (progress_) words.emplace_back(placement::kCanJudgeProgress);
   if (sheds_load_) words.emplace_back(placement::kCanShedLoad);
+  if (sheds_load_) words.emplace_back(placement::kCanRecall);
   return words;
 }
 

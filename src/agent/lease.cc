@@ -101,6 +101,11 @@ placement::Refusal elsewhere(const CarriedRequest& request, std::string_view why
           fmt::format("Model '{}' is not available on this worker: {}", request.model, why), cause};
 }
 
+placement::Refusal recalled(const CarriedRequest& request) {
+  return elsewhere(request, "its gateway has recalled the request",
+                   placement::Refusal::Cause::kRecalled);
+}
+
 std::string_view to_string(LoadKind kind) {
   if (kind == LoadKind::kHit) return "hit";
   return kind == LoadKind::kDisk ? "disk" : "fetch";

@@ -29,13 +29,15 @@ inline constexpr Duration kRecheckAfterDeathLimit = std::chrono::milliseconds(25
 // Limits names, UIDs and revisions, which are stored for each copy and sent to every gateway.
 inline constexpr std::size_t kIdentifierSizeMax = 1024;
 
+class WaitingRequest;
+
 // Describes which weights a request needs. With a UID, it asks for that version. Without one,
 // `model` is the name of a kept copy or of the base model, and "" is the base model too.
 struct CarriedRequest {
   std::string model = {};  // the client's name
   placement::Version version = {};
   std::string uri = {};                 // "" if the agent must not fetch
-  Duration hold = kHoldDefault;         // how long it may wait for a load
+  Duration hold = kHoldDefault;         // how long it may wait for its own download and load
   lora::SourceTerms terms = {};         // their digest is that of `version`
   bool is_canary = false;               // `version` serves beside the model's stable one
   std::vector<std::string> peers = {};  // See worker::LoadRequest.
@@ -44,6 +46,9 @@ struct CarriedRequest {
   std::string tenant = {};              // "" without an API key
   std::uint32_t weight = 1;
   bool is_trial = false;  // see placement::kTrialHeader
+  // If it is set, the time behind other requests is counted there, and not against `hold`. It must
+  // outlive the wait for the lease.
+  WaitingRequest* waiting = nullptr;
 
   friend bool operator==(const CarriedRequest&, const CarriedRequest&) = default;
 };
@@ -56,6 +61,9 @@ struct CarriedRequest {
 [[nodiscard]] placement::Refusal elsewhere(
     const CarriedRequest& request, std::string_view why,
     placement::Refusal::Cause cause = placement::Refusal::Cause::kOther);
+
+// Returns the refusal that confirms a recall.
+[[nodiscard]] placement::Refusal recalled(const CarriedRequest& request);
 
 // Says what the request waited for: nothing, a load from the disk, or a download and a load.
 enum class LoadKind : std::uint8_t { kHit, kDisk, kFetch };
@@ -117,8 +125,8 @@ class LeaseSource {
   virtual ~LeaseSource() = default;
 
   // Returns a lease on a copy that serves the request's version, or a refusal. It waits for a load
-  // for at most `request.hold`. After that, or after a cancellation, the load continues only if it
-  // needs no busy slot.
+  // for at most `request.hold`; see also `request.waiting`. After that, or after a cancellation,
+  // the load continues only if it has begun, needs no busy slot and delays no other request.
   [[nodiscard]] virtual Task<LeaseResult> acquire(CarriedRequest request) = 0;
 
   // Returns true if a load on demand is still waiting for the version's files.

@@ -1,6 +1,7 @@
 #include "agent/carrier/carrier.h"
 
 #include <algorithm>
+#include <functional>
 #include <limits>
 #include <utility>
 
@@ -11,6 +12,7 @@
 #include "agent/carrier/stage_reporter.h"
 #include "agent/carrier/wait_record.h"
 #include "agent/progress/probe_gate.h"
+#include "agent/queue/waiting_requests.h"
 #include "base/text/number.h"
 #include "base/with_timeout.h"
 #include "http/buffered_body.h"
@@ -30,7 +32,8 @@ namespace {
 
 using inference::ApiError;
 
-// Long enough to end a stalled upload and take its memory. After that another worker is better.
+// Long enough to end a stalled upload and take its memory. After that the request is better off in
+// its gateway, which has the body anyway and can try another worker.
 constexpr Duration kBodyMemoryWaitLimit = std::chrono::seconds(2);
 // A stalled engine ends no request and so wakes no queued one. Each checks for a stall this often.
 constexpr Duration kQueuedRecheckInterval = std::chrono::seconds(1);
@@ -93,7 +96,8 @@ http::Response method_not_allowed(const inference::Route& route) {
 
 http::Response body_refused(inference::Api api, const Error& error) {
   if (error.kind == Error::Kind::kRateLimited) {
-    return refusal_response(api, {placement::Refusal::Kind::kBusy, error.message});
+    return refusal_response(
+        api, {placement::Refusal::Kind::kBusy, error.message, placement::Refusal::Cause::kMemory});
   }
   ApiError refusal = inference::unreadable_body(error);
   if (error.kind != Error::Kind::kTooLarge) refusal.code = "incomplete_body";
@@ -105,9 +109,17 @@ Async<bool> poll_through(LeaseSource& leases) {
   co_return co_await leases.recheck(std::move(none));
 }
 
-Async<http::Response> note_move(Admission* admission, std::string move_id) {
-  admission->note_move(move_id);
+Async<http::Response> note_move(Admission* admission, WorkTracker* work, http::Headers headers) {
+  admission->note_move(headers.get(placement::kMoveHeader));
+  if (work != nullptr) work->waiting().recall(headers.get(placement::kRecallHeader));
   co_return http::text_response(200, "");
+}
+
+// Only a download comes before a turn, and what follows one is counted as the load.
+void report_lease_wait(StageReporter* stages, WaitRecord* waits, bool is_turn) {
+  using enum telemetry::Wait;
+  stages->enter(is_turn ? placement::Stage::kQueued : placement::Stage::kHeld);
+  waits->change(is_turn ? kDownload : kQueue, is_turn ? kQueue : kLoad);
 }
 
 // Returns whether a request that has just been admitted has the engine to itself. One that was
@@ -168,8 +180,9 @@ struct Carrier::Call {
   http::Reservation memory;  // It accounts for the open request.
   StageReporter* stages = nullptr;
   WaitRecord* waits = nullptr;
+  WaitingRequest* waiting = nullptr;
   SteadyTime answer_end = {};
-  Duration queued = {};
+  Duration queued = {};  // It includes the reload of a preempted copy, unlike `waiting`.
   bool is_unbatchable = false;
 
   [[nodiscard]] Duration answer_limit() const {
@@ -204,7 +217,7 @@ Async<http::Response> Carrier::handle(http::Request request) {
     return carry(*route, std::move(request));
   }
   if (request.method == "POST" && path == placement::kMovesPath && services_.admission != nullptr)
-    return note_move(services_.admission, request.headers.get(placement::kMoveHeader));
+    return note_move(services_.admission, services_.leases.work(), std::move(request.headers));
   if (request.method == "GET") {
     if (path == kEngineHealthPath) return pages_.pass_on("/health", std::move(request.headers));
     if (path == placement::kEngineMetricsPath) {
@@ -263,6 +276,10 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
   const bool is_unbatchable = engines::is_unbatchable(options_.kind, body->bytes);
   const bool adds_key =
       !is_direct && options_.direct_calls == DirectCalls::kServed && options_.api_key;
+  WorkTracker* const work = services_.leases.work();
+  WaitingRequest waiting(work != nullptr ? &work->waiting() : nullptr, services_.clock,
+                         request.headers.get(placement::kRecallHeader));
+  waiting.on_lease_wait = std::bind_front(report_lease_wait, &stages, &waits);
   Call call{.route = route,
             .is_direct = is_direct,
             .wanted = *std::move(wanted),
@@ -278,7 +295,9 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
             .memory = *std::move(memory),
             .stages = &stages,
             .waits = &waits,
+            .waiting = &waiting,
             .is_unbatchable = is_unbatchable};
+  if (!is_direct) call.wanted.waiting = &waiting;
   call.client = read_client(request, call.wanted.model, call.facts.is_stream);
   if (!call.added_key.empty()) call.headers.set("Authorization", "Bearer " + call.added_key);
   waits.pass_on(call.headers);
@@ -349,6 +368,8 @@ Task<std::expected<Carrier::Turn, http::Response>> Carrier::take_turn(Call* call
     CarriedRequest wanted = call->wanted;
     if (!call->is_direct && wanted.version.uid.empty()) wanted.model.clear();
     if (preempted_at) wanted.hold = call->answer_end - *preempted_at;
+
+    const Duration waited_before = call->waiting->waited();
     auto acquiring = call->is_direct ? acquire_for_direct_call(std::move(wanted))
                                      : services_.leases.acquire(std::move(wanted));
     std::optional<WorkTracker::Hold> hold(std::in_place, services_.leases.work(),
@@ -363,6 +384,7 @@ Task<std::expected<Carrier::Turn, http::Response>> Carrier::take_turn(Call* call
       if (!lease && lease.error().kind == placement::Refusal::Kind::kFailed)
         lease.error().kind = placement::Refusal::Kind::kElsewhere;
     } else {
+      call->queued += call->waiting->waited() - waited_before;
       call->answer_end = clock.now() + call->answer_limit();
     }
     if (!lease) co_return std::unexpected(refusal_response(call->route.api, lease.error()));
@@ -421,7 +443,8 @@ std::shared_ptr<Admission::Ticket> Carrier::enter_queue(const Call& call, const 
       .has_caused_load = lease.load() != LoadKind::kHit,
       .is_stream = call.facts.is_stream,
       .has_waited = call.has_moved || call.queued > Duration::zero(),
-      .client = call.client};
+      .client = call.client,
+      .output_tokens_max = call.facts.output_tokens_max};
   const Admission::Ticket::Details details{
       .prompt_tokens = inference::estimated_tokens(call.prompt.size_bytes),
       .move_id = call.move_id};
@@ -436,15 +459,18 @@ Task<std::optional<http::Response>> Carrier::wait_for_turn(Call* call, const Lea
   const SteadyTime begun = clock.now();
   call->waits->begin(telemetry::Wait::kQueue);
   std::optional<placement::Refusal> refusal;
-  const auto is_preempted = [this, call, lease] {
-    return services_.leases.is_preempted(call->wanted, *lease);
+  const WaitingRequest::Wait wait(*call->waiting, [ticket] { ticket->wake(); });
+  const auto must_leave = [this, call, lease] {
+    return call->waiting->is_recalled() || services_.leases.is_preempted(call->wanted, *lease);
   };
   while (!refusal && ticket->state() == State::kWaiting && clock.now() < call->answer_end) {
     co_await ticket->wait(std::min(call->answer_end - clock.now(), kQueuedRecheckInterval),
-                          is_preempted);
+                          must_leave);
     refusal = services_.leases.confirm(*lease);
-    if (is_preempted()) break;
+    if (must_leave()) break;
   }
+  if (ticket->state() == State::kWaiting && call->waiting->is_recalled())
+    refusal = recalled(call->wanted);
   call->queued += clock.now() - begun;
   call->waits->end();
   if (refusal || ticket->state() != State::kAdmitted)

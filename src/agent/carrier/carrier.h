@@ -28,9 +28,10 @@ inline constexpr Duration kEngineAnswerLimit = inference::kAnswerLimitMax;
 // The same limit for a caller that is not a gateway. It is well above the SDKs' own ten minutes.
 inline constexpr Duration kDirectAnswerLimit = std::chrono::minutes(30);
 
-// Gives request bodies a quarter of the process's memory. A larger body is admitted alone.
+// Gives request bodies a quarter of the process's memory, and long prompts more. A larger body is
+// admitted alone.
 [[nodiscard]] inline http::MemoryLimits carrier_limits(const http::ProcessLimits& process) {
-  return http::memory_limits(process, process.memory_bytes / 4);
+  return http::with_room_for_prompts(http::memory_limits(process, process.memory_bytes / 4));
 }
 
 // Whether inference requests without a gateway's headers are served, and GET /v1/models.
@@ -53,10 +54,11 @@ struct CarrierOptions {
 // 1. It reads the body within a memory budget, and checks that `model` agrees with the headers.
 // 2. It leases a copy of the wanted version (demand/leases.h), which may wait for a load.
 // 3. If the request runs the model, it waits for its turn in the fair queue (queue/admission.h).
-//    That wait is part of the answer's limit, not of the hold, and ends with a 504 at that limit.
 //    If another load needs the copy's slot meanwhile, the request returns to step 2.
 // 4. It sends the request under the engine's name for the copy (rules.h).
 // 5. It relays the answer under the client's name (answer.h).
+// Time behind other requests, in step 2 or 3, is part of the answer's limit and not of the hold.
+// During that time the gateway may recall the request (queue/waiting_requests.h).
 // If this worker cannot serve the request, the response is a placement::Refusal, from which a
 // gateway decides whether to try another. The carrier itself retries once at most, and only a
 // request that the engine has not run, if LeaseSource::recheck() finds that the engine is not ready

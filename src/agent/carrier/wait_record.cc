@@ -33,6 +33,13 @@ void WaitRecord::note_download(SteadyTime time) {
   if (time > since_) add(telemetry::Wait::kDownload, time);
 }
 
+void WaitRecord::change(telemetry::Wait was, telemetry::Wait next) {
+  constexpr Duration kMoment = std::chrono::milliseconds(1);
+  const SteadyTime now = clock_.now();
+  if (now - since_ >= kMoment) add(was, now);
+  wait_ = next;
+}
+
 void WaitRecord::end() {
   if (const auto wait = std::exchange(wait_, std::nullopt)) add(*wait, clock_.now());
 }

@@ -26,6 +26,10 @@ class WaitRecord {
   void note_download(SteadyTime time);
   void end();
 
+  // Ends the current wait as one of the kind `was`, unless it has only just begun, and begins
+  // `next`.
+  void change(telemetry::Wait was, telemetry::Wait next);
+
   // Attributes the whole of the current wait to `wait`.
   void relabel(telemetry::Wait wait) { wait_ = wait; }
 

@@ -29,7 +29,7 @@
 
 namespace dynamod::agent {
 
-// How long a load or an unload waits for other requests to end.
+// How long a load or an unload waits for other requests to end, unless a client waits for it.
 inline constexpr Duration kSlotWaitLimit = std::chrono::minutes(5);
 
 // A trial waits this long for an idle slot. That outlasts kEnsuredFor (demand/leases.h), for which
@@ -63,6 +63,9 @@ class EngineSlots {
 
   // Whether kept copies leave a slot for demand.
   [[nodiscard]] bool has_spare_slots() const { return table_.kept_count() < capacity(); }
+
+  // Returns true if requests are using a copy that can leave once they end.
+  [[nodiscard]] bool has_busy_spare() const;
 
   // Whether a load needs the slot, so that queued requests must release it.
   [[nodiscard]] bool is_preempted(std::uint64_t serial) const {
@@ -165,6 +168,7 @@ class EngineSlots {
   [[nodiscard]] std::optional<LoadTurns::Turn> turn_of_other_tenant() const;
   [[nodiscard]] std::optional<LoadTurns::Turn> turn_to_yield_to() const;
   [[nodiscard]] SlotPressure pressure(std::size_t excess, SteadyTime now) const;
+  [[nodiscard]] bool delays_requests() const;
   [[nodiscard]] bool should_give_up() const;
   Task<Step> wait_for_name(Resident wanted, LoadWaitersPtr waiters, SteadyTime deadline);
   Task<Step> wait_for_slot(Resident wanted, std::string uid, LoadWaitersPtr waiters);

@@ -50,6 +50,17 @@ std::size_t EngineSlots::capacity() const {
   return slots_.host > 0 ? slots_.host : table_.kept_count() + kSparesMaxDefault;
 }
 
+// Behind a frontend, requests bypass the agent, and show only as an unload that waits for them.
+bool EngineSlots::has_busy_spare() const {
+  const SteadyTime now = services_.clock.now();
+  return std::ranges::any_of(table_.spares(), [this, now](const auto& entry) {
+    const Resident& spare = *entry.second;
+    if (spare.state == ResidentState::kUnloading) return traits_.has_frontend;
+    return spare.state == ResidentState::kLoaded &&
+           (spare.leases > 0 || now < spare.reserved_until);
+  });
+}
+
 // Under an unchanged name, an unwanted resident may be in the way of a kept load.
 ResidentPtr EngineSlots::reusable(const Resident& wanted) const {
   const ResidentPtr same = table_.find(wanted.engine_name);
@@ -124,7 +135,7 @@ Task<EngineSlots::Step> EngineSlots::wait_for_name(Resident wanted, LoadWaitersP
     table_.notify();
     do {
       (void)co_await wait_for(clock, table_.changed(), kNameWaitGrace, is_name_free);
-    } while (step == Step::kWaitForName && clock.now() < deadline &&
+    } while (step == Step::kWaitForName && (clock.now() < deadline || waiters->requests > 0) &&
              (!waiters->empty() || clock.now() < waiters->last_left_at + kNameWaitGrace));
   }
   table_.notify();
@@ -182,15 +193,20 @@ std::optional<LoadTurns::Turn> EngineSlots::turn_to_yield_to() const {
   });
 }
 
+// Returns whether the load whose turn it is has no client, while a later one has.
+bool EngineSlots::delays_requests() const {
+  const auto has_requests = [](const LoadWaiters* other) { return other->requests > 0; };
+  return current_.waiters->requests == 0 && std::ranges::any_of(awaiting_slot_, has_requests);
+}
+
 // Returns whether the load whose turn it is should stop waiting. A trial waits briefly for an idle
 // slot, unless that would delay a request.
 bool EngineSlots::should_give_up() const {
+  if (current_.waiters->requests > 0) return false;
   const Duration waited = services_.clock.now() - current_.since;
   if (waited >= kSlotWaitLimit) return true;
-  if (!lacks_idle_slot_ || current_.waiters->requests > 0) return false;
-  const auto has_requests = [](const LoadWaiters* other) { return other->requests > 0; };
-  return current_.waiters->empty() || waited >= kTrialSlotWaitLimit ||
-         std::ranges::any_of(awaiting_slot_, has_requests);
+  return lacks_idle_slot_ &&
+         (current_.waiters->empty() || waited >= kTrialSlotWaitLimit || delays_requests());
 }
 
 // Takes a turn, which the caller must end. Returns kWaitForSlot if it gives up.
@@ -205,6 +221,8 @@ Task<EngineSlots::Step> EngineSlots::wait_for_slot(Resident wanted, std::string 
     if (!since) since = clock.now();
     current_ = {uid, wanted.tenant, *since, yields, waiters};
     spares_idle_copy_ = lacks_idle_slot_ = false;
+    // A load stalls the engine, so one whose requests have left or moved is not worth a wait.
+    if (waiters->empty() && delays_requests()) co_return Step::kWaitForSlot;
     Step step = Step::kWaitForSlot;
     std::optional<LoadTurns::Turn> passing;
     const auto is_decided = [this, &step, &wanted, &passing] {

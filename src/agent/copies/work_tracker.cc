@@ -21,6 +21,12 @@ void WorkTracker::Prefill::end(placement::WorkMeter::End how) {
   tracker->copies_.announce(Urgency::kCounts);
 }
 
+WorkTracker::WorkTracker(const Clock& clock, Storage& storage, const CopyIndex& copies)
+    : clock_(clock),
+      storage_(storage),
+      copies_(copies),
+      waiting_([&copies] { copies.announce(Urgency::kCounts); }) {}
+
 void WorkTracker::note_files(const placement::Version& version, const std::string& digest) {
   const std::uint64_t key = placement::files_key(version);
   meter_.files().touch(key);

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "agent/copies/copy_index.h"
+#include "agent/queue/waiting_requests.h"
 #include "agent/storage.h"
 #include "protocol/placement/work_meter.h"
 
@@ -60,10 +61,11 @@ class WorkTracker {
   };
 
   // All outlive the tracker.
-  WorkTracker(const Clock& clock, Storage& storage, const CopyIndex& copies)
-      : clock_(clock), storage_(storage), copies_(copies) {}
+  WorkTracker(const Clock& clock, Storage& storage, const CopyIndex& copies);
 
   [[nodiscard]] placement::WorkMeter& meter() { return meter_; }
+
+  [[nodiscard]] WaitingRequests& waiting() { return waiting_; }
 
   // Records that the cache has the version's files under `digest`.
   void note_files(const placement::Version& version, const std::string& digest);
@@ -75,6 +77,7 @@ class WorkTracker {
   Storage& storage_;
   const CopyIndex& copies_;
   placement::WorkMeter meter_;
+  WaitingRequests waiting_;
   std::map<std::uint64_t, std::string> digests_;  // The key is from placement::files_key().
 };
 

@@ -1,13 +1,16 @@
 #include "agent/demand/demand_loader.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 
 #include "agent/lease.h"
 #include "base/seconds.h"
 #include "protocol/lora/source_uri.h"
+#include "protocol/placement/prompt.h"
 
 namespace dynamod::agent {
 
@@ -15,6 +18,11 @@ namespace {
 
 using RefusalKind = placement::Refusal::Kind;
 using RefusalCause = placement::Refusal::Cause;
+using LoadPhase = DemandLoad::Phase;
+
+// A download that has got no bytes for this long leaves the network to others.
+constexpr Duration kDownloadSilenceMax = std::chrono::seconds(2);
+constexpr Duration kDownloadWatchInterval = std::chrono::milliseconds(500);
 
 // A source's errors name buckets, paths and credentials' origins, which clients need not know.
 constexpr std::string_view kSourceErrorShown =
@@ -33,13 +41,19 @@ std::string_view result_word(const DemandLoad::Outcome& outcome) {
 
 }  // namespace
 
-DemandLoad::DemandLoad(Fetcher& fetcher, const CarriedRequest& wanted)
-    : request(wanted),
-      fetch(fetcher, {wanted.model,
-                      wanted.uri,
-                      {wanted.version.revision, wanted.version.uid, wanted.terms, wanted.peers,
-                       wanted.known_digest},
-                      wanted.is_canary ? Purpose::kCanary : Purpose::kDemand}) {}
+DemandLoad::DemandLoad(Fetcher& fetcher, CarriedRequest wanted)
+    : request(std::move(wanted)),
+      fetch(fetcher, {request.model,
+                      request.uri,
+                      {request.version.revision, request.version.uid, request.terms, request.peers,
+                       request.known_digest},
+                      request.is_canary ? Purpose::kCanary : Purpose::kDemand}) {
+  request.waiting = nullptr;  // The load may outlive that request.
+}
+
+Duration DemandLoad::own_time(SteadyTime now) const {
+  return awaits_turn() ? counted_time : counted_time + ((now - counted_at) / sharers);
+}
 
 DemandLoader::DemandLoader(Services services)
     : services_(std::move(services)),
@@ -60,7 +74,8 @@ std::expected<std::shared_ptr<DemandLoad>, placement::Refusal> DemandLoader::sta
     const CarriedRequest& request) {
   auto answer = services_.adapters.failures().recent_answer(request);
   if (answer && !request.is_check) return std::unexpected(*std::move(answer));
-  if (!has_room_for(request.tenant)) {
+  const bool begins = may_begin(request, count_loads());
+  if (!begins && request.waiting == nullptr) {
     return std::unexpected(placement::Refusal{
         RefusalKind::kBusy, fmt::format("Model '{}' is not loaded, and this worker is loading {} "
                                         "others: try again shortly",
@@ -69,24 +84,131 @@ std::expected<std::shared_ptr<DemandLoad>, placement::Refusal> DemandLoader::sta
   auto load = std::make_shared<DemandLoad>(services_.adapters.fetcher(), request);
   loads_.emplace(request.version, load);
   queue_metric_.set(static_cast<double>(loads_.size()));
-  CopyPtr copy = table_.copies().entry(request.version, request.model);
-  table_.copies().begin_load(copy);
+  load->needs_download = needs_download(request.version);
+  load->copy = table_.copies().entry(request.version, request.model);
+  table_.copies().begin_load(load->copy);
   services_.adapters.work().meter().begin_load();
-  tasks_.spawn("load on demand", run(load, std::move(copy)));
+  if (begins) {
+    begin(load);
+  } else {
+    line_.push_back(load);
+  }
+  if (loads_.size() > 1 && !std::exchange(is_watching_, true))
+    tasks_.spawn("watch the downloads", watch_downloads());
   return load;
 }
 
-bool DemandLoader::would_load(const CarriedRequest& request) const {
-  return loads_.contains(request.version) ||
-         (has_room_for(request.tenant) && !services_.adapters.failures().recent_answer(request));
+void DemandLoader::abandon(DemandLoad& load) {
+  if (load.phase != LoadPhase::kInLine || load.outcome) return;
+  line_.remove_if([&load](const LoadPtr& other) { return other.get() == &load; });
+  end(load, std::unexpected(elsewhere(load.request, "no request waits for its load")));
 }
 
-bool DemandLoader::has_room_for(const std::string& tenant) const {
-  if (loads_.size() < kDemandLoadsMax) return true;
-  const auto own = std::ranges::count_if(
-      loads_, [&tenant](const auto& load) { return load.second->request.tenant == tenant; });
-  return loads_.size() < kDemandLoadsMax + kDemandLoadsReserve && !tenant.empty() &&
-         std::cmp_less(own, kSmallTenantLoadsMax);
+SteadyTime DemandLoader::advanced_at() const {
+  for (const LoadPtr& load : begun_) {
+    if (load->phase == LoadPhase::kAtEngine) return load->reached_engine_at;
+  }
+  return services_.adapters.slots().has_busy_spare() ? services_.clock.now() : advanced_at_;
+}
+
+bool DemandLoader::would_load(const CarriedRequest& request) const {
+  if (loads_.contains(request.version)) return true;
+  return (request.waiting != nullptr || may_begin(request, count_loads())) &&
+         !services_.adapters.failures().recent_answer(request);
+}
+
+LoadCounts DemandLoader::count_loads() const {
+  LoadCounts counts{.begun = begun_.size(), .is_disk_full = is_disk_full_ && !begun_.empty()};
+  const SteadyTime now = services_.clock.now();
+  for (const LoadPtr& load : begun_) {
+    const bool is_fetching = load->phase == LoadPhase::kFetching;
+    if (is_fetching && now - load->fed_at >= kDownloadSilenceMax) continue;
+    ++counts.active;
+    if (is_fetching && load->needs_download) ++counts.downloads;
+  }
+  return counts;
+}
+
+bool DemandLoader::may_begin(const CarriedRequest& request, const LoadCounts& counts) const {
+  return may_begin_load({.can_wait = request.waiting != nullptr,
+                         .needs_download = needs_download(request.version),
+                         .is_of_small_tenant = is_small_tenant(request.tenant)},
+                        counts);
+}
+
+bool DemandLoader::is_small_tenant(const std::string& tenant) const {
+  const auto is_own = [&tenant](const LoadPtr& load) { return load->request.tenant == tenant; };
+  return !tenant.empty() &&
+         std::cmp_less(std::ranges::count_if(begun_, is_own), kSmallTenantLoadsMax);
+}
+
+bool DemandLoader::needs_download(const placement::Version& version) const {
+  return !services_.adapters.work().meter().files().contains(placement::files_key(version));
+}
+
+void DemandLoader::begin(const LoadPtr& load) {
+  begun_.push_back(load);
+  load->fed_at = services_.clock.now();
+  enter(*load, LoadPhase::kFetching);
+  tasks_.spawn("load on demand", run(load));
+}
+
+void DemandLoader::advance_line() {
+  LoadCounts counts = count_loads();
+  for (auto next = line_.begin(); next != line_.end();) {
+    const LoadPtr load = *next;
+    const NextLoad facts{.needs_download = load->needs_download,
+                         .is_of_small_tenant = is_small_tenant(load->request.tenant)};
+    if (!may_begin_load(facts, counts)) {
+      ++next;
+      continue;
+    }
+    next = line_.erase(next);
+    begin(load);
+    counts = count_loads();
+  }
+}
+
+void DemandLoader::enter(DemandLoad& load, LoadPhase phase) {
+  const SteadyTime now = advanced_at_ = services_.clock.now();
+  load.counted_time = load.own_time(now);
+  load.counted_at = now;
+  load.sharers = 1;
+  load.phase = phase;
+  load.changed.notify_all();
+}
+
+void DemandLoader::end(DemandLoad& load, DemandLoad::Outcome outcome) {
+  load.outcome.emplace(std::move(outcome));
+  table_.copies().end_load(std::exchange(load.copy, nullptr));
+  services_.adapters.work().meter().end_load();
+  load.changed.notify_all();
+  loads_.erase(load.request.version);
+  queue_metric_.set(static_cast<double>(loads_.size()));
+}
+
+// Finds the downloads that get bytes, and so share the network.
+Async<> DemandLoader::watch_downloads() {
+  while (loads_.size() > 1) {
+    co_await services_.clock.sleep_for(kDownloadWatchInterval);
+    const SteadyTime now = services_.clock.now();
+    std::vector<DemandLoad*> fed;
+    for (const LoadPtr& load : begun_) {
+      const auto progress = load->fetch.progress();
+      if (load->phase != LoadPhase::kFetching || !progress) continue;
+      load->counted_time = load->own_time(now);
+      load->counted_at = now;
+      load->sharers = 1;
+      const std::uint64_t bytes = progress->done_bytes;
+      if (std::exchange(load->fetched_bytes, bytes) == bytes) continue;
+      load->fed_at = advanced_at_ = now;
+      fed.push_back(load.get());
+    }
+    for (DemandLoad* load : fed) load->sharers = std::ssize(fed);
+    advance_line();
+  }
+  is_watching_ = false;
+  co_return Result<>();
 }
 
 void DemandLoader::wake_requests() {
@@ -97,6 +219,7 @@ json::array DemandLoader::loads_as_json() const {
   using enum worker::AdapterState;
   json::array entries;
   for (const auto& [version, load] : loads_) {
+    if (load->phase == LoadPhase::kInLine) continue;
     json::object entry{{"name", load->request.model},
                        {"uid", version.uid},
                        {"canary", load->request.is_canary},
@@ -110,10 +233,16 @@ json::array DemandLoader::loads_as_json() const {
   return entries;
 }
 
-Async<> DemandLoader::run(std::shared_ptr<DemandLoad> load, CopyPtr copy) {
+Async<> DemandLoader::run(LoadPtr load) {
   const CarriedRequest& request = load->request;
   const SteadyTime begun = services_.clock.now();
   DemandLoad::Outcome outcome = co_await fetch_and_place(load);
+  begun_.remove(load);
+  is_disk_full_ = load->phase == LoadPhase::kInLine;
+  if (is_disk_full_) {
+    line_.push_front(load);
+    co_return Result<>();
+  }
   const std::string result(result_word(outcome));
   services_.metrics
       .counter("dynamod_agent_demand_loads_total", "Loads that requests caused, by their result.",
@@ -124,12 +253,9 @@ Async<> DemandLoader::run(std::shared_ptr<DemandLoad> load, CopyPtr copy) {
     services_.log.debug("Loaded LoRA on demand", {{"lora", request.model}, {"from", result}});
     services_.adapters.failures().clear(request.version);
   }
-  load->outcome.emplace(std::move(outcome));
-  loads_.erase(request.version);
-  queue_metric_.set(static_cast<double>(loads_.size()));
-  table_.copies().end_load(copy);
-  services_.adapters.work().meter().end_load();
-  load->changed.notify_all();
+  advanced_at_ = services_.clock.now();
+  end(*load, std::move(outcome));
+  advance_line();
   co_return Result<>();
 }
 
@@ -138,6 +264,13 @@ Task<DemandLoad::Outcome> DemandLoader::fetch_and_place(std::shared_ptr<DemandLo
   const std::string& name = request.model;
   const SteadyTime begun = services_.clock.now();
   const auto files = co_await load->fetch.run();
+  // The other loads pin their files only until they have a slot.
+  if (!files && adapter::source_reason(files.error()) == lora::EndpointReason::kCapacityExceeded &&
+      begun_.size() > 1 && load->waiters->requests > 0) {
+    load->needs_download = true;
+    enter(*load, LoadPhase::kInLine);
+    co_return std::unexpected(elsewhere(request, kDiskFull));
+  }
   load->fetched_at = services_.clock.now();
   if (!files) {
     const Error& error = files.error();
@@ -170,10 +303,13 @@ Task<DemandLoad::Outcome> DemandLoader::fetch_and_place(std::shared_ptr<DemandLo
   const Clock& clock = services_.clock;
   work.note_files(request.version, fetched.adapter.digest);
   if (!fetched.was_cached) work.meter().note_download(clock.now() - begun, clock.now());
-  const std::function<void()> on_turn = [load, &clock] {
+  const std::function<void()> on_turn = [this, load] {
     load->has_reached_engine = true;
-    load->reached_engine_at = clock.now();
+    load->reached_engine_at = services_.clock.now();
+    enter(*load, LoadPhase::kAtEngine);
   };
+  enter(*load, LoadPhase::kAwaitingSlot);
+  advance_line();
   EngineSlots::Demand demand{name,           request.version, std::move(weights),
                              request.tenant, load->waiters,   on_turn};
   auto placed = co_await services_.adapters.slots().place(std::move(demand));

@@ -1,28 +1,24 @@
 // Loads an adapter when a request needs it: it fetches the files, gets a slot from EngineSlots, and
 // binds the copy to the requested version. Requests for the same version share one load. A load
-// continues when its requests have gone, unless it is superseded or needs a busy slot. Demand
-// copies are not journaled.
+// that has begun continues when its requests have gone, unless it is superseded, needs a busy slot
+// or delays other requests. Demand copies are not journaled.
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <expected>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
 
 #include "agent/adapters.h"
+#include "agent/demand/load_line.h"
 #include "agent/demand/revocations.h"
 #include "agent/lease.h"
 
 namespace dynamod::agent {
-
-// Limits the loads in progress. They fetch concurrently, and then queue for the engine.
-inline constexpr std::size_t kDemandLoadsMax = 128;
-// Beyond that limit, this many more loads are reserved for tenants that have fewer than
-// kSmallTenantLoadsMax in progress.
-inline constexpr std::size_t kDemandLoadsReserve = 64;
-inline constexpr std::size_t kSmallTenantLoadsMax = 4;
 
 // One load in progress. Requests wait on `changed` until `outcome` is set.
 struct DemandLoad {
@@ -33,11 +29,32 @@ struct DemandLoad {
 
   using Outcome = std::expected<Loaded, placement::Refusal>;
 
-  DemandLoad(Fetcher& fetcher, const CarriedRequest& wanted);
+  // A load goes through these in order, and returns to kInLine only if the cache is full.
+  enum class Phase : std::uint8_t { kInLine, kFetching, kAwaitingSlot, kAtEngine };
+
+  DemandLoad(Fetcher& fetcher, CarriedRequest wanted);
+
+  // Returns true if it waits behind other loads or requests.
+  [[nodiscard]] bool awaits_turn() const {
+    return phase == Phase::kInLine || phase == Phase::kAwaitingSlot;
+  }
+
+  // Returns the time that its own download and load have taken. Downloads that run together divide
+  // the time among them.
+  [[nodiscard]] Duration own_time(SteadyTime now) const;
 
   CarriedRequest request;  // the request that started the load
   Fetcher::Fetch fetch;
   std::shared_ptr<LoadWaiters> waiters = std::make_shared<LoadWaiters>();
+  CopyPtr copy;
+  Phase phase = Phase::kInLine;
+  bool needs_download = true;
+  // own_time() was `counted_time` at `counted_at`, and has since grown as one of `sharers`.
+  Duration counted_time = {};
+  SteadyTime counted_at = {};
+  Duration::rep sharers = 1;
+  std::uint64_t fetched_bytes = 0;
+  SteadyTime fed_at = {};  // Its fetch began then, or last got bytes.
   std::optional<SteadyTime> fetched_at;
   bool has_reached_engine = false;
   SteadyTime reached_engine_at = {};
@@ -60,11 +77,17 @@ class DemandLoader {
 
   // Returns null if the version is not being loaded.
   [[nodiscard]] std::shared_ptr<DemandLoad> find(const placement::Version& version) const;
-  // Starts a load in the background. It refuses if too many loads are running or, except for the
+  // Starts a load in the background, or puts it in line (load_line.h). It refuses if the load can
+  // neither begin nor wait or, except for the
   // operator's checks, if the same load has just failed. The request must have a URI, and its
   // version must not be loading already.
   [[nodiscard]] std::expected<std::shared_ptr<DemandLoad>, placement::Refusal> start(
       const CarriedRequest& request);
+  // Call when a load has lost its last waiter. If it is still in line, it ends.
+  void abandon(DemandLoad& load);
+  // Returns when the loads that wait for their turn last came nearer to it. That is now while
+  // requests run on the copies whose slots they need, unless the engine is busy with a load.
+  [[nodiscard]] SteadyTime advanced_at() const;
   // Whether the version is being loaded, or start() would accept it.
   [[nodiscard]] bool would_load(const CarriedRequest& request) const;
   // Makes the requests that wait for loads test their condition again.
@@ -73,8 +96,18 @@ class DemandLoader {
   [[nodiscard]] json::array loads_as_json() const;
 
  private:
-  [[nodiscard]] bool has_room_for(const std::string& tenant) const;
-  Async<> run(std::shared_ptr<DemandLoad> load, CopyPtr copy);
+  using LoadPtr = std::shared_ptr<DemandLoad>;
+
+  [[nodiscard]] LoadCounts count_loads() const;
+  [[nodiscard]] bool may_begin(const CarriedRequest& request, const LoadCounts& counts) const;
+  [[nodiscard]] bool is_small_tenant(const std::string& tenant) const;
+  [[nodiscard]] bool needs_download(const placement::Version& version) const;
+  void begin(const LoadPtr& load);
+  void advance_line();
+  void enter(DemandLoad& load, DemandLoad::Phase phase);
+  void end(DemandLoad& load, DemandLoad::Outcome outcome);
+  Async<> watch_downloads();
+  Async<> run(LoadPtr load);
   Task<DemandLoad::Outcome> fetch_and_place(std::shared_ptr<DemandLoad> load);
   Task<placement::Refusal> refuse_unplaced(std::shared_ptr<DemandLoad> load,
                                            EngineSlots::Unplaced unplaced);
@@ -88,6 +121,12 @@ class DemandLoader {
   Services services_;
   ResidentTable& table_;
   std::map<placement::Version, std::shared_ptr<DemandLoad>> loads_;
+  // Each of those loads is in one of these lists.
+  std::list<LoadPtr> line_;
+  std::list<LoadPtr> begun_;
+  SteadyTime advanced_at_ = {};
+  bool is_disk_full_ = false;
+  bool is_watching_ = false;
   GaugeMetric queue_metric_;
   HistogramMetric seconds_metric_;
   TaskGroup tasks_;

@@ -1,15 +1,21 @@
 #include "agent/demand/leases.h"
 
+#include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include <fmt/format.h>
 
+#include "agent/queue/waiting_requests.h"
 #include "base/wait_for.h"
 #include "base/with_timeout.h"
 
 namespace dynamod::agent {
 
 namespace {
+
+// A request that waits for its turn looks this often whether its copy has opened again.
+constexpr Duration kTurnRecheckInterval = std::chrono::seconds(1);
 
 CounterMetric request_metric(Metrics& metrics, LoadKind kind) {
   return metrics.counter("dynamod_agent_adapter_requests_total",
@@ -57,6 +63,7 @@ class Leases::Held {
     // A copy may have been closed for it.
     if (load_->waiters->requests == 0 && !load_->outcome) leases_.table_.notify();
     load_->fetch.leave();
+    if (load_->waiters->empty()) leases_.loader_.abandon(*load_);
   }
 
  private:
@@ -139,7 +146,7 @@ bool Leases::is_downloading(const placement::Version& version) const {
   return load && !load->fetched_at;
 }
 
-// A stopping agent finishes its queue.
+// A stopping agent finishes the requests that no gateway recalls.
 std::optional<placement::Refusal> Leases::confirm(const Lease& lease) const {
   const Adapters& adapters = services_.adapters;
   const ResidentPtr resident = table_.find(lease.engine_name());
@@ -298,65 +305,110 @@ Task<LeaseResult> Leases::hold(CarriedRequest request) {
         placement::Refusal::Kind::kBusy,
         fmt::format("{} requests are waiting for loads on this worker: try again shortly", held_)});
   }
-  const SteadyTime deadline = services_.clock.now() + request.hold;
   for (;;) {
     std::optional<LeaseResult> result;
     if (is_kept_copy_coming(request)) {
-      result = co_await wait_for_kept(request, deadline);
+      result = co_await wait_for_kept(&request);
     } else {
-      result = co_await wait_for_demand(request, deadline);
+      result = co_await wait_for_demand(&request);
     }
     if (result) co_return *std::move(result);
   }
 }
 
-Task<std::optional<LeaseResult>> Leases::wait_for_kept(CarriedRequest request,
-                                                       SteadyTime deadline) {
-  const Held held(*this, request, nullptr);
-  const Claim& claim = table_.find_kept(request.model)->claim;
+Task<std::optional<LeaseResult>> Leases::wait_for_kept(CarriedRequest* request) {
+  const Held held(*this, *request, nullptr);
+  const Claim& claim = table_.find_kept(request->model)->claim;
   const bool is_restored = claim.held && (!claim.incoming || claim.incoming == claim.version);
-  const auto is_over = [this, &request] {
-    return !is_kept_copy_coming(request) || refusal_for(request).has_value();
+  const auto is_over = [this, request] {
+    return !is_kept_copy_coming(*request) || refusal_for(*request).has_value();
   };
-  const Duration left = deadline - services_.clock.now();
-  const bool has_ended = co_await wait_for(services_.clock, table_.changed(), left, is_over);
-  if (!has_ended) co_return still_loading(request);
-  co_return answer_now(request, is_restored ? LoadKind::kDisk : LoadKind::kFetch);
+  const SteadyTime began = services_.clock.now();
+  const bool has_ended =
+      co_await wait_for(services_.clock, table_.changed(), request->hold, is_over);
+  request->hold -= services_.clock.now() - began;
+  if (!has_ended) co_return still_loading(*request);
+  co_return answer_now(*request, is_restored ? LoadKind::kDisk : LoadKind::kFetch);
 }
 
-Task<std::optional<LeaseResult>> Leases::wait_for_demand(CarriedRequest request,
-                                                         SteadyTime deadline) {
-  std::shared_ptr<DemandLoad> load = loader_.find(request.version);
+Task<std::optional<LeaseResult>> Leases::wait_for_demand(CarriedRequest* request) {
+  std::shared_ptr<DemandLoad> load = loader_.find(request->version);
   if (!load) {
-    if (auto refusal = why_not_load(request)) co_return std::unexpected(*std::move(refusal));
-    CO_TRY(load, loader_.start(request));
+    if (auto refusal = why_not_load(*request)) co_return std::unexpected(*std::move(refusal));
+    CO_TRY(load, loader_.start(*request));
   }
-  const Held held(*this, request, load.get());
-  const auto is_over = [this, &request, &load] {
-    return load->outcome.has_value() || refusal_for(request).has_value();
+  const Held held(*this, *request, load.get());
+  for (;;) {
+    if (auto refusal = refusal_for(*request)) {
+      if (load->has_reached_engine && !services_.adapters.is_engine_up())
+        refusal->fault = placement::Refusal::Fault::kDied;
+      co_return std::unexpected(*std::move(refusal));
+    }
+    if (load->outcome) co_return lease_loaded(*request, *load);
+    const bool awaits_turn = request->waiting != nullptr && load->awaits_turn();
+    if (awaits_turn) {
+      if (auto reopened = answer_now(*request, LoadKind::kDisk)) co_return reopened;
+      if (request->waiting->is_recalled()) co_return std::unexpected(recalled(*request));
+    }
+    auto waiting =
+        awaits_turn ? wait_for_turn(request, load.get()) : wait_for_own_load(request, load.get());
+    const bool goes_on = co_await std::move(waiting);
+    if (!goes_on) co_return still_loading(*request);
+  }
+}
+
+Task<bool> Leases::wait_for_own_load(CarriedRequest* request, DemandLoad* load) {
+  const bool takes_turns = request->waiting != nullptr;
+  const auto spent = [this, load, takes_turns] {
+    const SteadyTime now = services_.clock.now();
+    return takes_turns ? load->own_time(now) : now.time_since_epoch();
   };
-  const Duration left = deadline - services_.clock.now();
-  const bool has_ended = co_await wait_for(services_.clock, load->changed, left, is_over);
-  if (!has_ended) co_return still_loading(request);
-  if (auto refusal = refusal_for(request)) {
-    if (load->has_reached_engine && !services_.adapters.is_engine_up())
-      refusal->fault = placement::Refusal::Fault::kDied;
-    co_return std::unexpected(*std::move(refusal));
+  const auto is_over = [this, request, load, takes_turns] {
+    return load->outcome || refusal_for(*request) || (takes_turns && load->awaits_turn());
+  };
+  const Duration before = spent();
+  const bool has_ended = co_await wait_for(services_.clock, load->changed, request->hold, is_over);
+  request->hold -= spent() - before;
+  co_return has_ended || request->hold >= std::chrono::milliseconds(1);
+}
+
+// If nothing ahead of it advances for a whole hold, as when a load hangs, no turn may ever come.
+Task<bool> Leases::wait_for_turn(const CarriedRequest* request, DemandLoad* load) {
+  Clock& clock = services_.clock;
+  WaitingRequest& waiting = *request->waiting;
+  const auto is_over = [this, request, load, &waiting] {
+    return load->outcome || !load->awaits_turn() || waiting.is_recalled() || refusal_for(*request);
+  };
+  const SteadyTime began = clock.now();
+  const WaitingRequest::Wait wait(waiting, [load] { load->changed.notify_all(); });
+  waiting.on_lease_wait(true);
+  for (;;) {
+    const bool has_ended = co_await wait_for(clock, load->changed, kTurnRecheckInterval, is_over);
+    if (has_ended) break;
+    if (table_.copies().find_open(request->version)) break;
+    if (clock.now() - std::max(began, loader_.advanced_at()) > request->hold) co_return false;
   }
-  const DemandLoad::Outcome& outcome = *load->outcome;
-  if (!outcome) co_return std::unexpected(outcome.error());
+  if (!load->outcome && !load->awaits_turn()) waiting.on_lease_wait(false);
+  co_return true;
+}
+
+std::optional<LeaseResult> Leases::lease_loaded(const CarriedRequest& request,
+                                                const DemandLoad& load) {
+  const DemandLoad::Outcome& outcome = load.outcome.value();
+  if (!outcome) return std::unexpected(outcome.error());
   // Even if the next load has already closed it: this request was there first.
   const ResidentPtr& resident = outcome->placed.resident;
-  if (resident->state != ResidentState::kLoaded) co_return answer_now(request, outcome->kind);
+  if (resident->state != ResidentState::kLoaded) return answer_now(request, outcome->kind);
   Lease lease =
       table_.lease(table_.copies().entry(request.version, request.model), resident, outcome->kind);
   if (outcome->kind == LoadKind::kFetch)
-    lease.set_downloaded_at(load->fetched_at.value_or(SteadyTime()));
-  co_return lease;
+    lease.set_downloaded_at(load.fetched_at.value_or(SteadyTime()));
+  return lease;
 }
 
 void Leases::count(const LeaseResult& result) {
   if (!result) {
+    if (result.error().cause == placement::Refusal::Cause::kRecalled) return;
     return services_.metrics
         .counter("dynamod_agent_refusals_total", "Requests that the agent refused itself.",
                  {{"refusal", std::string(result.error().word())}})

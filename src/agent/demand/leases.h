@@ -10,11 +10,12 @@
 
 #include "agent/demand/demand_loader.h"
 #include "agent/demand/drain.h"
+#include "protocol/placement/queue/fair_queue.h"
 
 namespace dynamod::agent {
 
-// Half of the server's connections, so that held requests leave room for all others.
-inline constexpr std::size_t kHeldRequestsMax = 2048;
+// As many requests may wait for loads as may wait in the queue.
+inline constexpr std::size_t kHeldRequestsMax = placement::kQueuedRequestsMax;
 // Beyond that limit, this many more requests can be held for tenants that have fewer than
 // kSmallTenantHeldMax held requests.
 inline constexpr std::size_t kHeldRequestsReserve = 256;
@@ -32,6 +33,9 @@ enum class CheckResult : std::uint8_t { kPassed, kFailed, kDropped };
 // version share. Only a request that carries the source's URI can start a load, but one without it
 // also waits for a load that is running. A request that names a version never gets a copy that does
 // not match it, however stale its gateway's view is.
+//
+// A request with CarriedRequest::waiting spends its hold only on its own download and load. It
+// waits behind other loads and requests for as long as those advance, or until it is recalled.
 class Leases final : public LeaseSource {
  public:
   // All outlive the object.
@@ -87,8 +91,14 @@ class Leases final : public LeaseSource {
   [[nodiscard]] bool has_room_to_hold(const std::string& tenant) const;
   Task<LeaseResult> hold(CarriedRequest request);
   // Each returns nothing if the request has to start over.
-  Task<std::optional<LeaseResult>> wait_for_kept(CarriedRequest request, SteadyTime deadline);
-  Task<std::optional<LeaseResult>> wait_for_demand(CarriedRequest request, SteadyTime deadline);
+  // They take the time that counts against the hold off `request->hold`.
+  Task<std::optional<LeaseResult>> wait_for_kept(CarriedRequest* request);
+  Task<std::optional<LeaseResult>> wait_for_demand(CarriedRequest* request);
+  // Each returns false if the request cannot wait any longer.
+  Task<bool> wait_for_own_load(CarriedRequest* request, DemandLoad* load);
+  Task<bool> wait_for_turn(const CarriedRequest* request, DemandLoad* load);
+  [[nodiscard]] std::optional<LeaseResult> lease_loaded(const CarriedRequest& request,
+                                                        const DemandLoad& load);
   void count(const LeaseResult& result);
 
   Services services_;

@@ -3,16 +3,20 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "agent/carrier/rules.h"
+#include "agent/carrier/stage_reporter.h"
+#include "agent/queue/waiting_requests.h"
 #include "base/count_guard.h"
 #include "base/document/json_fields.h"
 #include "protocol/inference/api_error.h"
 #include "protocol/placement/agent_token.h"
 #include "protocol/placement/capabilities.h"
+#include "protocol/placement/stage.h"
 
 namespace dynamod::agent {
 
@@ -113,11 +117,29 @@ Async<http::Response> PlacementServer::ensure(http::Request request) {
   // Operators up to 0.2.0 do not send the header.
   wanted->is_trial =
       request.headers.find(placement::kTrialHeader) || wanted->is_canary || wanted->is_check;
-  const LeaseResult lease = co_await services_.leases.ensure(*wanted);
+  // A caller that asks for stages has a client's request, and can wait for its turn.
+  if (wanted->is_trial || !request.headers.find(placement::kReportStagesHeader))
+    co_return co_await answer_ensure(*std::move(wanted));
+  StageReporter stages(services_.clock, request);
+  stages.end_upload();
+  WaitingRequest waiting(&services_.adapters.work().waiting(), services_.clock, "");
+  waiting.on_lease_wait = [&stages](bool is_turn) {
+    stages.enter(is_turn ? placement::Stage::kQueued : placement::Stage::kHeld);
+  };
+  wanted->waiting = &waiting;
+  http::Response response = co_await answer_ensure(*std::move(wanted));
+  response.headers.set(placement::kQueuedHeader,
+                       std::to_string(waiting.waited() / std::chrono::milliseconds(1)));
+  stages.finish(response);
+  co_return response;
+}
+
+Task<http::Response> PlacementServer::answer_ensure(CarriedRequest wanted) {
+  const LeaseResult lease = co_await services_.leases.ensure(wanted);
   if (!lease) co_return refusal_response(inference::Api::kOpenAi, lease.error());
-  if (wanted->is_check) {
-    const CheckResult result = co_await services_.leases.check(*wanted, lease->engine_name());
-    if (result != CheckResult::kPassed) co_return check_refused(result, wanted->model);
+  if (wanted.is_check) {
+    const CheckResult result = co_await services_.leases.check(wanted, lease->engine_name());
+    if (result != CheckResult::kPassed) co_return check_refused(result, wanted.model);
   }
   http::Response response = http::json_response(200, R"({"status":"success"})");
   response.headers.set(placement::kLoadHeader, std::string(to_string(lease->load())));

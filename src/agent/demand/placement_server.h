@@ -14,7 +14,7 @@ class PlacementServer final : public http::Handler {
  public:
   // All outlive the server.
   struct Services {
-    const Clock& clock;
+    Clock& clock;
     Storage& storage;
     Adapters& adapters;
     Leases& leases;
@@ -30,6 +30,7 @@ class PlacementServer final : public http::Handler {
  private:
   Async<http::Response> holdings(http::Request request);
   Async<http::Response> ensure(http::Request request);
+  Task<http::Response> answer_ensure(CarriedRequest wanted);
   Async<http::Response> resolve(http::Request request);
   Async<http::Response> revoke(http::Request request);
   Async<http::Response> share(http::Request request);

@@ -62,6 +62,9 @@ class Admission {
     // `is_leaving` becomes true.
     Task<> wait(Duration limit, std::function<bool()> is_leaving = {});
 
+    // Makes wait() test `is_leaving` now.
+    void wake() { changed_.notify_all(); }
+
     // Charges the tenant for a piece of the answer. `usage` is the answer's total so far.
     void note_output(const inference::Usage& usage);
 

@@ -37,6 +37,8 @@ inline constexpr std::string_view kCanEnsure = "ensure";
 inline constexpr std::string_view kCanShare = "shares";  // see window_shares.h
 // Its fair queue protects the engine from overload, and it has kMovesPath.
 inline constexpr std::string_view kCanShedLoad = "shedding";
+// It reports its queue in its holdings, and gives waiting requests back; see kMovesPath.
+inline constexpr std::string_view kCanRecall = "recall";
 
 [[nodiscard]] inline lora::Enforcement enforcement_of(std::span<const std::string> capabilities) {
   if (std::ranges::count(capabilities, kCanPublish) > 0) return lora::Enforcement::kWithin;
@@ -58,8 +60,11 @@ inline constexpr std::string_view kRevocationsPath = "/v1/revocations";
 // POST with the headers of a carried request and no body, where requests bypass the agent: loads
 // the version if needed and counts as a use. Answers 200 with kLoadHeader, or with a refusal.
 inline constexpr std::string_view kEnsurePath = "/v1/ensure";
-// POST with kMoveHeader and no body: the gateway is about to close the carried request that has the
-// same header, to send it to another worker. The agent then does not count it as abandoned.
+// POST with no body, and with a header that a carried request has too.
+// - With kRecallHeader, the agent refuses that request with Refusal::Cause::kRecalled if it still
+//   waits for its turn. Otherwise nothing happens, so only that refusal confirms the recall.
+// - With kMoveHeader, the gateway is about to close the request, to send it to another worker. The
+//   agent then does not count it as abandoned. Gateways use this without kCanRecall.
 inline constexpr std::string_view kMovesPath = "/v1/moves";
 // GET: the engine's metrics, with the agent's queue added to the gauges of waiting requests.
 inline constexpr std::string_view kEngineMetricsPath = "/engine/metrics";

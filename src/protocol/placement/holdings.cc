@@ -17,6 +17,7 @@ namespace {
 // Larger counts are cut, so that a gateway's sums cannot overflow.
 constexpr std::int64_t kCountMax = 1'000'000;
 constexpr std::int64_t kMicrosecondsMax = 600'000'000;
+constexpr std::int64_t kWaitMicrosecondsMax = 86'400'000'000;
 constexpr std::int64_t kReportedBytesMax = std::int64_t{1} << 40;
 
 std::string_view state_word(CopyState state) {
@@ -114,9 +115,9 @@ void put_microseconds(json::object& object, std::string_view name, Duration dura
   put_unless_default(object, name, std::chrono::ceil<std::chrono::microseconds>(duration).count());
 }
 
-Duration microseconds_in(const json::object& object, std::string_view name) {
-  return std::chrono::microseconds(
-      std::clamp<std::int64_t>(integer_in(object, name), 0, kMicrosecondsMax));
+Duration microseconds_in(const json::object& object, std::string_view name,
+                         std::int64_t most = kMicrosecondsMax) {
+  return std::chrono::microseconds(std::clamp<std::int64_t>(integer_in(object, name), 0, most));
 }
 
 std::uint64_t size_in(const json::object& object, std::string_view name) {
@@ -137,6 +138,8 @@ json::object encode_work(const WorkReport& work) {
   put_keys(object, "files", work.files.added);
   put_keys(object, "filesGone", work.files.removed);
   put_keys(object, "sessions", work.sessions);
+  put_unless_default(object, "waiting", work.queue.waiting);
+  put_microseconds(object, "longestWaitUs", work.queue.longest_wait);
   return object;
 }
 
@@ -150,7 +153,9 @@ WorkReport read_work(const json::object& object) {
                      keys_in(object, "blocksGone", kCachedBlocksMax)},
           .files = {keys_in(object, "files", kCachedFilesMax),
                     keys_in(object, "filesGone", kCachedFilesMax)},
-          .sessions = keys_in(object, "sessions", kReportedSessionsMax)};
+          .sessions = keys_in(object, "sessions", kReportedSessionsMax),
+          .queue = {count_in(object, "waiting"),
+                    microseconds_in(object, "longestWaitUs", kWaitMicrosecondsMax)}};
 }
 
 }  // namespace

@@ -31,7 +31,8 @@ TEST(Holdings, AnUpdateIsOneLineAndReadsBack) {
                          kDefaultSpeeds,
                          {{1, UINT64_MAX}, {2}},
                          {{3}, {4}},
-                         {5}},
+                         {5},
+                         {3000, std::chrono::minutes(25)}},
       .engine = "vllm",
       .engine_version = "0.36"};
   const std::string line = encode_update(update);

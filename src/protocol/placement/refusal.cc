@@ -32,9 +32,9 @@ constexpr auto kRefusalForms = std::to_array<RefusalForm>({
     {kRefusalRevoked, 404, "model_not_found"},
     {kRefusalElsewhere, 404, "model_not_found"},
 });
-constexpr auto kCauseWords =
-    std::to_array<std::string_view>({"other", "slots-kept", "slots-busy", "disk-full", "follower",
-                                     "engine-down", "requests-fail", "overloaded"});
+constexpr auto kCauseWords = std::to_array<std::string_view>(
+    {"other", "slots-kept", "slots-busy", "disk-full", "follower", "engine-down", "requests-fail",
+     "overloaded", "memory", "recalled"});
 constexpr auto kFaultWords = std::to_array<std::string_view>({"", kFaultDied, kFaultStalled});
 
 Refusal::Kind refusal_kind_of(std::string_view word, int status) {
@@ -77,9 +77,12 @@ Refusal overload_refusal(Duration patience) {
           .retry_after = std::max<Duration>(std::chrono::seconds(1), patience / 2)};
 }
 
+bool has_cause(const http::Headers& headers, Refusal::Cause cause) {
+  return headers.find(kCauseHeader) == kCauseWords.at(std::to_underlying(cause));
+}
+
 bool is_overload_refusal(const http::Headers& headers) {
-  const std::string_view word = kCauseWords.at(std::to_underlying(Refusal::Cause::kOverloaded));
-  return headers.find(kCauseHeader) == word;
+  return has_cause(headers, Refusal::Cause::kOverloaded);
 }
 
 void write_refusal(const Refusal& refusal, http::Headers& headers) {

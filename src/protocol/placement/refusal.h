@@ -40,6 +40,8 @@ struct Refusal {
     // It goes with kFailed after a check: the adapter is loaded, but the engine fails its requests.
     kRequestsFail,
     kOverloaded,  // It goes with kBusy: the client would give up before its turn.
+    kMemory,      // It goes with kBusy: other requests take the memory that this one needs.
+    kRecalled,  // It goes with kElsewhere: its gateway has asked for it back, and no engine saw it.
   };
 
   // What happened to the engine while it had the request or its load.
@@ -64,6 +66,8 @@ struct Refusal {
 // Returns the refusal for an overloaded tenant whose clients give up after `patience`; see
 // FairQueue::overload_of().
 [[nodiscard]] Refusal overload_refusal(Duration patience);
+// Returns true if the headers are those of a refusal with this cause.
+[[nodiscard]] bool has_cause(const http::Headers& headers, Refusal::Cause cause);
 // Returns true if the headers are those of an overload_refusal().
 [[nodiscard]] bool is_overload_refusal(const http::Headers& headers);
 

@@ -27,8 +27,8 @@ inline constexpr std::size_t kStagedHeadBytesMax = std::size_t{128} << 10;
 
 // A request without a report is taken to be at the engine.
 enum class Stage : std::uint8_t {
-  kHeld,    // It waits for a worker, a load or memory.
-  kQueued,  // It waits for its turn in a fair queue.
+  kHeld,    // It waits for a worker, or for its own upload, download or load.
+  kQueued,  // It waits behind other requests: in a fair queue, or for a host slot.
   kAtEngine,
 };
 

@@ -63,8 +63,9 @@ inline constexpr std::string_view kWeightHeader = "x-dynamod-weight";
 // The gateway's inference::identify_client() in decimal, because an agent cannot see the client's
 // address.
 inline constexpr std::string_view kClientHeader = "x-dynamod-client";
-// A request that may move to another worker carries a random ID here, for kMovesPath
+// A request that may move to another worker carries a random ID in one of these, for kMovesPath
 // (capabilities.h).
+inline constexpr std::string_view kRecallHeader = "x-dynamod-recall";
 inline constexpr std::string_view kMoveHeader = "x-dynamod-move";
 
 // The operator sends this on an ensure; agents that list no failures ignore it. The agent tries the
@@ -91,9 +92,9 @@ inline constexpr std::string_view kRefusalBusy = "busy";        // 429: a full q
 inline constexpr std::string_view kRefusalElsewhere = "elsewhere";
 inline constexpr std::string_view kRefusalFailed = "failed";    // 502: it cannot be loaded
 inline constexpr std::string_view kRefusalRevoked = "revoked";  // 404: the model is deleted
-// On a refusal, this gives the milliseconds that the request had waited in the agent's queue, which
-// are not part of its hold. On a request that has moved or is retried, it gives those that it has
-// waited elsewhere. Overload does not refuse such a request.
+// On a refusal, and on any answer to an ensure, this gives the milliseconds that the request had
+// waited for its turn, which are not part of its hold. On a request that has moved or is retried,
+// it gives those that it has waited elsewhere. Overload does not refuse such a request.
 inline constexpr std::string_view kQueuedHeader = "x-dynamod-queued-ms";
 
 // Carries the Refusal::Cause (refusal.h). Agents up to release 0.2.0 do not send it.

@@ -23,6 +23,14 @@ struct KeyChanges {
   friend bool operator==(const KeyChanges&, const KeyChanges&) = default;
 };
 
+// Describes the requests that wait for their turn in the agent, and so can still move.
+struct QueueReport {
+  std::uint32_t waiting = 0;
+  Duration longest_wait = {};
+
+  friend bool operator==(const QueueReport&, const QueueReport&) = default;
+};
+
 // The keys are those of prompt.h.
 struct WorkReport {
   std::uint64_t queued_bytes = 0;  // The engine has yet to prefill this much of its prompts.
@@ -32,6 +40,7 @@ struct WorkReport {
   KeyChanges blocks = {};                    // The engine has probably cached these.
   KeyChanges files = {};                     // These identify the versions on the disk.
   std::vector<std::uint64_t> sessions = {};  // These had a request since the last update.
+  QueueReport queue = {};                    // Only an agent with kCanRecall reports it.
 
   friend bool operator==(const WorkReport&, const WorkReport&) = default;
 };

@@ -5,10 +5,13 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "protocol/placement/capabilities.h"
+#include "protocol/placement/queue/admission_window.h"
 
 namespace dynamod::bench {
 
@@ -68,6 +71,7 @@ void Engine::start(EngineObserver& observer) {
 void Engine::admit(Request& request) {
   const Adapter adapter = request.adapter;
   request.worker = index_;
+  request.admitted_at = events_.now();
   request.was_loaded = is_loaded(adapter);
   request.was_on_disk = adapter == 0 || disk_.contains(adapter);
   ++requests_;
@@ -105,6 +109,31 @@ void Engine::withdraw(Request& request) {
 
 bool Engine::is_waiting(const Request& request) const {
   return std::ranges::find(waiting_, &request) != waiting_.end();
+}
+
+bool Engine::is_queued(const Request& request) const {
+  return std::ranges::count(queued(), &request) > 0;
+}
+
+std::vector<const Request*> Engine::queued() const {
+  std::vector<const Request*> found;
+  std::set<Adapter> with_slot;
+  for (const auto& [adapter, count] : running_) with_slot.insert(adapter);
+  std::size_t room = std::max(placement::AdmissionWindow::kInitial -
+                                  std::min(decoding_.size(), placement::AdmissionWindow::kInitial),
+                              placement::reserve_for(decoding_.size()));
+  for (const Request* request : waiting_) {
+    const Adapter adapter = request->adapter;
+    if (!is_loaded(adapter)) continue;
+    if (room > 0 &&
+        (adapter == 0 || with_slot.contains(adapter) || with_slot.size() < options_.slots.batch)) {
+      --room;
+      if (adapter != 0) with_slot.insert(adapter);
+    } else {
+      found.push_back(request);
+    }
+  }
+  return found;
 }
 
 void Engine::send_to_engine(Request& request) {
@@ -239,8 +268,12 @@ void Engine::report() {
                                    .slots = options_.slots,
                                    .requests = requests_,
                                    .work = meter_.take_report(events_.time())};
+  if (const std::vector<const Request*> queue = queued(); !queue.empty()) {
+    update.work->queue = {static_cast<std::uint32_t>(queue.size()),
+                          to_duration(events_.now() - queue.front()->admitted_at)};
+  }
   if (sequence_++ == 0) {
-    update.capabilities = {std::string(placement::kCanCarry),
+    update.capabilities = {std::string(placement::kCanCarry), std::string(placement::kCanRecall),
                            std::string(placement::kCanLoadOnDemand)};
   }
   for (const Adapter adapter : std::exchange(changed_, {})) {

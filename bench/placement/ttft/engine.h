@@ -10,6 +10,7 @@
 #include <map>
 #include <random>
 #include <set>
+#include <vector>
 
 #include "bench/placement/ttft/request.h"
 #include "protocol/placement/holdings.h"
@@ -58,7 +59,11 @@ class Engine {
   // For a request that is_waiting().
   void withdraw(Request& request);
 
+  // Returns true until its prefill begins.
   [[nodiscard]] bool is_waiting(const Request& request) const;
+  // Returns true if a real agent would still have it in its queue, for lack of a batch slot or of
+  // room in the engine.
+  [[nodiscard]] bool is_queued(const Request& request) const;
 
   [[nodiscard]] bool is_loaded(Adapter adapter) const {
     return adapter == 0 || last_use_.contains(adapter);
@@ -84,6 +89,7 @@ class Engine {
   enum class Job : std::uint8_t { kNone, kLoad, kPrefill };
   using Counts = std::map<Adapter, std::uint32_t>;
 
+  [[nodiscard]] std::vector<const Request*> queued() const;
   void send_to_engine(Request& request);
   void on_files(Adapter adapter);
   void on_load_end(Adapter adapter, double seconds);

@@ -7,6 +7,7 @@
 #include <string>
 #include <unordered_map>
 #include <utility>
+#include <vector>
 
 #include "bench/placement/ttft/routers.h"
 #include "gateway/routing/balancer.h"
@@ -16,8 +17,7 @@ namespace dynamod::bench {
 
 namespace {
 
-constexpr double kBacklogCheckSeconds = 0.25;
-constexpr unsigned kMovesMax = 2;
+constexpr double kMoveCheckSeconds = 0.25;
 
 // Of one gateway.
 struct Fleet {
@@ -107,7 +107,7 @@ class GatewayRouter final : public Router {
   struct Sent {
     Fleet* fleet = nullptr;
     gateway::WorkerRoute route;
-    unsigned moves = 0;
+    std::vector<gateway::WorkerId> left = {};
   };
 
   struct Model {
@@ -133,22 +133,25 @@ class GatewayRouter final : public Router {
   void send(Request& request, const Sent& sent) {
     sent_.insert_or_assign(request.id, sent);
     cluster_.engines[sent.route.worker].admit(request);
-    if (sent.route.is_backlog && sent.moves < kMovesMax) watch_backlog(request);
+    watch_queue(request);
   }
 
-  void watch_backlog(Request& request) {
-    cluster_.events.after(kBacklogCheckSeconds, [this, &request] {
+  void watch_queue(Request& request) {
+    cluster_.events.after(kMoveCheckSeconds, [this, &request] {
       Engine& engine = cluster_.engines[request.worker];
       if (!engine.is_waiting(request)) return;
       Sent& sent = sent_.at(request.id);
-      const gateway::Balancer::Relief relief = sent.fleet->balancer.reconsider(
-          sent.route, wanted_for(request), {.now = cluster_.events.time()});
+      if (!engine.is_queued(request)) return watch_queue(request);
+      const gateway::Balancer::Relief relief = sent.fleet->balancer.relieve(
+          sent.route, wanted_for(request), to_duration(cluster_.events.now() - request.admitted_at),
+          sent.left, {.now = cluster_.events.time()});
       copy(*sent.fleet, request, relief.background_copy);
-      if (!relief.move) return watch_backlog(request);
+      if (!relief.move) return watch_queue(request);
       ++moves_;
       engine.withdraw(request);
       finish(sent);
-      send(request, {sent.fleet, *relief.move, sent.moves + 1});
+      sent.left.push_back(sent.route.worker);
+      send(request, {sent.fleet, *relief.move, sent.left});
     });
   }
 

@@ -39,6 +39,7 @@ struct Request {
   placement::Prompt prompt = {};           // as the gateways and the agents read it
 
   std::size_t worker = 0;
+  double admitted_at = 0;
   placement::WorkMeter::Prefill prefill = {};
   bool was_loaded = true;
   bool was_on_disk = true;

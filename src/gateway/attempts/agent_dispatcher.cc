@@ -1,5 +1,6 @@
 #include "gateway/attempts/agent_dispatcher.h"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -10,6 +11,7 @@
 #include "gateway/attempts/agent_answer.h"
 #include "gateway/requests/headers.h"
 #include "protocol/placement/capabilities.h"
+#include "protocol/placement/refusal.h"
 
 namespace dynamod::gateway {
 
@@ -17,125 +19,136 @@ namespace {
 
 // The time for a refusal at the end of the hold to arrive.
 constexpr Duration kHoldOverrun = std::chrono::seconds(1);
-constexpr Duration kBacklogCheckInterval = std::chrono::milliseconds(250);
-// A request moves to another worker at most this often in one attempt.
-constexpr unsigned kMovesMax = 2;
+// Without an agent's confirmation, a request moves at most this often.
+constexpr std::size_t kBacklogMovesMax = 2;
 // A queued request is likelier to need another worker than a running one, so its body stays longer.
 // But bodies that wait for one model's workers must not keep those of other models unread.
 constexpr double kQueuedBodyPressureMax = 0.875;
-// A move does not wait longer for its announcement.
-constexpr Duration kMoveNoticeLimit = std::chrono::milliseconds(250);
+// An agent keeps a body waiting for memory for 2 s, so these few take up whatever becomes free.
+constexpr GatewayQueue::Window kMemoryWindow{.size = 16, .holding = GatewayQueue::Holding::kAlways};
+// An agent that has neither refused a body nor reported on it by then has passed it to its engine.
+constexpr Duration kMemoryRefusalLimit = std::chrono::seconds(3);
 
-// Tells the agent of a move before closing the request. The agent would otherwise take it for a
-// client that has given up, which is its sign of overload.
-Async<> announce_move(DispatchServices* services, WorkerPtr worker, std::string move_id,
-                      std::shared_ptr<Interruption> call) {
-  http::Request notice{.method = "POST", .target = std::string(placement::kMovesPath)};
-  notice.headers.add(std::string(placement::kMoveHeader), std::move(move_id));
-  (void)co_await with_timeout(services->clock, kMoveNoticeLimit, "",
-                              services->upstream.call_worker(std::move(worker), std::move(notice)));
-  call->interrupt();
-  co_return Result<>();
+bool is_refusal_for(const Result<Answer>& answer, placement::Refusal::Cause cause) {
+  return answer && placement::has_cause(answer->response.headers, cause);
 }
 
 }  // namespace
 
-// While it exists, it looks for a quicker worker for a request in a backlog. Once it has one, it
-// interrupts the call.
-class AgentDispatcher::BacklogWatch {
- public:
-  // The references outlive it. It stops while the new worker's refusal could still be retried.
-  BacklogWatch(AgentDispatcher& dispatcher, Assignment& waiting, const WorkerQuery& query,
-               SteadyTime hold_end)
-      : dispatcher_(dispatcher), waiting_(waiting), query_(query), end_(hold_end - kHoldOverrun) {
-    schedule();
-  }
-
-  BacklogWatch(const BacklogWatch&) = delete;
-  BacklogWatch& operator=(const BacklogWatch&) = delete;
-
-  ~BacklogWatch() {
-    if (timer_) dispatcher_.services_.clock.cancel(*timer_);
-  }
-
-  [[nodiscard]] const std::shared_ptr<Interruption>& interruption() const { return interruption_; }
-
-  // Returns the new assignment. Call it only after the watch has interrupted the call.
-  [[nodiscard]] Assignment take_move() {
-    DYN_ASSERT(move_);
-    return *std::move(move_);
-  }
-
- private:
-  void schedule() {
-    Clock& clock = dispatcher_.services_.clock;
-    const SteadyTime due = clock.now() + kBacklogCheckInterval;
-    if (due < end_) timer_ = clock.at(due, [this] { check(); });
-  }
-
-  void check() {
-    timer_.reset();
-    if (!dispatcher_.exchange_.can_send()) return;
-    const Target& target = dispatcher_.exchange_.target;
-    Assignments made = target.base->reconsider(waiting_, target.model.get(), query_);
-    if (made.background_copy) dispatcher_.start_copy(*std::move(made.background_copy));
-    if (!made.request) return schedule();
-    move_.emplace(*std::move(made.request));
-    if (!dispatcher_.move_id_.empty() && dispatcher_.background_.size() < kBackgroundCallsMax) {
-      return dispatcher_.background_.spawn("announce a move",
-                                           announce_move(&dispatcher_.services_, waiting_.worker(),
-                                                         dispatcher_.move_id_, interruption_));
-    }
-    // The call may end at once, and destroy this object.
-    const std::shared_ptr<Interruption> interruption = interruption_;
-    interruption->interrupt();
-  }
-
-  AgentDispatcher& dispatcher_;
-  Assignment& waiting_;
-  const WorkerQuery& query_;
-  SteadyTime end_;
-  std::shared_ptr<Interruption> interruption_ = std::make_shared<Interruption>();
-  std::optional<Clock::TimerId> timer_;
-  std::optional<Assignment> move_;
-};
-
 Task<AttemptOrShortage> AgentDispatcher::attempt(WorkerQuery query, SteadyTime hold_end) {
   query.prompt = &exchange_.prompt;
   query.is_movable = exchange_.streams_first_token;
+  if (!may_ask_for_memory()) co_return std::unexpected(Shortage::kTurn);
   std::expected<Assignment, Shortage> chosen = choose_worker(query);
   if (!chosen) co_return std::unexpected(chosen.error());
+  query.tried = failed_;
+  const SteadyTime began = services_.clock.now();
   std::optional<Assignment> assignment(*std::move(chosen));
-  std::optional<Result<Answer>> sent;
-  for (unsigned moves = 0; !sent; ++moves) {
+  std::optional<Result<Answer>> answer;
+  while (!answer) {
     if (!takes_turn(*assignment)) co_return wait_or_refuse(*std::move(assignment));
-    Async<Answer> call = send(*assignment, hold_end);
-    if (!assignment->is_backlog() || moves == kMovesMax) {
-      sent.emplace(co_await std::move(call));
-      break;
-    }
-    BacklogWatch watch(*this, *assignment, query, hold_end);
-    std::optional<Result<Answer>> ended =
-        co_await interruptible(watch.interruption(), std::move(call));
-    if (ended) {
-      sent.emplace(*std::move(ended));
+    Sent sent = co_await send_watched(&*assignment, &query, hold_end + queued_time_);
+    if (!sent.move) {
+      answer.emplace(std::move(sent.answer));
     } else if (!exchange_.can_send()) {
-      sent.emplace(fail(Error::Kind::kUnavailable, "its body was dropped while it moved"));
+      answer.emplace(fail(Error::Kind::kUnavailable, "its body was dropped while it moved"));
     } else {
       exchange_.ticket.reset();
-      assignment.emplace(watch.take_move());
+      left_.push_back(assignment->worker());
+      assignment.emplace(*std::move(sent.move));
+      assignment->set_result(AttemptResult::kInconclusive);
     }
   }
   if (exchange_.keep_alive) exchange_.keep_alive->trust_stage();
-  Result<Answer>& answer = *sent;
-  if (answer) exchange_.record.read_waits(answer->response.headers);
-  if (answer && answer->response.headers.find(placement::kLoadHeader)) assignment->confirm();
-  Attempt attempt = answer ? interpret(*std::move(answer), hold_end)
-                           : failed_call(assignment->worker(), answer.error());
+  if (*answer && (*answer)->response.headers.find(placement::kLoadHeader)) assignment->confirm();
+  Attempt attempt = *answer ? interpret(**std::move(answer), hold_end_)
+                            : failed_call(assignment->worker(), answer->error());
+  excuse(attempt, services_.clock.now() - began);
   if (attempt.result == AttemptResult::kAnswered) assignment->note_first_token();
-  if (!is_final(attempt.result)) exchange_.ticket.reset();
+  if (!attempt.lacks_memory) end_memory_wait();
+  if (!is_final(attempt.result) && !attempt.lacks_memory) {
+    exchange_.ticket.reset();
+    if (std::ranges::count(failed_, attempt.worker) == 0) failed_.push_back(assignment->worker());
+  }
+  awaits_memory_ = attempt.lacks_memory;
   attempt.assignment.emplace(*std::move(assignment));
   co_return attempt;
+}
+
+Task<AgentDispatcher::Sent> AgentDispatcher::send_watched(Assignment* assignment,
+                                                          const WorkerQuery* query,
+                                                          SteadyTime hold_end) {
+  const Worker& worker = *assignment->worker();
+  const bool is_free = exchange_.response_tag.empty();
+  const bool may_recall = is_free && worker.can_recall;
+  const bool may_interrupt =
+      is_free && !worker.can_recall && assignment->is_backlog() && left_.size() < kBacklogMovesMax;
+  const bool needs_id = may_recall || (may_interrupt && worker.sheds_load);
+  WatchedCall watched{services_,
+                      exchange_,
+                      background_,
+                      *assignment,
+                      *query,
+                      needs_id ? fmt::format("{:016x}", services_.rng.next()) : "",
+                      [this](Assignment copy) { start_copy(std::move(copy)); }};
+  Async<Answer> call =
+      send(*assignment, hold_end, may_recall ? placement::kRecallHeader : placement::kMoveHeader,
+           watched.id);
+  Sent sent;
+  if (may_interrupt) {
+    // The watch stops while the new worker's refusal could still be retried.
+    BacklogWatch watch(std::move(watched), hold_end - kHoldOverrun);
+    std::optional<Result<Answer>> ended =
+        co_await interruptible(watch.interruption(), std::move(call));
+    if (!ended) co_return Sent{.move = watch.take_move()};
+    sent.answer = *std::move(ended);
+  } else {
+    std::optional<QueueWatch> watch;
+    watch_ = may_recall ? &watch.emplace(std::move(watched), left_) : nullptr;
+    sent.answer = co_await std::move(call);
+    watch_ = nullptr;
+    if (watch && is_refusal_for(sent.answer, placement::Refusal::Cause::kRecalled)) {
+      if (std::optional<Assignment> move = watch->take_move()) sent.move.emplace(*std::move(move));
+    }
+  }
+  memory_timer_.pause();
+  if (sent.answer) {
+    http::Response& response = sent.answer->response;
+    exchange_.record.read_waits(response.headers);
+    if (response.status >= 400) queued_time_ += queued_time(response.headers);
+  }
+  co_return sent;
+}
+
+// The gateway keeps a body only while that leaves room to read those of other models.
+void AgentDispatcher::excuse(Attempt& attempt, Duration took) {
+  attempt.lacks_memory =
+      attempt.answer &&
+      placement::has_cause(attempt.answer->response.headers, placement::Refusal::Cause::kMemory) &&
+      exchange_.can_send() &&
+      (awaits_memory_ || exchange_.body_memory.pressure() < kQueuedBodyPressureMax);
+  const bool was_stopped = attempt.result == AttemptResult::kDied && attempt.worker->is_terminating;
+  if (!attempt.lacks_memory && !was_stopped) return;
+  attempt.result = AttemptResult::kRefused;
+  attempt.answer.reset();
+  attempt.cause = fmt::format("{} {}", peer_name(attempt.worker.get()),
+                              was_stopped ? "was stopped" : "has no memory for it");
+  queued_time_ = took;
+}
+
+// The request keeps its ticket until an agent has read its body.
+bool AgentDispatcher::may_ask_for_memory() {
+  if (!awaits_memory_ || exchange_.ticket) return true;
+  placement::FairQueue::Request request = queue_request();
+  request.adapter.clear();
+  request.has_waited = true;
+  exchange_.ticket = std::make_unique<GatewayQueue::Ticket>(
+      services_, exchange_.target.base->memory_queue(), std::move(request), kMemoryWindow);
+  return exchange_.ticket->has_turn();
+}
+
+void AgentDispatcher::end_memory_wait() {
+  if (std::exchange(awaits_memory_, false)) exchange_.ticket.reset();
 }
 
 std::expected<Assignment, Shortage> AgentDispatcher::choose_worker(WorkerQuery query) {
@@ -149,7 +162,7 @@ std::expected<Assignment, Shortage> AgentDispatcher::choose_worker(WorkerQuery q
     queued.assignment.set_result(AttemptResult::kUnsent);
     query.charge = Charge::kFree;
   }
-  exchange_.ticket.reset();
+  if (!awaits_memory_) exchange_.ticket.reset();
   TRY(Assignments made, target.base->assign(target.model.get(), query, services_.clock));
   if (made.background_copy) start_copy(*std::move(made.background_copy));
   DYN_ASSERT(made.request);
@@ -174,13 +187,12 @@ bool AgentDispatcher::takes_turn(const Assignment& assignment) {
   return exchange_.ticket->has_turn();
 }
 
-Async<Answer> AgentDispatcher::send(const Assignment& assignment, SteadyTime hold_end) {
+Async<Answer> AgentDispatcher::send(const Assignment& assignment, SteadyTime hold_end,
+                                    std::string_view id_header, std::string id) {
   const WorkerPtr& worker = assignment.worker();
   http::Request request = prepare(*worker, time_until(hold_end));
   if (assignment.is_loading()) add_load_hints(request.headers, exchange_.target, *worker);
-  const bool may_move = assignment.is_backlog() && worker->sheds_load;
-  move_id_ = may_move ? fmt::format("{:016x}", services_.rng.next()) : "";
-  if (may_move) request.headers.add(std::string(placement::kMoveHeader), move_id_);
+  if (!id.empty()) request.headers.add(std::string(id_header), std::move(id));
   if (const std::optional<Duration> waited = earlier_wait()) {
     request.headers.add(std::string(placement::kQueuedHeader),
                         std::to_string(*waited / std::chrono::milliseconds(1)));
@@ -191,6 +203,13 @@ Async<Answer> AgentDispatcher::send(const Assignment& assignment, SteadyTime hol
   if (exchange_.keep_alive) exchange_.keep_alive->trust_stage();
   reported_.reset();
   exchange_.record.begin_attempt(worker->pod.name, request.headers);
+  if (awaits_memory_) {
+    exchange_.record.set_stage(placement::Stage::kQueued);
+    memory_timer_.arm(kMemoryRefusalLimit, [this] {
+      end_memory_wait();
+      note_stage(reported_.value_or(placement::Stage::kAtEngine));
+    });
+  }
   return services_.upstream.call_worker(worker, std::move(request), this);
 }
 
@@ -202,6 +221,7 @@ void AgentDispatcher::on_sent() {
 
 // An agent also holds a request whose body it is still reading.
 void AgentDispatcher::note_stage(placement::Stage stage) {
+  if (awaits_memory_) return;
   if (stage == placement::Stage::kHeld && is_sent_ && exchange_.target.model)
     return exchange_.record.wait_for_load();
   exchange_.record.set_stage(stage);
@@ -219,7 +239,12 @@ void AgentDispatcher::on_interim(const http::Headers& headers) {
 
 void AgentDispatcher::on_stage(placement::Stage stage) {
   reported_ = stage;
+  if (stage != placement::Stage::kHeld) {
+    end_memory_wait();
+    memory_timer_.pause();
+  }
   note_stage(stage);
+  if (watch_ != nullptr) watch_->on_stage(stage);
   if (exchange_.keep_alive) exchange_.keep_alive->trust_stage();
   if (!is_sent_ || stage == placement::Stage::kHeld) return;
   exchange_.drop_body_above(stage == placement::Stage::kQueued ? kQueuedBodyPressureMax
@@ -259,7 +284,7 @@ Attempt AgentDispatcher::interpret(Answer answer, SteadyTime hold_end) const {
       is_passing_load_failure(placement::read_refusal(status, headers, answer.start)))
     headers.remove("x-should-retry");
   Attempt attempt{.result = reading.result, .worker = answer.worker};
-  if (status >= 400) attempt.queued = queued_time(headers);
+
   if (reading.is_for_client) attempt.answer.emplace(std::move(answer));
   return attempt;
 }

@@ -19,6 +19,7 @@ constexpr Duration kHoldPauseMax = std::chrono::milliseconds(250);
 constexpr std::size_t kHeldReserve = 256;
 constexpr std::uint64_t kSmallTenantMax = 16;
 constexpr double kHoldJitter = 0.2;
+constexpr Duration kMemoryPause = std::chrono::milliseconds(100);
 // A worker that replaces its copy in place may report none for a moment.
 constexpr Duration kStrandedAfter = std::chrono::milliseconds(500);
 // A request tries at most this many workers before it pauses.
@@ -65,10 +66,10 @@ Task<Answer> Attempts::run() {
     const bool has_failed = attempt && !is_final(attempt->result);
     exchange_.record.end_attempt(has_failed ? rule_of(attempt->result).word : "");
     if (attempt && !has_failed) co_return accept(*std::move(attempt));
+    extend_hold(attempt, began);
     std::optional<Answer> end;
     if (attempt) {
       const bool has_alternatives = attempt->worker != nullptr;
-      extend_hold(*attempt, began);
       note_failure(*std::move(attempt));
       if (policy_.reached_limit() != RetryPolicy::Limit::kNone) co_return give_up();
       if (!exchange_.can_send()) co_return error_or(cannot_resend(cause_));
@@ -127,13 +128,16 @@ Answer Attempts::accept(Attempt attempt) {
 
 // The time in an engine or in its agent's queue was not spent waiting for a worker. A peer that has
 // dropped the connection may be restarting, which gets a whole hold.
-void Attempts::extend_hold(const Attempt& failed, SteadyTime began) {
+void Attempts::extend_hold(const AttemptOrShortage& attempt, SteadyTime began) {
   const SteadyTime now = services_.clock.now();
-  if (!is_broken(failed.result)) {
-    deadline_ += std::min(failed.queued, now - began);
+  const Duration queued = std::min(dispatcher_.take_queued_time(), now - began);
+  queued_ += queued;
+  if (!attempt || !is_broken(attempt->result)) {
+    deadline_ += queued;
     return;
   }
-  deadline_ = failed.answer ? deadline_ + (now - began) : now + services_.shared.options.hold_limit;
+  deadline_ =
+      attempt->answer ? deadline_ + (now - began) : now + services_.shared.options.hold_limit;
 }
 
 // Reports a failure to the policy and the fleet, and keeps the best error so far for the client.
@@ -141,6 +145,7 @@ void Attempts::note_failure(Attempt attempt) {
   const AttemptResult result = attempt.result;
   const ResultRule& rule = rule_of(result);
   policy_.note(result);
+  lacks_memory_ = lacks_memory_ || attempt.lacks_memory;
   services_.request_metrics.count_failed_attempt(result);
   cause_ = std::move(attempt.cause);
   if (cause_.empty()) cause_ = fmt::format("{} {}", peer_name(attempt.worker.get()), rule.cause);
@@ -198,6 +203,7 @@ Answer Attempts::error_or(const ApiError& own) {
 // No worker can take the request now. It falls back to the stable version, fails if waiting cannot
 // help, or is held.
 Task<std::optional<Answer>> Attempts::on_shortage(Shortage shortage) {
+  if (std::exchange(lacks_memory_, false)) co_return co_await wait_for_memory();
   if (exchange_.needs_salt() && !services_.shared.options.frontend) {
     if (const auto engine = exchange_.target.base->isolation_obstacle(*exchange_.route))
       co_return error_or(path_not_isolated(exchange_.route->path, *engine));
@@ -250,8 +256,23 @@ Task<std::optional<Answer>> Attempts::wait_for_turn() {
       wait_in_queue(exchange_.ticket.get(), services_.shared.options.answer_limit));
   exchange_.record.set_stage(placement::Stage::kHeld);
   deadline_ += services_.clock.now() - began;
+  queued_ += services_.clock.now() - began;
   if (!waited || exchange_.ticket->has_turn()) co_return std::nullopt;
   co_return error_or(too_many_held());
+}
+
+// Every worker that could take the request has been tried, and at least one only lacked memory.
+Task<std::optional<Answer>> Attempts::wait_for_memory() {
+  const Duration limit = services_.shared.options.answer_limit;
+  if (queued_ >= limit) co_return error_or(turn_timed_out(limit));
+  exchange_.record.set_stage(placement::Stage::kQueued);
+  co_await services_.clock.sleep_for(kMemoryPause);
+  deadline_ += kMemoryPause;
+  queued_ += kMemoryPause;
+  tried_.resize(spent_);
+  forget_overload();
+  policy_.note_pause();
+  co_return std::nullopt;
 }
 
 // Holds the request until the router wakes it. It also wakes by itself, with a backoff, because

@@ -12,13 +12,14 @@ namespace dynamod::gateway {
 
 // Each thread holds at most this many requests, plus a reserve for tenants that have few. Requests
 // that wait at an agent count against the agent's limits instead.
-inline constexpr std::size_t kHeldRequestsMax = 1024;
+inline constexpr std::size_t kHeldRequestsMax = placement::kQueuedRequestsMax;
 
 // Each round asks the Dispatcher for one attempt. After a failure, RetryPolicy decides whether
 // another worker is tried. If no worker can take the request, it is held: it waits for a change in
 // the router, up to the hold limit. If a worker has already answered with an error, the client gets
-// that instead, unless RetryPolicy::waits_despite_error() is true. Time in a queue or in an engine
-// does not count towards the limit, and a dropped connection restarts it.
+// that instead, unless RetryPolicy::waits_despite_error() is true. Time behind other requests or in
+// an engine does not count towards the limit, and a dropped connection restarts it. If the agents
+// have no memory for a request, it is sent again until the answer limit.
 //
 // A request is not held if waiting cannot help. That is the case if its model is scaled to zero
 // (503), if it has failed and cannot be loaded on demand (502), if no engine isolates its tenant
@@ -61,7 +62,7 @@ class Attempts {
   }
 
   [[nodiscard]] Answer accept(Attempt attempt);
-  void extend_hold(const Attempt& failed, SteadyTime began);
+  void extend_hold(const AttemptOrShortage& attempt, SteadyTime began);
   void note_failure(Attempt attempt);
   [[nodiscard]] bool is_refused_for_overload() const;
   void forget_overload();
@@ -72,6 +73,7 @@ class Attempts {
   // These return the answer that ends the request, or nothing if it goes on.
   [[nodiscard]] Task<std::optional<Answer>> on_shortage(Shortage shortage);
   [[nodiscard]] Task<std::optional<Answer>> wait_for_turn();
+  [[nodiscard]] Task<std::optional<Answer>> wait_for_memory();
   [[nodiscard]] Task<std::optional<Answer>> pause(bool has_failed);
   [[nodiscard]] std::optional<Answer> refresh_target();
 
@@ -82,6 +84,8 @@ class Attempts {
   SteadyTime deadline_;
   Duration pause_;
   std::optional<SteadyTime> stranded_since_;
+  Duration queued_ = {};       // The request has waited this long for its turn.
+  bool lacks_memory_ = false;  // An agent has had no memory for it since the last pause.
   // The next attempt avoids these workers. The first `spent_` have answered with an error, and stay
   // excluded until the version changes. The others are tried again after a pause. A worker that
   // refused for overload is also tried again, after a pause or another kind of failure.

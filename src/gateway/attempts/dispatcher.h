@@ -5,6 +5,7 @@
 #include <expected>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "base/task_group.h"
 #include "gateway/attempts/upstream_client.h"
@@ -36,8 +37,8 @@ struct Attempt {
   WorkerPtr worker = nullptr;
   // It is set if the result counts for the worker.
   std::optional<Assignment> assignment = std::nullopt;
-  std::string cause = {};  // If set, it replaces ResultRule::cause in the client's error.
-  Duration queued = {};    // The request waited this long in the agent's queue.
+  std::string cause = {};     // If set, it replaces ResultRule::cause in the client's error.
+  bool lacks_memory = false;  // The agent had no memory for it, and it waits for its turn instead.
 };
 
 using AttemptOrShortage = std::expected<Attempt, Shortage>;
@@ -50,6 +51,9 @@ class Dispatcher : protected CallObserver {
   // a load until `hold_end`. Everything that `query` refers to must outlive the call. After
   // Shortage::kTurn, the caller must wait on Exchange::ticket and then call this again.
   [[nodiscard]] virtual Task<AttemptOrShortage> attempt(WorkerQuery query, SteadyTime hold_end) = 0;
+
+  // Returns how long the request has waited for its turn at agents since the last call.
+  [[nodiscard]] Duration take_queued_time() { return std::exchange(queued_time_, {}); }
 
  protected:
   // The arguments must outlive the dispatcher. `background` runs the calls that outlive the
@@ -83,6 +87,7 @@ class Dispatcher : protected CallObserver {
   DispatchServices& services_;
   Exchange& exchange_;
   TaskGroup& background_;
+  Duration queued_time_ = {};
 
  private:
   SteadyTime began_at_;

@@ -14,6 +14,7 @@
 #include "protocol/inference/stream_events.h"
 #include "protocol/lora/source_terms.h"
 #include "protocol/placement/refusal.h"
+#include "protocol/placement/stage.h"
 #include "protocol/worker/frontend_api.h"
 
 namespace dynamod::gateway {
@@ -75,6 +76,24 @@ ApiError error_of_refusal(const Target& target, const placement::Refusal& refusa
     error.retry_after = std::chrono::seconds(1);
   return error;
 }
+
+// Records that a request waits for a host slot, so that a stream gets its comments meanwhile.
+class EnsureObserver final : public CallObserver {
+ public:
+  explicit EnsureObserver(RequestRecord& record) : record_(record) {}
+
+  void on_sent() override {}
+
+  [[nodiscard]] bool on_comment() override { return false; }
+
+  void on_stage(placement::Stage stage) override {
+    if (stage == placement::Stage::kQueued) return record_.set_stage(stage);
+    record_.wait_for_load();
+  }
+
+ private:
+  RequestRecord& record_;
+};
 
 // Without the URI, so that a report does not bring back a copy that was evicted meanwhile.
 Async<> report_use(DispatchServices* services, Target target, WorkerPtr worker) {
@@ -181,13 +200,20 @@ Task<Attempt> FrontendDispatcher::clear_conflicts(std::vector<WorkerPtr> workers
 
 Task<std::expected<std::string, Attempt>> FrontendDispatcher::ensure(WorkerPtr worker,
                                                                      SteadyTime hold_end) {
-  http::Request request = ensure_request(exchange_.target, Fetch::kAllowed, time_until(hold_end));
+  http::Request request =
+      ensure_request(exchange_.target, Fetch::kAllowed, time_until(hold_end + queued_time_));
+  request.headers.add(std::string(placement::kReportStagesHeader),
+                      std::string(placement::kStagesInBody));
   add_tenant_headers(request.headers, exchange_.tenant.get());
   add_load_hints(request.headers, exchange_.target, *worker);
   exchange_.record.wait_for_load();
-  const Result<Answer> answer = co_await services_.upstream.call_worker(worker, std::move(request));
+  EnsureObserver observer(exchange_.record);
+  const Result<Answer> answer =
+      co_await services_.upstream.call_worker(worker, std::move(request), &observer);
   if (!answer) co_return std::unexpected(lost_call(worker, answer.error()));
   const http::Response& response = answer->response;
+  queued_time_ += queued_time(response.headers);
+  exchange_.record.wait_for_load();
   if (response.status == 200) {
     const std::string load = response.headers.get(placement::kLoadHeader);
     if (load != "hit") {
@@ -304,7 +330,7 @@ Task<Attempt> FrontendDispatcher::send(FrontendPlan plan) {
     Attempt refused{.result = AttemptResult::kRefused,
                     .cause = "Dynamo's frontend sends it to a worker that does not hold it"};
     // A long answer must not use up the time for its repetition.
-    if (++discards_ <= kFreeDiscardsMax) refused.queued = services_.clock.now() - began;
+    if (++discards_ <= kFreeDiscardsMax) queued_time_ += services_.clock.now() - began;
     co_return refused;
   }
   if (seen.status >= 300) plan.pins = Pins::kNone;  // it says nothing about a worker

@@ -249,6 +249,13 @@ ApiError too_many_held() {
           .retry_after = kRetryAfter};
 }
 
+ApiError turn_timed_out(Duration limit) {
+  return {504, "worker_timeout",
+          fmt::format("The request waited behind others for {:g} s. Send fewer at a time, add "
+                      "workers, or raise the gateway's --answer-limit.",
+                      to_seconds(limit))};
+}
+
 ApiError cannot_resend(std::string_view cause) {
   return {
       .status = 503,

@@ -57,6 +57,7 @@ using inference::ApiError;
 [[nodiscard]] ApiError hold_ended(std::string_view name, Duration limit, std::string_view cause);
 [[nodiscard]] ApiError unknown_to_frontend(std::string_view name);
 [[nodiscard]] ApiError too_many_held();
+[[nodiscard]] ApiError turn_timed_out(Duration limit);
 // Returns a 503 for a request that cannot be retried, because its body was freed to save memory.
 [[nodiscard]] ApiError cannot_resend(std::string_view cause);
 // Returns a 503 for a stream whose early head named another version than the one that answered.

@@ -6,13 +6,13 @@
 #include <utility>
 
 #include "gateway/routing/choice.h"
+#include "gateway/routing/moves.h"
+#include "protocol/placement/queue/fair_queue.h"
 
 namespace dynamod::gateway {
 
 namespace {
 
-// A move must save this much, or requests would go back and forth.
-constexpr Duration kMoveGainMin = std::chrono::milliseconds(250);
 // A burst that an engine starts all at once is no backlog, and shows progress only once.
 constexpr std::uint32_t kProgressSeenMin = 2;
 
@@ -30,6 +30,45 @@ std::optional<WorkerRoute> Balancer::route(const Wanted& wanted, const Constrain
   const std::optional<Choice> choice = choose(candidates_, demand, constraints.preferences);
   if (!choice) return std::nullopt;
   return open(*choice, wanted, demand);
+}
+
+Balancer::Relief Balancer::relieve(WorkerRoute& route, const Wanted& wanted, Duration waited,
+                                   std::span<const WorkerId> left, Constraints constraints) {
+  const Waiter waiter{route.worker, fleet_.place_in_queue(route), waited};
+  const WorkerLoad& own = fleet_.load(route.worker);
+  const bool is_leaving = own.availability == Availability::kLeaving;
+  if (!is_leaving)
+    constraints.excluded.insert(constraints.excluded.end(), left.begin(), left.end());
+  if (is_leaving || own.is_suspect) {
+    constraints.excluded.push_back(route.worker);
+    return {.move = take_over(wanted, std::move(constraints))};
+  }
+  bool has_chance = false;
+  for (WorkerId id = 0; id < fleet_.size() && !has_chance; ++id)
+    has_chance = id != route.worker && has_shorter_queue(fleet_.load(id), waiter, constraints.now);
+  if (!has_chance) return {};
+  constraints.preferences = {.caution = Caution::kAfterFailure};
+  candidates_ = fleet_.candidates(wanted, constraints);
+  const Demand demand = demand_of(wanted, constraints.now);
+  const MoveChoice choice = choose_move(candidates_, demand, waiter);
+  Relief relief{.background_copy =
+                    background_copy({route.worker, false, choice.background_copy}, demand.now)};
+  if (const std::optional<WorkerId> id = choice.worker)
+    relief.move = open({*id, !candidates_[*id].is_holder()}, wanted, demand);
+  return relief;
+}
+
+// Chooses as for a new request, among the workers that will stay and have room in their queues.
+std::optional<WorkerRoute> Balancer::take_over(const Wanted& wanted, Constraints constraints) {
+  const std::size_t excluded = constraints.excluded.size();
+  for (WorkerId id = 0; id < fleet_.size(); ++id) {
+    const WorkerLoad& load = fleet_.load(id);
+    if (!load.is_available() || load.is_suspect || load.waiting() >= placement::kQueuedRequestsMax)
+      constraints.excluded.push_back(id);
+  }
+  if (constraints.excluded.size() - excluded == fleet_.size()) return std::nullopt;
+  constraints.preferences = {.worst = Standing::kAvoided, .caution = Caution::kAfterFailure};
+  return route(wanted, constraints);
 }
 
 // Repeats the choice as if the request had not been sent. It copies the candidates, so that its own

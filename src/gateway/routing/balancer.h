@@ -29,9 +29,17 @@ class Balancer {
   // FleetView::finish(). Returns nothing if no worker within the constraints can answer.
   [[nodiscard]] std::optional<WorkerRoute> route(const Wanted& wanted,
                                                  const Constraints& constraints = {});
-  // Looks for a quicker worker for a request that still waits for its first token. Call it a few
-  // times a second. Nothing moves away from a worker that starts no requests, so a request that
-  // hangs one engine reaches no other.
+  // Looks for a better worker for a request that has waited for its turn in an agent for `waited`;
+  // see
+  // moves.h. It avoids the workers that the request has `left`, so that none moves back and forth.
+  // A terminating or suspect worker loses the request to any other that can take it, and a
+  // terminating one even to those.
+  [[nodiscard]] Relief relieve(WorkerRoute& route, const Wanted& wanted, Duration waited,
+                               std::span<const WorkerId> left, Constraints constraints);
+  // This stands in for relieve() with an agent that cannot give requests back. It looks for a
+  // quicker worker for a stream that still waits for its first token. Call it a few times a second.
+  // Nothing moves away from a worker that starts no requests, so a request that hangs one engine
+  // reaches no other.
   [[nodiscard]] Relief reconsider(WorkerRoute& route, const Wanted& wanted,
                                   Constraints constraints);
   // Returns true if only other workers can answer, and waiting will not change that: this one is
@@ -40,6 +48,7 @@ class Balancer {
 
  private:
   [[nodiscard]] Demand demand_of(const Wanted& wanted, SteadyTime now) const;
+  [[nodiscard]] std::optional<WorkerRoute> take_over(const Wanted& wanted, Constraints constraints);
   // These two functions require that `choice` was made among the current candidates_.
   [[nodiscard]] std::optional<WorkerId> background_copy(const Choice& choice, SteadyTime now) const;
   [[nodiscard]] WorkerRoute open(const Choice& choice, const Wanted& wanted, const Demand& demand);

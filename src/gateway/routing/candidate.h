@@ -2,6 +2,7 @@
 // load, cached data and health as they apply to that request.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
@@ -34,6 +35,9 @@ struct WorkerLoad {
 
   [[nodiscard]] bool is_available() const { return availability == Availability::kAvailable; }
 
+  // Counts the requests that wait for their turn, and those that its agent has yet to report.
+  [[nodiscard]] std::uint32_t waiting() const { return requests - std::min(started, requests); }
+
   [[nodiscard]] bool can_load() const {
     return is_available() && takes_loads && (slots.host == 0 || kept_adapters < slots.host);
   }
@@ -48,6 +52,11 @@ struct WorkerLoad {
   SteadyTime queue_end = {};    // when its queued prefills and loads should be over
   SteadyTime copies_from = {};  // it gets no background copy before this time
   placement::Speeds speeds = placement::kDefaultSpeeds;  // no member is 0
+  // At its last report, this many requests were not waiting for their turn, and the oldest that was
+  // had begun to wait at this time. An agent that reports no queue leaves both at their defaults.
+  std::uint32_t started = 0;
+  SteadyTime waiting_since = SteadyTime::max();
+  bool is_suspect = false;  // Its agent suspects a stall.
 };
 
 // How far the requested version is from answering on a worker. The base model is always kLoaded.

@@ -30,6 +30,11 @@ bool has_element(const Range& range, const Value& value) {
   return std::ranges::find(range, value) != range.end();
 }
 
+void erase_sorted(std::vector<std::uint64_t>& values, std::uint64_t value) {
+  const auto place = std::ranges::lower_bound(values, value);
+  if (place != values.end() && *place == value) values.erase(place);
+}
+
 }  // namespace
 
 // Every change of a copy goes through here, which maintains the worker's sets and counts. It adds
@@ -110,6 +115,7 @@ Result<> FleetView::apply(WorkerId id, const placement::HoldingsUpdate& update, 
     worker.is_capable = has_element(update.capabilities, capability_);
     worker.enforces = placement::enforcement_of(update.capabilities);
     worker.offers_files = has_element(update.capabilities, placement::kCanUsePeers);
+    worker.reports_queue = has_element(update.capabilities, placement::kCanRecall);
     candidates_[id].load.takes_loads =
         has_element(update.capabilities, placement::kCanLoadOnDemand);
   } else if (worker.phase != Phase::kConnected || update.epoch != worker.epoch ||
@@ -134,9 +140,14 @@ Result<> FleetView::apply(WorkerId id, const placement::HoldingsUpdate& update, 
   worker.is_draining = update.is_draining;
   worker.progress = update.progress;
   health_.set_suspect(id, update.progress == EngineProgress::kSuspect, now);
-  candidates_[id].load.requests = std::max(update.requests, worker.own);
-  candidates_[id].load.slots = update.slots;
-  candidates_[id].load.kept_adapters = update.kept_adapters;
+  WorkerLoad& load = candidates_[id].load;
+  load.requests = std::max(update.requests, worker.own);
+  load.slots = update.slots;
+  load.kept_adapters = update.kept_adapters;
+  load.is_suspect = update.progress == EngineProgress::kSuspect;
+  const placement::QueueReport queue = update.work ? update.work->queue : placement::QueueReport();
+  load.started = worker.reports_queue ? others_of(update.requests, queue.waiting) : 0;
+  load.waiting_since = queue.waiting > 0 ? now - queue.longest_wait : SteadyTime::max();
   update_availability(id);
   return {};
 }
@@ -233,10 +244,11 @@ WorkerRoute FleetView::open(WorkerRoute route, const Wanted& wanted, Duration wo
   health_.begin(route.visit, now);
   route.work = estimates_.add(id, work, now);
   index_.note_request(id, *wanted.prompt, wanted.version);
+  route.order = ++last_ticket_;
   if (wanted.is_movable) {
     Backlog& backlog = workers_[id].backlog;
     route.first_tokens_seen = backlog.first_tokens;
-    route.ticket = backlog.tickets.emplace_back(++last_ticket_);
+    route.ticket = backlog.tickets.emplace_back(route.order);
   }
   return count(route);
 }
@@ -270,9 +282,19 @@ void FleetView::note_first_token(const WorkerRoute& route) {
 }
 
 void FleetView::stop_waiting(const WorkerRoute& route) {
-  std::vector<std::uint64_t>& waiting = workers_[route.worker].backlog.tickets;
-  const auto place = std::ranges::lower_bound(waiting, route.ticket);
-  if (place != waiting.end() && *place == route.ticket) waiting.erase(place);
+  erase_sorted(workers_[route.worker].backlog.tickets, route.ticket);
+}
+
+std::size_t FleetView::place_in_queue(WorkerRoute& route) {
+  std::vector<std::uint64_t>& queued = workers_[route.worker].queued;
+  auto place = std::ranges::lower_bound(queued, route.order);
+  if (!std::exchange(route.is_queued, true)) place = queued.insert(place, route.order);
+  const auto rank = static_cast<std::size_t>(place - queued.begin());
+  return rank * candidates_[route.worker].load.waiting() / queued.size();
+}
+
+void FleetView::leave_queue(const WorkerRoute& route) {
+  if (route.is_queued) erase_sorted(workers_[route.worker].queued, route.order);
 }
 
 void FleetView::confirm(const WorkerRoute& route, SteadyTime now) {
@@ -289,6 +311,7 @@ void FleetView::finish(const WorkerRoute& route, AttemptResult result, SteadyTim
   --worker.own;
   --candidates_[route.worker].load.requests;
   stop_waiting(route);
+  leave_queue(route);
   estimates_.remove(route.worker, route.work, now);
   if (worker.phase != Phase::kRemoved) {
     health_.end(route.visit, result, route.held == nullptr ? std::string_view() : route.held->name,

@@ -67,6 +67,10 @@ class FleetView {
   // further background copies pause for the worker and for the model.
   [[nodiscard]] WorkerRoute open_copy(const Wanted& wanted, WorkerId id, SteadyTime now);
   void note_first_token(const WorkerRoute& route);
+  // Counts the request as waiting for its turn, until leave_queue() or finish(). Returns about how
+  // many wait before it, taking other gateways' requests to be spread evenly among this one's.
+  [[nodiscard]] std::size_t place_in_queue(WorkerRoute& route);
+  void leave_queue(const WorkerRoute& route);
   // The worker has answered from the route's copy, perhaps before reporting it as loaded.
   void confirm(const WorkerRoute& route, SteadyTime now);
   // Stops counting the route, and passes its result to FleetHealth. After a result that is not
@@ -150,6 +154,8 @@ class FleetView {
     // The agent has reported requests for these copies, or has not yet reported them at all.
     std::unordered_set<HeldVersion*> active = {};
     Backlog backlog = {};
+    bool reports_queue = false;
+    std::vector<std::uint64_t> queued = {};  // These are values of WorkerRoute::order, ascending.
   };
 
   [[nodiscard]] std::size_t ejected_max() const { return usable_workers_ / 2; }

@@ -21,6 +21,14 @@ void Assignment::note_first_token() {
   base_->pool_of(*worker_).fleet.note_first_token(route_);
 }
 
+void Assignment::leave_queue() {
+  DYN_ASSERT(!is_finished_);
+  if (!route_.is_queued) return;
+  const std::scoped_lock lock(base_->mutex_);
+  base_->pool_of(*worker_).fleet.leave_queue(route_);
+  route_.is_queued = false;
+}
+
 void Assignment::finish() {
   if (!base_ || std::exchange(is_finished_, true)) return;
   const SteadyTime now = clock_->now();

@@ -24,6 +24,8 @@ struct Worker {
   std::atomic<bool> can_publish = false;      // see placement::kCanPublish
   std::atomic<bool> refuses_token = false;    // its agent does, so it gets no requests
   std::atomic<bool> sheds_load = false;       // see placement::kCanShedLoad
+  std::atomic<bool> can_recall = false;       // See placement::kCanRecall.
+  std::atomic<bool> is_terminating = false;   // Its pod is being deleted.
   // Unless the agent sheds load, its requests pass this queue. Those through Dynamo's frontend do
   // not.
   std::shared_ptr<GatewayQueue> queue = std::make_shared<GatewayQueue>(GatewayQueue::Peer::kWorker);
@@ -58,11 +60,12 @@ class Assignment {
   // Returns true if BaseWorkers::reconsider() may move the request.
   [[nodiscard]] bool is_backlog() const { return route_.is_backlog; }
 
-  // Call set_result(), confirm() and note_first_token() only before finish().
+  // Call the next four only before finish().
   void set_result(AttemptResult result) { result_ = result; }
 
   void confirm();  // the worker has the copy
   void note_first_token();
+  void leave_queue();  // It no longer waits for its turn.
 
   // finish() reports the result. judge() also says whether a failure was the worker's fault. Both
   // do nothing the second time.

@@ -211,22 +211,39 @@ std::expected<Assignments, Shortage> BaseWorkers::assign(const Model* model,
   return made;
 }
 
+Assignments BaseWorkers::relieve(Assignment& waiting, const Model* model, const WorkerQuery& query,
+                                 Duration waited, std::span<const WorkerPtr> left) {
+  const Clock& clock = *waiting.clock_;
+  const Wanted wanted = wanted_of(model, query);
+  const SteadyTime now = clock.now();
+  const std::scoped_lock lock(mutex_);
+  const Balancer::Relief relief =
+      decode_.balancer.relieve(waiting.route_, wanted, waited, decode_.ids_of(left),
+                               {.excluded = decode_.excluded_by(query), .now = now});
+  return assignments_of(relief, wanted, clock);
+}
+
 Assignments BaseWorkers::reconsider(Assignment& waiting, const Model* model,
                                     const WorkerQuery& query) {
   const Clock& clock = *waiting.clock_;
   const SteadyTime now = clock.now();
   const Wanted wanted = wanted_of(model, query);
   const std::scoped_lock lock(mutex_);
-  const auto [move, copy] = decode_.balancer.reconsider(
+  const Balancer::Relief relief = decode_.balancer.reconsider(
       waiting.route_, wanted, {.excluded = decode_.excluded_by(query), .now = now});
+  return assignments_of(relief, wanted, clock);
+}
+
+Assignments BaseWorkers::assignments_of(const Balancer::Relief& relief, const Wanted& wanted,
+                                        const Clock& clock) {
   Assignments made;
-  if (move) {
+  if (const std::optional<WorkerRoute>& move = relief.move) {
     made.request.emplace(
         Assignment(shared_from_this(), decode_.workers[move->worker], *move, clock));
   }
-  if (copy) {
+  if (const std::optional<WorkerId> id = relief.background_copy) {
     made.background_copy.emplace(
-        unsent(decode_, decode_.fleet.open_copy(wanted, *copy, now), clock));
+        unsent(decode_, decode_.fleet.open_copy(wanted, *id, clock.now()), clock));
   }
   return made;
 }

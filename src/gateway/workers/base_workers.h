@@ -156,6 +156,9 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
   // Returns the base model's fair queue, which is used only in front of Dynamo's frontend.
   [[nodiscard]] const std::shared_ptr<GatewayQueue>& queue() const { return queue_; }
 
+  // Returns the queue of the requests for which the agents have had no memory.
+  [[nodiscard]] const std::shared_ptr<GatewayQueue>& memory_queue() const { return memory_queue_; }
+
   // Expires old failures, and appends every worker.
   void review(SteadyTime now, std::vector<WorkerHealth>& all);
 
@@ -165,7 +168,12 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
   [[nodiscard]] std::expected<Assignments, Shortage> assign(const Model* model,
                                                             const WorkerQuery& query,
                                                             const Clock& clock);
-  // Calls Balancer::reconsider(). If the result has a `request`, the caller should move there.
+  // These call the Balancer's functions of the same names. If the result has a `request`, the
+  // caller
+  // should move there.
+  [[nodiscard]] Assignments relieve(Assignment& waiting, const Model* model,
+                                    const WorkerQuery& query, Duration waited,
+                                    std::span<const WorkerPtr> left);
   [[nodiscard]] Assignments reconsider(Assignment& waiting, const Model* model,
                                        const WorkerQuery& query);
   [[nodiscard]] LoadHints hints_for(const Model& model, const Worker& loader) const;
@@ -196,6 +204,8 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
   }
 
   [[nodiscard]] Assignment unsent(Pool& pool, const WorkerRoute& route, const Clock& clock);
+  [[nodiscard]] Assignments assignments_of(const Balancer::Relief& relief, const Wanted& wanted,
+                                           const Clock& clock);
   void combine_engine_models();
 
   const std::string name_;
@@ -207,6 +217,8 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
   std::atomic<SteadyTime> worker_stopped_at_ = SteadyTime::min();
   const std::shared_ptr<GatewayQueue> queue_ =
       std::make_shared<GatewayQueue>(GatewayQueue::Peer::kFrontend);
+  const std::shared_ptr<GatewayQueue> memory_queue_ =
+      std::make_shared<GatewayQueue>(GatewayQueue::Peer::kWorker);
   mutable std::mutex mutex_;
   Pool decode_;
   Pool prefill_;

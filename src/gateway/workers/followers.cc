@@ -54,7 +54,9 @@ void Followers::set(const std::string& name, std::optional<WorkerPod> pod) {
     known = followers_.emplace(name, std::make_shared<Follower>(Follower{std::move(worker)})).first;
     tasks_.spawn("follow " + name, run(known->second));
   }
-  if (is_terminating) router_.set_terminating(*known->second->worker);
+  if (!is_terminating) return;
+  known->second->worker->is_terminating = true;
+  router_.set_terminating(*known->second->worker);
 }
 
 std::size_t Followers::untried() const {
@@ -128,6 +130,7 @@ Result<> Followers::apply(Follower& follower, std::string_view line) {
     follower.worker->has_versioned_names = has_capability(update, placement::kCanHoldVersions);
     follower.worker->can_publish = has_capability(update, placement::kCanPublish);
     follower.worker->sheds_load = has_capability(update, placement::kCanShedLoad);
+    follower.worker->can_recall = has_capability(update, placement::kCanRecall);
     follower.worker->takes_shares = has_capability(update, placement::kCanShare);
   }
   follower.worker->instance_id = update.instance.id;

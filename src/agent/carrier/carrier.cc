@@ -280,6 +280,12 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
   WaitingRequest waiting(work != nullptr ? &work->waiting() : nullptr, services_.clock,
                          request.headers.get(placement::kRecallHeader));
   waiting.on_lease_wait = std::bind_front(report_lease_wait, &stages, &waits);
+  if (const Admission* admission = services_.admission) {
+    waiting.would_end_first = [admission, tokens = facts->output_tokens_max](
+                                  const std::string& adapter, SteadyTime since) {
+      return admission->would_end_first({.adapter = adapter, .output_tokens_max = tokens}, since);
+    };
+  }
   Call call{.route = route,
             .is_direct = is_direct,
             .wanted = *std::move(wanted),

@@ -38,6 +38,18 @@ placement::Copy view_of(const CopyEntry& copy, RequestPath path) {
 }  // namespace
 
 CopyPtr CopyIndex::find_open(const placement::Version& version) const {
+  return find(version, [](const Resident& resident) { return resident.is_open(); });
+}
+
+CopyPtr CopyIndex::find_closed(const placement::Version& version) const {
+  return find(version, [](const Resident& resident) {
+    return resident.is_closed && resident.state == ResidentState::kLoaded &&
+           resident.role == Role::kDemand;
+  });
+}
+
+CopyPtr CopyIndex::find(const placement::Version& version,
+                        bool (*is_usable)(const Resident&)) const {
   CopyPtr best;
   const placement::Version any_digest{version.uid, version.source, version.revision};
   for (auto next = copies_.lower_bound(any_digest);
@@ -47,7 +59,7 @@ CopyPtr CopyIndex::find_open(const placement::Version& version) const {
     const bool is_identified = placement::accepts_canary_copy(version) || copy->version == version;
     if (copy->is_canary && !is_identified) continue;
     if (copy->is_overwritten && !placement::accepts_canary_copy(version)) continue;
-    if (!copy->resident || !copy->resident->is_open()) continue;
+    if (!copy->resident || !is_usable(*copy->resident)) continue;
     if (!best || is_kept_copy(*copy)) best = copy;
   }
   return best;

@@ -56,6 +56,8 @@ class CopyIndex {
 
   // Returns a copy that can answer for `version` now, or null. It prefers the kept copy.
   [[nodiscard]] CopyPtr find_open(const placement::Version& version) const;
+  // Returns a demand copy that could answer for `version` if it were not closed, or null.
+  [[nodiscard]] CopyPtr find_closed(const placement::Version& version) const;
   // Returns the entry of `version`, and creates it if needed. An entry is removed when its last
   // resident, load or request has gone.
   [[nodiscard]] CopyPtr entry(const placement::Version& version, const std::string& name);
@@ -95,6 +97,8 @@ class CopyIndex {
   [[nodiscard]] std::vector<placement::Copy> snapshot() const;
 
  private:
+  [[nodiscard]] CopyPtr find(const placement::Version& version,
+                             bool (*is_usable)(const Resident&)) const;
   void mark_overwritten(const CopyPtr& bound);
   void changed(const CopyPtr& copy, Urgency urgency);
 

@@ -48,6 +48,7 @@ void ResidentTable::apply(const ResidentPtr& resident, ResidentEvent event) {
   const bool is_gone = now.state == ResidentState::kGone;
   const bool has_new_state = now.state != before.state;
   if (has_new_state) resident->state_since = clock_.now();
+  if (now.is_closed && !before.is_closed) resident->closed_at = clock_.now();
   if ((is_kept && !is_gone) != (before.role == Role::kKept)) copies_.announce(Urgency::kHoldings);
   const bool may_be_reached = copies_.path() == RequestPath::kByName && !is_kept && !is_gone;
   const bool has_stopped = has_new_state && now.state != ResidentState::kLoaded;

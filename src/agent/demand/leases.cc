@@ -217,10 +217,22 @@ std::optional<placement::Refusal> Leases::refusal_for(const CarriedRequest& requ
                    placement::Refusal::Cause::kEngineDown);
 }
 
+// A copy is closed so that it becomes idle. A short request beside a long one does not delay that.
+CopyPtr Leases::usable_copy(const CarriedRequest& request) const {
+  if (CopyPtr open = table_.copies().find_open(request.version)) return open;
+  if (request.waiting == nullptr || !request.waiting->would_end_first) return nullptr;
+  const CopyPtr closed = table_.copies().find_closed(request.version);
+  if (!closed) return nullptr;
+  const Resident& resident = *closed->resident;
+  const bool passes = !services_.adapters.slots().is_preempted(resident.serial) &&
+                      request.waiting->would_end_first(resident.engine_name, resident.closed_at);
+  return passes ? closed : nullptr;
+}
+
 std::optional<LeaseResult> Leases::answer_now(const CarriedRequest& request, LoadKind kind) {
   if (auto refusal = refusal_for(request)) return std::unexpected(*std::move(refusal));
   if (request.version.uid.empty()) return answer_by_name(request.model, kind);
-  const CopyPtr copy = table_.copies().find_open(request.version);
+  const CopyPtr copy = usable_copy(request);
   if (!copy) return std::nullopt;
   // After a model is renamed, a frontend knows only the name that is in the engine.
   const bool needs_name = services_.adapters.options().naming == Naming::kUnchanged ||
@@ -385,7 +397,7 @@ Task<bool> Leases::wait_for_turn(const CarriedRequest* request, DemandLoad* load
   for (;;) {
     const bool has_ended = co_await wait_for(clock, load->changed, kTurnRecheckInterval, is_over);
     if (has_ended) break;
-    if (table_.copies().find_open(request->version)) break;
+    if (usable_copy(*request)) break;
     if (clock.now() - std::max(began, loader_.advanced_at()) > request->hold) co_return false;
   }
   if (!load->outcome && !load->awaits_turn()) waiting.on_lease_wait(false);

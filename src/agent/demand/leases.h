@@ -83,6 +83,7 @@ class Leases final : public LeaseSource {
   class Held;
 
   [[nodiscard]] std::optional<placement::Refusal> refusal_for(const CarriedRequest& request) const;
+  [[nodiscard]] CopyPtr usable_copy(const CarriedRequest& request) const;
   // Returns nothing if the request has to wait or needs a load.
   [[nodiscard]] std::optional<LeaseResult> answer_now(const CarriedRequest& request, LoadKind kind);
   [[nodiscard]] std::optional<LeaseResult> answer_by_name(const std::string& name, LoadKind kind);

@@ -101,6 +101,11 @@ class Admission {
   // Returns how many queued requests lack only a batch slot. That is 0 while the window is full.
   [[nodiscard]] std::size_t without_batch_slot() const;
 
+  // Calls FairQueue::would_end_first().
+  [[nodiscard]] bool would_end_first(const FairQueue::Request& request, SteadyTime since) const {
+    return queue_.would_end_first(request, since, clock_.now());
+  }
+
   // Notes that the request with this Details::move_id is moving to another worker, so that its end
   // is not taken for a client giving up. An unknown ID is ignored: that request is not queued yet,
   // or has ended.

@@ -65,9 +65,12 @@ class WaitingRequest {
   // Returns the sum of the waits that have ended.
   [[nodiscard]] Duration waited() const { return waited_; }
 
-  // Whoever makes the request wait for a lease calls this with true when the wait becomes one for
+  // This is called with true when a wait for a lease becomes one for
   // its turn, and with false when its own download or load begins.
   std::function<void(bool is_turn)> on_lease_wait = [](bool /*is_turn*/) {};
+  // If it is set, it tells whether the request should end well before one that has run on this
+  // adapter since before `since`. Such a request may use a copy that is closed to free its slot.
+  std::function<bool(const std::string& engine_name, SteadyTime since)> would_end_first;
 
  private:
   friend class WaitingRequests;

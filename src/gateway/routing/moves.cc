@@ -20,10 +20,14 @@ bool has_full_batch(const Candidate& other, const WorkerLoad& own, const Demand&
   return load.started > 0 && load.started >= own.started;
 }
 
+// A further copy stalls every request on its worker. Without that cost, a fleet that is short of
+// batch slots would spend its time on loads.
 Duration cost_of_move(const Candidate& own, const Candidate& other, const Demand& demand) {
-  const bool downloads = other.affinity.presence == Presence::kAbsent;
-  return kMoveGainMin + std::max(work_of(other, demand) - work_of(own, demand), Duration::zero()) +
-         (downloads ? other.load.speeds.download : Duration::zero());
+  Duration cost =
+      kMoveGainMin + std::max(work_of(other, demand) - work_of(own, demand), Duration::zero());
+  if (other.affinity.presence == Presence::kAbsent) cost += other.load.speeds.download;
+  if (own.is_loaded() && !other.is_holder()) cost += other.load.requests * other.load.speeds.load;
+  return cost;
 }
 
 // Keeps the worker with the lowest rank.

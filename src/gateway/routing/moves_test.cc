@@ -75,6 +75,12 @@ TEST(ChooseMove, NeedsAWorkerThatCanStartTheRequestClearlySooner) {
       {"the other needs a copy first",
        [](Scene& s) { s.other.affinity = {}; },
        {.background_copy = 1}},
+      {"that copy would stall many requests",
+       [](Scene& s) {
+         s.other.affinity = {};
+         s.other.load.started = s.other.load.requests = 500;
+       },
+       stays},
       {"that copy is on its way",
        [](Scene& s) { s.other.affinity.presence = Presence::kDownloading; }, stays},
       {"it may have no further copy",

@@ -115,13 +115,13 @@ TEST_P(FullSlotsSim, AClientThatHasLeftClosesNoAdapter) {
   expect_recovery();
 }
 
-TEST_P(FullSlotsSim, ARequestAtItsHoldLimitClosesNoAdapter) {
+TEST_P(FullSlotsSim, ARequestWaitsForASlotBeyondItsHoldAndDelaysNoShortAnswer) {
   start(1);
   occupy("demand-0", 90s);
   occupy("demand-1", 90s);
-  EXPECT_THAT(traffic.ask(any_gateway(), "demand-2"), ::testing::HasSubstr(": 503 "));
-  run_for(kReopenLimit);
-  expect_busy_models_answer();
+  traffic.send(any_gateway(), {.model = "demand-2"});
+  for (const SteadyTime end = now() + 70s; now() < end && !HasFailure(); run_for(5s))
+    expect_busy_models_answer();
   expect_recovery();
 }
 

@@ -185,6 +185,11 @@ class FairQueue {
 
   void set_engine_size(EngineSize size) { pace_.set_engine_size(size); }
 
+  // Returns true if a new request should end well before one of its adapter that has run since
+  // before `since`. Holding it back would then not make the adapter idle any sooner.
+  [[nodiscard]] bool would_end_first(const Request& request, SteadyTime since,
+                                     SteadyTime now) const;
+
   // Returns the request that a full queue should refuse: the newest of the tenant that has the most
   // waiting. At least one request must be waiting.
   [[nodiscard]] Handle newest_of_largest();
@@ -240,7 +245,8 @@ class FairQueue {
   // These are in fair_queue_slots.cc.
   [[nodiscard]] static bool is_starved(const Adapter& adapter, SteadyTime now);
   [[nodiscard]] Starvation find_starvation(SteadyTime now) const;
-  [[nodiscard]] Duration expected_time(const Entry& entry) const;
+  [[nodiscard]] Duration expected_time(const Adapter& adapter, std::uint32_t tokens_max) const;
+  [[nodiscard]] Duration time_left(const Entry& entry, SteadyTime now) const;
   void estimate_releases(SteadyTime now);
   [[nodiscard]] bool passes_drain(const Entry& entry) const;
   [[nodiscard]] std::size_t end_needless_drains(std::size_t starved);

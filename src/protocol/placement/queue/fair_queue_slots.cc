@@ -54,14 +54,28 @@ FairQueue::Starvation FairQueue::find_starvation(SteadyTime now) const {
   return found;
 }
 
-Duration FairQueue::expected_time(const Entry& entry) const {
-  const std::uint32_t tokens_max = entry.output_tokens_max;
-  std::optional<Duration> time = entry.adapter->second.times.expected(tokens_max);
+Duration FairQueue::expected_time(const Adapter& adapter, std::uint32_t tokens_max) const {
+  std::optional<Duration> time = adapter.times.expected(tokens_max);
   if (!time) time = times_.expected(tokens_max);
   return time.value_or(AnswerTimes::assumed(tokens_max));
 }
 
 // An answer that is overdue is taken to need as long again as it is overdue.
+Duration FairQueue::time_left(const Entry& entry, SteadyTime now) const {
+  return std::chrono::abs(expected_time(entry.adapter->second, entry.output_tokens_max) -
+                          (now - entry.started_at));
+}
+
+bool FairQueue::would_end_first(const Request& request, SteadyTime since, SteadyTime now) const {
+  const auto adapter = adapters_.find(request.adapter);
+  if (adapter == adapters_.end() || adapter->second.running == 0) return false;
+  const Duration own = expected_time(adapter->second, request.output_tokens_max);
+  return std::ranges::any_of(running_, [&](const Entry& entry) {
+    return entry.adapter == &*adapter && entry.started_at <= since &&
+           2 * own <= time_left(entry, now);
+  });
+}
+
 void FairQueue::estimate_releases(SteadyTime now) {
   for (const Entry& entry : running_) {
     if (entry.adapter != nullptr) entry.adapter->second.release = {};
@@ -70,7 +84,7 @@ void FairQueue::estimate_releases(SteadyTime now) {
     if (entry.adapter == nullptr) continue;
     Adapter& adapter = entry.adapter->second;
     SlotRelease& release = adapter.release;
-    const Duration left = std::chrono::abs(expected_time(entry) - (now - entry.started_at));
+    const Duration left = time_left(entry, now);
     if (!adapter.draining_since) entry.has_passed_drain = false;
     if (!entry.has_passed_drain) {
       release.after = std::max(release.after, left);
@@ -88,7 +102,8 @@ bool FairQueue::passes_drain(const Entry& entry) const {
   const std::uint32_t own_max = entry.output_tokens_max;
   const bool has_lower_limit =
       own_max > 0 && (release.late_tokens_max == 0 || own_max <= release.late_tokens_max / 2);
-  return 2 * expected_time(entry) <= (has_lower_limit ? release.of_all() : release.after);
+  return 2 * expected_time(entry.adapter->second, own_max) <=
+         (has_lower_limit ? release.of_all() : release.after);
 }
 
 // Returns the number of slots that go on draining.

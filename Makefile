@@ -138,7 +138,7 @@ SEEDS := 200
 test-sim: ## Simulate the operator, the agent and the gateway with SEEDS (200) seeds, on the libraries of the release build
 	@tools/bootstrap build
 	@cmake --preset $(RELEASE_PRESET) --log-level=WARNING
-	@cmake --build $(RELEASE) --target sim_test agent_sim_test gateway_sim_test weights_sim_test
+	@cmake --build $(RELEASE) --target sim_test agent_sim_test gateway_sim_test oracle_sim_test weights_sim_test
 	@DYNAMOD_SIM_SEEDS=$(SEEDS) $(PYTHON) tools/run-ctest $(RELEASE) --tests-regex '^seeds/' --parallel $$(nproc)
 
 test-threads: release-for-tests ## Run the gateway on four threads and its agents under ThreadSanitizer, with load and faults

@@ -20,11 +20,12 @@ endforeach()
 
 add_subdirectory(agent)
 add_subdirectory(gateway)
+add_subdirectory(oracle)
 add_subdirectory(weights)
 
 # The release build has these programs only for `make test-sim`, which sets the number of seeds.
 if(NOT DYNAMOD_UNIT_TESTS)
-  foreach(program sim_test agent_sim_test gateway_sim_test weights_sim_test)
+  foreach(program sim_test agent_sim_test gateway_sim_test oracle_sim_test weights_sim_test)
     set_target_properties(${program} PROPERTIES EXCLUDE_FROM_ALL ON)
     foreach(shard RANGE 7)
       add_test(NAME seeds/${program}/${shard} COMMAND ${program} --gtest_brief=1)

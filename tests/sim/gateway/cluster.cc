@@ -2,6 +2,7 @@
 #include "sim/gateway/cluster.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <iostream>
 
 #include <fmt/format.h>
@@ -39,11 +40,12 @@ ClusterTest::ClusterTest(ClusterOptions options)
   api_port_.open();
   environment.net.set_latency(kApiAddress, environment.between(0ms, 20ms));
   const bool has_prefill = options.fleet == Fleet::kDisaggregated;
-  for (int i = 0; i < (has_prefill ? 4 : 3); ++i) kubelets.add_pod(has_prefill && i % 2 == 1);
+  for (int i = 0; i < options.workers + (has_prefill ? 1 : 0); ++i)
+    kubelets.add_pod(has_prefill && i % 2 == 1);
   if (options.has_frontend()) frontend_.emplace(environment, kubelets);
-  for (int i = 0; i < 2; ++i) {
+  for (int i = 0; i < std::max(options.operators, options.gateways); ++i) {
     if (i < options.operators) start_operator();
-    start_gateway();
+    if (i < options.gateways) start_gateway();
   }
   run_for(3s);
 }
@@ -59,9 +61,9 @@ void ClusterTest::TearDown() {
   for (const std::string& violation : environment.violations()) ADD_FAILURE() << violation;
   if (!HasFailure()) return;
   const auto* test = ::testing::UnitTest::GetInstance()->current_test_info();
-  std::cerr << fmt::format(
-      "To run it again: DYNAMOD_SIM_SEED={} gateway_sim_test --gtest_filter='{}.{}'\n", GetParam(),
-      test->test_suite_name(), test->name());
+  std::cerr << fmt::format("To run it again: DYNAMOD_SIM_SEED={} {} --gtest_filter='{}.{}'\n",
+                           GetParam(), program_invocation_name, test->test_suite_name(),
+                           test->name());
   // The lines that lead up to the first violation, if there is one.
   const auto& lines = environment.lines();
   const auto end = environment.violations().empty()

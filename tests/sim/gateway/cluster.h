@@ -1,5 +1,5 @@
-// The fixture of the workloads: one cluster from the test's seed, with two operators, two gateways
-// and three workers. A violated invariant fails the test.
+// The fixture of the workloads: one cluster from the test's seed, by default with two operators,
+// two gateways and three workers. A violated invariant fails the test.
 #pragma once
 
 #include <list>

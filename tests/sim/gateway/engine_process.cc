@@ -9,7 +9,6 @@ namespace dynamod::sim {
 
 namespace {
 
-constexpr Duration kEngineLoadTime = std::chrono::milliseconds(100);
 constexpr Duration kEngineCallTime = std::chrono::milliseconds(3);
 
 }  // namespace
@@ -20,14 +19,24 @@ EngineProcess::EngineProcess(WorkerWorld world, std::string pod, std::string add
       pod_(std::move(pod)),
       address_(std::move(address)),
       volume_(volume),
-      mock_(world.environment.loop, {.slots = world.environment.options.slots,
-                                     .load_time = kEngineLoadTime,
-                                     .token_rate = kTokensPerSecond}),
+      mock_(world.environment.loop,
+            {.slots = world.environment.options.slots,
+             .load_time = world.environment.options.is_real_size ? Duration() : kEngineLoadTime,
+             .token_rate = kTokensPerSecond}),
       completions_(world.environment.loop, mock_, kBaseModel, others_),
       routes_(world.environment, mock_, completions_,
               [this] { tasks_.spawn("crash", crash_soon()); }),
       tasks_(world.environment.loop.executor()) {
-  world_.environment.net.listen(address_, routes_);
+  http::Handler* routes = &routes_;
+  if (world_.environment.options.is_real_size)
+    routes = &batch_.emplace(world_.environment, pod_, mock_);
+  world_.environment.net.listen(address_, *routes);
+}
+
+Task<> EngineProcess::terminate() {
+  batch_->scheduler().abort_all();
+  co_await world_.environment.loop.sleep_for(kEngineCallTime);
+  kill();
 }
 
 void EngineProcess::kill() {
@@ -78,6 +87,7 @@ Async<> EngineProcess::load(std::string name, std::string directory) {
 
 Async<> EngineProcess::run_load(std::string name, std::string directory,
                                 std::shared_ptr<bool> has_ended) {
+  if (batch_) co_await batch_->scheduler().load(name);
   CO_CHECK(co_await mock_.load(name, std::move(directory)));
   loading_.erase(loading_.find(name));
   *has_ended = true;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -10,6 +11,7 @@
 #include "agent/mock_completions.h"
 #include "base/task_group.h"
 #include "sim/gateway/ailing_routes.h"
+#include "sim/gateway/batch_routes.h"
 #include "sim/gateway/models.h"
 
 namespace dynamod::sim {
@@ -28,6 +30,9 @@ class EngineProcess {
 
   // Breaks its connections and fails its calls.
   void kill();
+
+  // SIGTERM for an engine of real size: it aborts its requests, and exits.
+  Task<> terminate();
 
   Task<> stop() { return tasks_.stop(); }
 
@@ -66,6 +71,7 @@ class EngineProcess {
   NoOtherRoute others_;
   agent::MockCompletions completions_;
   AilingRoutes routes_;
+  std::optional<BatchRoutes> batch_;  // in place of routes_, in a cluster of real size
   std::multiset<std::string> loading_;
   std::set<std::string> unloading_;
   Broadcast changed_;

@@ -7,6 +7,8 @@
 
 #include <fmt/format.h>
 
+#include "sim/gateway/batch_routes.h"
+
 namespace dynamod::sim {
 
 namespace {
@@ -75,6 +77,11 @@ void Environment::violate(const std::string& invariant) {
 ProcessContext::ProcessContext(Environment& environment, const std::string& name)
     : loop_(environment.loop),
       log_(loop_, LogLevel::kInfo, [&environment, name](std::string_view line) {
+        if (const std::string_view id = text_between(line, " request_id=", ' ');
+            environment.options.is_real_size && !id.empty()) {
+          environment.histories[std::string(id)].access_lines.emplace_back(line);
+          return;
+        }
         environment.note(fmt::format("{}:{}", name, line.substr(line.find(' '))));
       }) {}
 

@@ -14,6 +14,9 @@
 #include "base/broadcast.h"
 #include "base/context.h"
 #include "protocol/placement/slots.h"
+#include "sim/gateway/batch_scheduler.h"
+#include "sim/gateway/pipe_net.h"
+#include "sim/gateway/request_history.h"
 #include "sim/pod_reporter.h"
 #include "testing/scripted_api.h"
 #include "testing/sim_loop.h"
@@ -22,7 +25,6 @@
 namespace dynamod::sim {
 
 inline constexpr const char* kBaseModel = "acme/base";
-inline constexpr unsigned kTokensPerSecond = 40;  // of each request, in every engine
 
 // What one request has caused in engines.
 struct Harm {
@@ -47,6 +49,8 @@ enum class Fleet : std::uint8_t { kPlain, kAggregated, kDisaggregated };
 
 struct ClusterOptions {
   int operators = 2;
+  int gateways = 2;
+  int workers = 3;  // and one more with prefill workers
   placement::Slots slots = {.host = 6, .batch = 3};
   unsigned cache_eviction_percent = 30;  // of the released files, whenever an agent releases any
   // Agents admit only the callers that --agent-auth does, and copy files from each other. The
@@ -56,6 +60,11 @@ struct ClusterOptions {
   bool has_fair_queue = true;  // false is --no-fair-queue, for agents and gateways
   bool has_publishing = false;
   std::size_t sequences = 2;  // that a Dynamo worker reports, and that LoadTest's engines run
+  // Engines follow BatchScheduler, with `sequences`. Requests reach gateways and agents by real
+  // HTTP on Environment::pipes, and are recorded in Environment::histories.
+  bool is_real_size = false;
+  bool has_warm_disks = false;                       // no adapter needs a download
+  Duration worker_grace = std::chrono::seconds(30);  // terminationGracePeriodSeconds
 
   [[nodiscard]] bool has_frontend() const { return fleet != Fleet::kPlain; }
 };
@@ -63,13 +72,19 @@ struct ClusterOptions {
 class Environment {
  public:
   Environment(std::uint64_t seed, ClusterOptions cluster)
-      : options(cluster), loop(seed), api(loop.executor(), loop), net(loop) {}
+      : options(cluster),
+        loop(seed),
+        api(loop.executor(), loop),
+        net(loop),
+        pipes(loop.executor()) {}
 
   const ClusterOptions options;
   testing::SimLoop loop;
   testing::ScriptedApi api;
   testing::SimNet net;
-  std::map<std::string, Harm> harm;       // by x-request-id
+  PipeNet pipes;
+  std::map<std::string, RequestHistory> histories;  // by x-request-id
+  std::map<std::string, Harm> harm;                 // by x-request-id
   std::set<std::string> failing_weights;  // digests; engines answer their requests with 500
   std::deque<SeenRequest> requests;
 

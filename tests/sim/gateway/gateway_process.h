@@ -6,6 +6,9 @@
 
 #include "gateway/gateway.h"
 #include "gateway/requests/request_handler.h"
+#include "http/client/pooled_transport.h"
+#include "http/multiplex/multiplexed_transport.h"
+#include "http/server/server.h"
 #include "sim/gateway/environment.h"
 
 namespace dynamod::sim {
@@ -17,6 +20,9 @@ class GatewayProcess {
 
   // SIGTERM: readiness fails, and requests are still served.
   void begin_drain() { core_.begin_drain(); }
+
+  // All that follows SIGTERM in a cluster of real size, with --drain-delay and --drain-limit.
+  Task<> drain(Duration delay, Duration limit);
 
   // SIGKILL.
   Task<> stop();
@@ -50,7 +56,10 @@ class GatewayProcess {
   std::unique_ptr<http::Transport> transport_;
   client::KubeClient client_;
   gateway::Gateway core_;
+  http::PooledTransport pool_;  // These two and the server are used in a cluster of real size.
+  http::MultiplexedTransport multiplexed_;
   gateway::RequestHandler requests_;
+  http::Server server_;
   SteadyTime outage_start_{};
   SteadyTime recovered_at_{};  // max() during an outage
   bool is_dead_ = false;

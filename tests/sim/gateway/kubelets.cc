@@ -16,8 +16,6 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration kTerminationGrace = 30s;
-
 json::object worker_pod_spec(const std::string& name, bool is_dynamo) {
   const json::object main{{"name", "main"},
                           {"command", is_dynamo ? json::array{"python3", "-m", "dynamo.vllm"}
@@ -73,14 +71,16 @@ Async<> Kubelets::restart(WorkerPod* pod) {
 void Kubelets::delete_pod(WorkerPod& pod) {
   world_.environment.note("delete pod " + pod.name());
   pod.is_terminating = true;
+  pod.deleted_at = world_.environment.loop.now();
   reporter_.terminate(pod.name());
   tasks_.spawn("terminate", terminate(&pod));
 }
 
 Async<> Kubelets::terminate(WorkerPod* pod) {
   Environment& environment = world_.environment;
-  const Result<> drained =
-      co_await with_timeout(environment.loop, kTerminationGrace, "drain", pod->drain());
+  const Result<> drained = co_await with_timeout(environment.loop, environment.options.worker_grace,
+                                                 "drain", pod->drain());
+  if (!drained) pod->killed_at = environment.loop.now();
   if (!drained) environment.note(pod->name() + ": " + drained.error().message);
   pod->kill_agent();
   pod->kill_engine();

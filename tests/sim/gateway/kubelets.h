@@ -32,6 +32,9 @@ class Kubelets {
   // Those that are not terminating.
   [[nodiscard]] std::vector<WorkerPod*> running() const;
 
+  // All that there have been.
+  [[nodiscard]] const std::vector<std::unique_ptr<WorkerPod>>& pods() const { return pods_; }
+
   [[nodiscard]] PodReporter& reporter() { return reporter_; }
 
   Task<> stop();

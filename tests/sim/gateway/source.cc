@@ -84,11 +84,12 @@ const Upload* SimStorage::find_recorded(const std::string& uri, const adapter::P
     return pin.revision.empty() ? digest == pin.known_digest : upload.revision == pin.revision;
   };
   for (const Volume* volume : volumes) {
-    for (const auto& [owner, read_uri, digest] : volume->reads) {
+    for (auto read = volume->reads.lower_bound({pin.owner, uri, ""}); read != volume->reads.end();
+         ++read) {
+      const auto& [owner, read_uri, digest] = *read;
+      if (owner != pin.owner || read_uri != uri) break;
       const Upload* upload = store_.with_digest(digest);
-      if (owner == pin.owner && read_uri == uri && volume->files.contains(digest) &&
-          is_wanted(*upload))
-        return upload;
+      if (volume->files.contains(digest) && is_wanted(*upload)) return upload;
     }
   }
   return nullptr;
@@ -125,7 +126,8 @@ Async<adapter::Fetched> SimStorage::fetch(std::string uri, adapter::Pin pin,
   fetched.adapter.digest = upload->digest;
   fetched.adapter.folder = folder_of(upload->digest);
   fetched.adapter.revision = pin.revision.empty() ? upload->revision : pin.revision;
-  fetched.was_cached = volume_.files.contains(upload->digest);
+  fetched.was_cached =
+      environment_.options.has_warm_disks || volume_.files.contains(upload->digest);
   if (volume_.is_broken) co_return adapter::disk_error("write", fetched.adapter.folder, EACCES);
   if (volume_.is_slow) co_await environment_.loop.sleep_for(kSlowDownloadTime);
   if (!fetched.was_cached) {
@@ -167,10 +169,11 @@ Async<std::set<std::string>> SimStorage::holds() {
 
 Async<> SimStorage::hold_only(std::set<std::string> digests) {
   co_await take(kDiskTime);
-  std::erase_if(volume_.files, [&](const std::string& digest) {
-    return !digests.contains(digest) &&
-           environment_.chance(environment_.options.cache_eviction_percent);
-  });
+  if (const unsigned percent = environment_.options.cache_eviction_percent; percent > 0) {
+    std::erase_if(volume_.files, [&](const std::string& digest) {
+      return !digests.contains(digest) && environment_.chance(percent);
+    });
+  }
   std::erase_if(digests, [&](const std::string& one) { return !volume_.files.contains(one); });
   volume_.holds = std::move(digests);
   co_await take(kDiskTime);

@@ -7,6 +7,7 @@
 #include "agent/auth/access.h"
 #include "agent/carrier/carrier.h"
 #include "agent/progress/progress_monitor.h"
+#include "http/server/server.h"
 #include "protocol/placement/capabilities.h"
 
 namespace dynamod::sim {
@@ -35,6 +36,36 @@ class AccessCheck final : public http::Handler {
   http::Handler& next_;
 };
 
+class ArrivalRecord final : public http::Handler {
+ public:
+  ArrivalRecord(Environment& environment, std::string pod, http::Handler& next)
+      : environment_(environment), pod_(std::move(pod)), next_(next) {}
+
+  Async<http::Response> handle(http::Request request) override {
+    if (request.path().ends_with("/completions")) {
+      environment_.histories[request.headers.get("x-request-id")].arrivals.emplace_back(
+          pod_, environment_.loop.now());
+    }
+    return next_.handle(std::move(request));
+  }
+
+ private:
+  Environment& environment_;
+  std::string pod_;
+  http::Handler& next_;
+};
+
+engines::EngineKind engine_kind(const ClusterOptions& options) {
+  return options.is_real_size ? engines::EngineKind::kVllm : engines::EngineKind::kMock;
+}
+
+http::ServerOptions agent_server_options() {
+  return {.request = {.body_bytes_max = UINT64_MAX},
+          .speaks_http_2 = true,
+          .connections_max = agent::CarrierOptions().limits.connections,
+          .closes_idle = true};
+}
+
 }  // namespace
 
 struct WorkerPod::AgentProcess {
@@ -49,15 +80,18 @@ struct WorkerPod::AgentProcess {
         metrics(context.get().executor, context.get().clock, *transport,
                 url_of(pod.engine_address()), engines::EngineKind::kVllm),
         monitor({context.get(), core, *transport, *transport, metrics},
-                {.engine = url_of(pod.engine_address()), .kind = engines::EngineKind::kMock}),
+                {.engine = url_of(pod.engine_address()),
+                 .kind = engine_kind(pod.world_.environment.options)}),
         admission(context.get(), metrics, {pod.world_.environment.options.slots.batch}),
         carrier({context.get(), core.leases(), monitor.transport(), core.handler(),
                  pod.world_.environment.options.has_fair_queue ? &admission : nullptr},
                 {.engine = url_of(pod.engine_address()),
-                 .kind = engines::EngineKind::kMock,
+                 .kind = engine_kind(pod.world_.environment.options),
                  .direct_calls = agent::DirectCalls::kServed}),
         access(pod.world_.environment, link.traits().has_frontend ? core.handler() : carrier),
-        port(pod.world_.environment, pod.address(), access) {
+        port(pod.world_.environment, pod.address(), access),
+        arrivals(pod.world_.environment, pod.name_, access),
+        server(context.get().executor, context.get().clock, arrivals, agent_server_options()) {
     if (pod.world_.environment.options.has_fair_queue && !link.traits().has_frontend)
       core.adapters().announce_shedding();
   }
@@ -74,6 +108,8 @@ struct WorkerPod::AgentProcess {
   agent::Carrier carrier;
   AccessCheck access;
   Port port;
+  ArrivalRecord arrivals;
+  http::Server server;  // It listens only in a cluster of real size.
   bool is_dead = false;
   Broadcast died;
 };
@@ -104,7 +140,10 @@ Async<> WorkerPod::run_agent(AgentProcess* process) {
   if (!started) world_.environment.violate(name_ + " cannot start: " + started.error().message);
   if (!process->link.traits().has_frontend) process->monitor.start();
   if (!process->is_dead) process->port.open();
+  const bool is_real_size = world_.environment.options.is_real_size;
+  if (is_real_size) process->server.listen(world_.environment.pipes.listen(address()));
   while (!process->is_dead) co_await process->died.wait();
+  if (is_real_size) co_await process->server.stop(Duration::zero());
   // The broken connections cancel their handlers first.
   co_await world_.environment.loop.sleep_for(std::chrono::microseconds(1));
   co_await process->carrier.stop();
@@ -135,6 +174,7 @@ Async<> WorkerPod::drain() {
   const http::SendOptions options;
   CO_CHECK(co_await world_.environment.net.send(url_of(address()), std::move(hook), options));
   world_.environment.note(name_ + ": SIGTERM");
+  if (world_.environment.options.is_real_size) tasks_.spawn("SIGTERM", terminate_engine());
   co_await process->core.shut_down();
   // Dynamo's worker finishes its requests, which the agent does not see.
   while (process->link.traits().has_frontend && has_engine() &&
@@ -142,6 +182,11 @@ Async<> WorkerPod::drain() {
     co_await world_.environment.loop.sleep_for(std::chrono::milliseconds(100));
   // The server's grace period, in which the last bytes reach the gateway.
   co_await world_.environment.loop.sleep_for(std::chrono::milliseconds(100));
+  co_return Result<>();
+}
+
+Async<> WorkerPod::terminate_engine() {
+  co_await engine().terminate();
   co_return Result<>();
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -52,11 +53,14 @@ class WorkerPod {
   bool is_prefill = false;
   bool is_terminating = false;
   bool is_gone = false;
+  std::optional<SteadyTime> deleted_at;
+  std::optional<SteadyTime> killed_at;  // if it has outlasted its grace period
 
  private:
   struct AgentProcess;
 
   Async<> run_agent(AgentProcess* process);
+  Async<> terminate_engine();
 
   WorkerWorld world_;
   std::string name_;

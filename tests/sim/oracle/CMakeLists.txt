@@ -1,0 +1,12 @@
+# Work of real size, compared with the same engines without dynamod. See docs/internals/simulation.md.
+add_executable(oracle_sim_test
+  bare_fleet.cc checks.cc dynamod_fleet.cc job.cc random_workload.cc stop_times.cc
+  bare_fleet_test.cc oracle_test.cc)
+target_link_libraries(oracle_sim_test PRIVATE gateway_sim dynamod_controllers_graph)
+dynamod_compile(oracle_sim_test)
+# `make test` leaves out the names that start with sim/.
+add_test(NAME real_size COMMAND oracle_sim_test --gtest_filter=BareFleet.*:Quick/*)
+add_test(NAME sim/oracle COMMAND oracle_sim_test --gtest_filter=-BareFleet.*:Quick/*)
+set_tests_properties(real_size PROPERTIES TIMEOUT 900 COST 100)
+set_tests_properties(sim/oracle PROPERTIES TIMEOUT 2700 COST 150)
+dynamod_core_test(oracle_sim_test real_size sim/oracle)

@@ -13,6 +13,7 @@
 
 #include "base/broadcast.h"
 #include "base/context.h"
+#include "protocol/placement/capabilities.h"
 #include "protocol/placement/slots.h"
 #include "sim/gateway/batch_scheduler.h"
 #include "sim/gateway/pipe_net.h"
@@ -65,6 +66,7 @@ struct ClusterOptions {
   bool is_real_size = false;
   bool has_warm_disks = false;                       // no adapter needs a download
   Duration worker_grace = std::chrono::seconds(30);  // terminationGracePeriodSeconds
+  std::string worker_hook = std::string(placement::kDrainPath);
 
   [[nodiscard]] bool has_frontend() const { return fleet != Fleet::kPlain; }
 };

@@ -8,7 +8,6 @@
 #include "agent/carrier/carrier.h"
 #include "agent/progress/progress_monitor.h"
 #include "http/server/server.h"
-#include "protocol/placement/capabilities.h"
 
 namespace dynamod::sim {
 
@@ -170,7 +169,7 @@ void WorkerPod::kill_agent() {
 
 Async<> WorkerPod::drain() {
   AgentProcess* process = agents_.back().get();
-  http::Request hook{.target = std::string(placement::kDrainPath)};
+  http::Request hook{.target = world_.environment.options.worker_hook};
   const http::SendOptions options;
   CO_CHECK(co_await world_.environment.net.send(url_of(address()), std::move(hook), options));
   world_.environment.note(name_ + ": SIGTERM");

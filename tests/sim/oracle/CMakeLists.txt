@@ -1,7 +1,8 @@
 # Work of real size, compared with the same engines without dynamod. See docs/internals/simulation.md.
 add_executable(oracle_sim_test
+  ${CMAKE_SOURCE_DIR}/src/controllers/graph/render/render_fixture.cc
   bare_fleet.cc checks.cc dynamod_fleet.cc job.cc random_workload.cc stop_times.cc
-  bare_fleet_test.cc oracle_test.cc)
+  bare_fleet_test.cc oracle_test.cc random_workload_test.cc)
 target_link_libraries(oracle_sim_test PRIVATE gateway_sim dynamod_controllers_graph)
 dynamod_compile(oracle_sim_test)
 # `make test` leaves out the names that start with sim/.

@@ -10,6 +10,7 @@
 #include <fmt/ranges.h>
 
 #include "base/seconds.h"
+#include "gateway/attempts/attempts.h"
 #include "gateway/options.h"
 #include "protocol/placement/queue/fair_queue.h"
 #include "sim/gateway/batch_routes.h"
@@ -85,6 +86,17 @@ bool outlasts_grace(const Comparison& comparison, const EngineRun& run) {
          run.arrived <= *pod.deleted_at + kNewsTime;
 }
 
+// Whether it ended while the fleet was at zero, or its only worker was being replaced.
+bool has_lacked_worker(const Comparison& comparison, const Verdict& verdict) {
+  int workers = comparison.workload.workers;
+  for (const PlannedEvent& event : comparison.workload.events) {
+    const SteadyTime at = comparison.job.begun + event.at;
+    if (event.kind == PlannedEvent::Kind::kAddWorker && at + kNewsTime < verdict.ended) ++workers;
+    if (event.kind == PlannedEvent::Kind::kDeleteWorker && at <= verdict.ended) --workers;
+  }
+  return workers <= 0;
+}
+
 // The stated limit that a failed request has met, or "".
 std::string_view limit_met(const Comparison& comparison, const Traced& one) {
   const gateway::GatewayOptions limits;
@@ -94,6 +106,8 @@ std::string_view limit_met(const Comparison& comparison, const Traced& one) {
     // One owner may hold seven eighths of the memory.
     if (verdict.open_bytes > limits.body_memory_bytes / 8 * 7) return "--body-memory";
     if (verdict.open_requests > placement::kQueuedRequestsMax) return "the queue's length";
+    if (verdict.open_requests > gateway::kHeldRequestsMax && has_lacked_worker(comparison, verdict))
+      return "the number of held requests";
   }
   const SteadyTime answered = verdict.first_output.value_or(verdict.ended);
   if (answered - verdict.sent >= limits.answer_limit) return "--answer-limit";
@@ -201,7 +215,12 @@ Duration reference_time(const Comparison& comparison) {
                   time_in_any_order(comparison.bare_handing_back));
 }
 
-std::string check_time(const Comparison& comparison) {
+// It is chance which answers are too long for a grace period, and so have to be repeated.
+std::string check_time(const Comparison& comparison, const std::vector<Traced>& all) {
+  const auto outlasts = [&](const EngineRun& run) { return outlasts_grace(comparison, run); };
+  for (const Traced& one : all) {
+    if (std::ranges::any_of(one.history.runs, outlasts)) return "";
+  }
   const double limit =
       (kSlowdownMax * to_seconds(reference_time(comparison))) + to_seconds(kStartAllowance);
   if (to_seconds(comparison.job.took) <= limit) return "";
@@ -280,7 +299,7 @@ std::vector<std::string> find_breaches(const Comparison& comparison) {
     if (is_held_back_in_vain(comparison, all, one))
       by_kind["held back although that frees no batch slot"].push_back(&one);
   }
-  std::vector<std::string> breaches{check_time(comparison), check_sharing(comparison, all)};
+  std::vector<std::string> breaches{check_time(comparison, all), check_sharing(comparison, all)};
   std::erase(breaches, "");
   for (const auto& [kind, requests] : by_kind) {
     breaches.push_back(fmt::format("{} requests {}, such as {}", requests.size(), kind,

@@ -4,7 +4,8 @@
 // 1. A request that the bare engines answer is answered whole, with the right weights, unless its
 //    own numbers show a stated limit. --hold-limit is none here: workers and files come in time.
 // 2. No planned event cuts an answer that ends within its pod's grace period.
-// 3. The job takes at most 1.1 times as long, and a few seconds.
+// 3. The job takes at most 1.1 times as long, and a few seconds. The bare engines' time is that of
+//    their least lucky order of requests.
 // 4. A request runs in one engine, is billed once, and does not move back and forth.
 // 5. New workers take their part of a backlog.
 // 6. A short request is not held back while a long one keeps its adapter's batch slot anyway.

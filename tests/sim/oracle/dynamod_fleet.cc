@@ -2,6 +2,7 @@
 #include "sim/oracle/dynamod_fleet.h"
 
 #include <algorithm>
+#include <array>
 #include <iostream>
 
 #include <fmt/format.h>
@@ -20,6 +21,7 @@ using namespace std::chrono_literals;
 constexpr std::size_t kGenerousMaxTokens = 65'536;
 
 ClusterOptions cluster_for(const Workload& workload) {
+  const StopTimes times = rendered_stop_times();
   return {.operators = 1,
           .gateways = workload.gateways,
           .workers = std::max(workload.workers, 1),
@@ -28,7 +30,8 @@ ClusterOptions cluster_for(const Workload& workload) {
           .sequences = workload.sequences,
           .is_real_size = true,
           .has_warm_disks = workload.pool > 0,
-          .worker_grace = rendered_stop_times().worker_grace};
+          .worker_grace = times.worker_grace,
+          .worker_hook = times.worker_hook};
 }
 
 std::string model_of(const Ask& ask) {
@@ -169,11 +172,12 @@ Async<> OracleTest::exchange(GatewayProcess* gateway, std::size_t number, Verdic
   verdict->status = response.status;
   std::string text;
   for (;;) {
-    CO_TRY(const std::optional<std::string> piece, co_await response.body->next());
-    if (!piece) break;
-    if (!verdict->first_output && piece->contains(R"("content")"))
+    const Result<std::optional<std::string>> piece = co_await response.body->next();
+    if (!piece && !text.contains(R"("error")")) co_return std::unexpected(piece.error());
+    if (!piece || !*piece) break;
+    if (!verdict->first_output && (*piece)->contains(R"("content")"))
       verdict->first_output = environment.loop.now();
-    text += *piece;
+    text += **piece;
   }
   const std::string weights =
       wanted.adapter.empty() ? "base" : models.latest_digest(wanted.adapter);

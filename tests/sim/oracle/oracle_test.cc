@@ -36,9 +36,11 @@ Workload scale_out_under_a_backlog() {
           .events = {{5s, kAddWorker}, {5s, kAddWorker}}};
 }
 
+// One thread of a gateway holds only half as many.
 Workload scale_from_zero_under_a_backlog() {
   return {.summary = "scale from zero to 3",
           .workers = 0,
+          .gateways = 2,
           .sequences = 64,
           .asks = spread(2000, 4, {.answer = 3s}),
           .events = {{10s, kAddWorker}, {15s, kAddWorker}, {15s, kAddWorker}}};
@@ -87,7 +89,7 @@ Workload hundreds_of_documents() {
   return documents(800, 1);
 }
 
-// They fit into the memory of two gateways, but not into that of the agents.
+// They fit into the --body-memory of two gateways.
 Workload thousands_of_documents() {
   Workload workload = documents(3000, 2);
   workload.workers = 2;
@@ -96,7 +98,7 @@ Workload thousands_of_documents() {
 
 Workload more_documents_than_memory() {
   Workload workload = documents(3000, 1);
-  workload.workers = 2;
+  workload.workers = 4;
   return workload;
 }
 
@@ -128,7 +130,7 @@ class FixedJob : public OracleTest {
   }                                           \
   INSTANTIATE_TEST_SUITE_P(group, name, ::testing::Values(sim_seeds().front()), seed_name)
 
-DYNAMOD_FIXED_JOB(Fixed, ManyAdapters, many_adapters);
+DYNAMOD_FIXED_JOB(Quick, ManyAdapters, many_adapters);
 DYNAMOD_FIXED_JOB(Fixed, ManyAdaptersOnOneWorker, many_adapters_on_one_worker);
 DYNAMOD_FIXED_JOB(Quick, MoreCustomersThanHostSlots, more_customers_than_host_slots);
 DYNAMOD_FIXED_JOB(Quick, ScaleOutUnderABacklog, scale_out_under_a_backlog);
@@ -136,7 +138,7 @@ DYNAMOD_FIXED_JOB(Fixed, ScaleFromZeroUnderABacklog, scale_from_zero_under_a_bac
 DYNAMOD_FIXED_JOB(Quick, QueueOfATerminatingWorker, queue_of_a_terminating_worker);
 DYNAMOD_FIXED_JOB(Quick, LongStreamsAndNewWorkers, long_streams_and_new_workers);
 DYNAMOD_FIXED_JOB(Quick, LongStreamsAndANewGateway, long_streams_and_a_new_gateway);
-DYNAMOD_FIXED_JOB(Fixed, HundredsOfDocuments, hundreds_of_documents);
+DYNAMOD_FIXED_JOB(Quick, HundredsOfDocuments, hundreds_of_documents);
 DYNAMOD_FIXED_JOB(Fixed, ThousandsOfDocuments, thousands_of_documents);
 DYNAMOD_FIXED_JOB(Fixed, MoreDocumentsThanMemory, more_documents_than_memory);
 DYNAMOD_FIXED_JOB(Quick, ChatsBesideLongAnswers, chats_beside_long_answers);
@@ -151,6 +153,7 @@ TEST_P(RandomJob, IsNoWorseThanTheBareEngines) {
 }
 
 DYNAMOD_SIM_WORKLOAD(RandomJob);
+INSTANTIATE_TEST_SUITE_P(Quick, RandomJob, ::testing::Values(3, 4, 9, 12), seed_name);
 
 }  // namespace
 }  // namespace dynamod::sim

@@ -1,7 +1,7 @@
 // A drawn job is tried on the bare engines, and made smaller until it is cheap enough to simulate.
 #include <algorithm>
-#include <array>
 #include <cmath>
+#include <optional>
 
 #include <fmt/format.h>
 
@@ -19,9 +19,8 @@ using namespace std::chrono_literals;
 // The simulation's cost follows the sum of the times for which requests are open, and their bytes.
 constexpr double kOpenSecondsMax = 120'000;
 constexpr std::size_t kJobBytesMax = 80'000'000;
-// A few jobs may be this much larger, which is beyond one gateway's memory.
+// An extreme job may be this much larger, which is beyond one gateway's memory.
 constexpr unsigned kLargeJobFactor = 4;
-constexpr unsigned kLargeJobPercent = 6;
 // Most requests end within --answer-limit.
 constexpr Duration kJobTimeMax = 40min;
 
@@ -59,25 +58,58 @@ class Dice {
   Rng rng_;
 };
 
-std::vector<Ask> draw_asks(Dice& dice) {
-  const std::size_t count = dice.chance(20) ? 3000 : dice.within({20, 3000});
-  const std::size_t adapters = dice.chance(10) ? 1000 : dice.within({1, 1000});
-  const bool is_skewed = dice.chance(40);
-  const unsigned base_percent = dice.one_of({0U, 0U, 0U, 10U, 50U});
-  const auto usual = dice.one_of<Span>({{1, 2}, {1, 10}, {6, 6}, {1, 120}, {30, 300}, {1, 1500}});
-  const unsigned long_percent = dice.one_of({0U, 0U, 0U, 1U, 12U});
-  const auto prompts = dice.one_of<Span>(
-      {{1e3, 2e3}, {1e3, 2e3}, {1e3, 2e4}, {1e3, 2e5}, {1e5, 1e5}, {1e3, 1e6}, {5e5, 1e6}});
+struct Mix {
+  std::size_t count;
+  std::size_t adapters;
+  bool is_skewed;
+  unsigned base_percent;
+  Span answers;
+  unsigned long_percent;
+  Span prompts;
+};
+
+Mix draw_mix(Dice& dice) {
+  return {
+      .count = dice.chance(20) ? 3000 : dice.within({20, 3000}),
+      .adapters = dice.chance(10) ? 1000 : dice.within({1, 1000}),
+      .is_skewed = dice.chance(40),
+      .base_percent = dice.one_of({0U, 0U, 0U, 10U, 50U}),
+      .answers = dice.one_of<Span>({{1, 2}, {1, 10}, {6, 6}, {1, 120}, {30, 300}, {1, 1500}}),
+      .long_percent = dice.one_of({0U, 0U, 0U, 1U, 12U}),
+      .prompts = dice.one_of<Span>(
+          {{1e3, 2e3}, {1e3, 2e3}, {1e3, 2e4}, {1e3, 2e5}, {1e5, 1e5}, {1e3, 1e6}, {5e5, 1e6}})};
+}
+
+// Chance alone rarely reaches these sizes within the bounds, so three seeds of thirty have them.
+std::optional<Mix> extreme_mix(std::uint64_t seed, Mix mix) {
+  if (seed % 10 != 0) return std::nullopt;
+  mix.long_percent = 0;
+  mix.answers = {1, 3};
+  mix.prompts = {1e3, 2e3};
+  if (seed % 30 == 10) {
+    mix.count = mix.adapters = 1000;
+    mix.is_skewed = false;
+    mix.base_percent = 0;
+  } else if (seed % 30 == 20) {
+    mix.count = 3000;
+  } else {
+    mix.count = 400;
+    mix.prompts = {5e5, 1e6};
+  }
+  return mix;
+}
+
+std::vector<Ask> draw_asks(Dice& dice, const Mix& mix) {
   const unsigned streamed_percent = dice.one_of({0U, 50U, 100U});
   const unsigned exact_percent = dice.one_of({0U, 50U, 100U});
-  std::vector<Ask> asks(count);
-  for (std::size_t i = 0; i < count; ++i) {
+  std::vector<Ask> asks(mix.count);
+  for (std::size_t i = 0; i < mix.count; ++i) {
     Ask& ask = asks[i];
     const std::size_t adapter =
-        is_skewed ? dice.within({1, static_cast<double>(adapters)}) - 1 : i % adapters;
-    if (!dice.chance(base_percent)) ask.adapter = fmt::format("m{}", adapter);
-    ask.answer = dice.seconds(dice.chance(long_percent) ? Span{100, 1500} : usual);
-    ask.prompt_bytes = dice.within(prompts);
+        mix.is_skewed ? dice.within({1, static_cast<double>(mix.adapters)}) - 1 : i % mix.adapters;
+    if (!dice.chance(mix.base_percent)) ask.adapter = fmt::format("m{}", adapter);
+    ask.answer = dice.seconds(dice.chance(mix.long_percent) ? Span{100, 1500} : mix.answers);
+    ask.prompt_bytes = dice.within(mix.prompts);
     ask.is_streamed = dice.chance(streamed_percent);
     if (!dice.chance(exact_percent))
       ask.max_tokens = dice.one_of({MaxTokens::kGenerous, MaxTokens::kAbsent});
@@ -95,8 +127,7 @@ void draw_arrivals(Dice& dice, Workload& workload) {
 }
 
 // Returns how long the job then takes on the bare engines.
-Duration shrink(Dice& dice, Workload& workload) {
-  const unsigned factor = dice.chance(kLargeJobPercent) ? kLargeJobFactor : 1;
+Duration shrink(Dice& dice, Workload& workload, unsigned factor) {
   const bool keeps_count = dice.chance(40);
   std::vector<Ask>& asks = workload.asks;
   std::size_t bytes = 0;
@@ -166,9 +197,11 @@ Workload random_workload(std::uint64_t seed) {
   if (dice.chance(30))
     workload.slots = dice.one_of<placement::Slots>({{8, 2}, {16, 4}, {8, 8}, {64, 16}});
   workload.sequences = dice.one_of<std::size_t>({8, 64, 256, 256, 1024});
-  workload.asks = draw_asks(dice);
-  draw_arrivals(dice, workload);
-  const Duration length = shrink(dice, workload);
+  const Mix mix = draw_mix(dice);
+  const std::optional<Mix> extreme = extreme_mix(seed, mix);
+  workload.asks = draw_asks(dice, extreme.value_or(mix));
+  if (!extreme) draw_arrivals(dice, workload);
+  const Duration length = shrink(dice, workload, extreme ? kLargeJobFactor : 1);
   if (dice.chance(25)) workload.kept = std::min<std::size_t>(3, workload.adapters().size());
   draw_events(dice, workload, length);
   return workload;

@@ -1,5 +1,7 @@
-// The times that a graph gives its pods to stop, taken from the graph controller.
+// How the pods of a graph with a gateway stop, taken from what the graph controller renders.
 #pragma once
+
+#include <string>
 
 #include "base/system/clock.h"
 
@@ -7,6 +9,7 @@ namespace dynamod::sim {
 
 struct StopTimes {
   Duration worker_grace;
+  std::string worker_hook;  // the target of its preStop hook
   Duration gateway_drain_delay;
   Duration gateway_drain_limit;
 };

@@ -200,6 +200,8 @@ Workload random_workload(std::uint64_t seed) {
   const Mix mix = draw_mix(dice);
   const std::optional<Mix> extreme = extreme_mix(seed, mix);
   workload.asks = draw_asks(dice, extreme.value_or(mix));
+  if (extreme) workload.workers = std::max(workload.workers, 2);
+  if (seed % 60 == 30) workload.gateways = 1;
   if (!extreme) draw_arrivals(dice, workload);
   const Duration length = shrink(dice, workload, extreme ? kLargeJobFactor : 1);
   if (dice.chance(25)) workload.kept = std::min<std::size_t>(3, workload.adapters().size());

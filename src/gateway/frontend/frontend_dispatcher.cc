@@ -303,7 +303,7 @@ Task<Attempt> FrontendDispatcher::send(FrontendPlan plan) {
   if (verdict == FrontendVerdict::kStopped) {
     steering_ = steering_after(seen, verdict);
     Attempt held = try_again(seen.is_aborted ? 500 : seen.status);
-    held.queued = services_.clock.now() - began;  // The lost answer must not use up the hold.
+    queued_time_ += services_.clock.now() - began;  // The lost answer must not use up the hold.
     co_return held;
   }
   if (verdict == FrontendVerdict::kRedraw) {

@@ -101,6 +101,12 @@ class Adapters {
 
   [[nodiscard]] bool has_frontend() const { return services_.engine.traits().has_frontend; }
   [[nodiscard]] placement::DynamoInstance instance() const { return instance_; }
+
+  // As Engine::open_requests().
+  [[nodiscard]] Task<std::optional<std::size_t>> engine_requests(SteadyTime since) {
+    return services_.engine.open_requests(since);
+  }
+
   // Empty until the engine has listed a base model.
   [[nodiscard]] const std::optional<placement::EngineModels>& models() const { return models_; }
 

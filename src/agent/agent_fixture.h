@@ -77,12 +77,17 @@ class ScriptedEngine final : public engine::Engine {
     co_return placement::DynamoInstance{.id = instance_id, .sequences = sequences};
   }
 
+  Task<std::optional<std::size_t>> open_requests(SteadyTime /*since*/) override {
+    co_return requests;
+  }
+
   Task<bool> is_asleep() override { co_return sleeps; }
 
   [[nodiscard]] std::string warning(const std::string& name) const override {
     return warnings.contains(name) ? warnings.at(name) : "";
   }
 
+  std::optional<std::size_t> requests = 0;  // that bypass the agent
   std::string denial;
   std::vector<std::string> bases;
   std::map<std::string, std::string> warnings;

@@ -11,6 +11,7 @@
 #include "protocol/lora/endpoint_reason.h"
 #include "protocol/placement/agent_token.h"
 #include "protocol/placement/capabilities.h"
+#include "protocol/placement/drain_request.h"
 #include "protocol/placement/holdings.h"
 
 namespace dynamod::agent {
@@ -86,7 +87,9 @@ Async<http::Response> Guard::handle(http::Request request) {
   request.headers.remove(placement::kTokenHeader);
   const Route route = route_of(request);
   if (route == Route::kDrain) {
-    request.target = fmt::format("{}?{}", placement::kDrainPath, placement::kDrainWaitQuery);
+    placement::DrainRequest drain = placement::parse_drain_query(request.query());
+    drain.starts_drain = false;
+    request.target = placement::drain_target(drain);
   }
   if (is_permitted(route, caller_without_token(request.peer), options_.direct)) {
     return next_.handle(std::move(request));

@@ -373,6 +373,7 @@ Task<std::expected<Carrier::Turn, http::Response>> Carrier::take_turn(Call* call
     // A gateway names every adapter by its UID, and may know further names of the base model.
     CarriedRequest wanted = call->wanted;
     if (!call->is_direct && wanted.version.uid.empty()) wanted.model.clear();
+    wanted.has_waited = preempted_at.has_value();
     if (preempted_at) wanted.hold = call->answer_end - *preempted_at;
 
     const Duration waited_before = call->waiting->waited();

@@ -60,6 +60,8 @@ class ResidentTable {
 
   [[nodiscard]] CopyIndex& copies() { return copies_; }
 
+  [[nodiscard]] const CopyIndex& copies() const { return copies_; }
+
   // Adds a spare. Its engine name must be free, and its role must not be kKept; stage() sets that.
   ResidentPtr add(Resident resident);
   // Applies a lifecycle event, and removes the resident if it has left the engine. A resident that

@@ -1,6 +1,8 @@
 // Two containers run the hook at once, and the kubelet may cancel either call.
 #include "agent/demand/drain.h"
 
+#include <cstdint>
+
 #include "base/wait_for.h"
 
 namespace dynamod::agent {
@@ -10,58 +12,68 @@ namespace {
 constexpr Duration kDrainRecheck = std::chrono::milliseconds(100);
 constexpr Duration kWaitRecheck = std::chrono::milliseconds(500);
 
+enum class DrainState : std::uint8_t { kWaiting, kDrained, kOverdue };
+
+// `engine_requests` is absent until the engine has reported them.
+DrainState drain_state(Adapters& adapters, const placement::DrainRequest& request, Duration waited,
+                       std::optional<std::size_t> engine_requests) {
+  using enum DrainState;
+  if (adapters.readiness() == Readiness::kStarting || adapters.is_stalled()) return kDrained;
+  const auto until = [waited](Duration limit) { return waited < limit ? kWaiting : kOverdue; };
+  ResidentTable& table = adapters.slots().table();
+  if (table.copies().requests() > 0 || engine_requests > 0U) return until(kFinishLimit);
+  if (!engine_requests && waited < kEngineCountLimit) return kWaiting;
+  if (table.moving_count() == 0) return engine_requests ? kDrained : kOverdue;
+  return until(request.serve_limit ? Duration(*request.serve_limit) : kDrainLimit);
+}
+
 }  // namespace
 
-class Drain::Running {
+class Drain::Hold {
  public:
-  explicit Running(Drain& drain) : drain_(drain) { ++drain_.drains_; }
+  Hold(Drain& drain, Phase& phase) : clock_(drain.clock_), phase_(phase) {
+    if (++phase_.holders == 1)
+      drain.adapters_.slots().table().copies().announce(Urgency::kHoldings);
+  }
 
-  Running(const Running&) = delete;
-  Running& operator=(const Running&) = delete;
+  Hold(const Hold&) = delete;
+  Hold& operator=(const Hold&) = delete;
 
-  ~Running() {
-    --drain_.drains_;
-    drain_.draining_until_ = drain_.clock_.now() + kDrainingLasts;
+  ~Hold() {
+    --phase_.holders;
+    phase_.until = clock_.now() + kDrainingLasts;
   }
 
  private:
-  Drain& drain_;
+  const Clock& clock_;
+  Phase& phase_;
 };
 
-Task<bool> Drain::drain() {
-  const Running running(*this);
-  ResidentTable& table = adapters_.slots().table();
-  table.copies().announce(Urgency::kHoldings);
+Task<bool> Drain::drain(placement::DrainRequest request) {
+  std::optional<Hold> draining;
+  std::optional<Hold> closed;
+  if (request.starts_drain) draining.emplace(*this, draining_);
   const SteadyTime begun = clock_.now();
-  co_await clock_.sleep_for(kDrainMin);
-  const auto is_done = [this] { return is_drained(); };
-  while (!is_overdue(begun)) {
-    const bool is_over = co_await wait_for(clock_, table.copies().idle(), kDrainRecheck, is_done);
-    if (is_over) co_return true;
+  const Duration least = request.asks_engine ? kFrontendDrainMin : kDrainMin;
+  co_await clock_.sleep_for(least);
+  std::optional<std::size_t> engine_requests = 0;
+  const auto state = [&] {
+    return drain_state(adapters_, request, clock_.now() - begun, engine_requests);
+  };
+  const auto is_over = [&state] { return state() != DrainState::kWaiting; };
+  for (;;) {
+    if (request.asks_engine) engine_requests = co_await adapters_.engine_requests(begun + least);
+    const bool has_served = request.serve_limit && clock_.now() >= begun + *request.serve_limit;
+    if (is_terminating_ && !closed && (has_served || is_over())) closed.emplace(*this, closed_);
+    if (is_over()) co_return state() == DrainState::kDrained;
+    if (request.starts_drain && !request.asks_engine) {
+      (void)co_await wait_for(clock_, adapters_.slots().table().copies().idle(), kDrainRecheck,
+                              is_over);
+    } else {
+      // Any caller may wait, so this polls: the end of a request must not wake thousands.
+      co_await clock_.sleep_for(kWaitRecheck);
+    }
   }
-  co_return false;
-}
-
-// Any caller may wait, so this polls: the end of a request must not wake thousands of waiters.
-Task<bool> Drain::wait() {
-  const SteadyTime begun = clock_.now();
-  co_await clock_.sleep_for(kDrainMin);
-  while (!is_drained()) {
-    if (is_overdue(begun)) co_return false;
-    co_await clock_.sleep_for(kWaitRecheck);
-  }
-  co_return true;
-}
-
-bool Drain::is_drained() const {
-  ResidentTable& table = adapters_.slots().table();
-  return adapters_.readiness() == Readiness::kStarting || adapters_.is_stalled() ||
-         (table.moving_count() == 0 && table.copies().requests() == 0);
-}
-
-bool Drain::is_overdue(SteadyTime begun) const {
-  const bool has_requests = adapters_.slots().table().copies().requests() > 0;
-  return clock_.now() - begun >= (has_requests ? kFinishLimit : kDrainLimit);
 }
 
 Task<> Drain::shut_down() {

@@ -87,7 +87,8 @@ placement::HoldingsUpdate HoldingsFeed::summary() const {
           .progress = adapters_.progress().state,
           .engine = std::string(adapters_.engine_name()),
           .engine_version = version ? version->text() : "",
-          .instance = adapters_.instance()};
+          .instance = adapters_.instance(),
+          .is_closed = drain_.refuses_new_requests()};
 }
 
 // Older gateways end the requests of a worker that is unready for 30 s. So a paused or stopping

@@ -89,7 +89,10 @@ Leases::Leases(const Services& services)
       loader_({services.context(), services.storage, services.adapters, revocations_}) {}
 
 Task<LeaseResult> Leases::acquire(CarriedRequest request) {
-  std::optional<LeaseResult> result = answer_now(request, LoadKind::kHit);
+  std::optional<LeaseResult> result =
+      services_.drain.refuses_new_requests() && !request.has_waited
+          ? std::optional<LeaseResult>(std::unexpected(elsewhere(request, "it is terminating")))
+          : answer_now(request, LoadKind::kHit);
   if (!result) {
     LeaseResult after_waiting = co_await hold(std::move(request));
     result.emplace(std::move(after_waiting));

@@ -84,6 +84,10 @@ Async<http::Response> PlacementServer::handle(http::Request request) {
       Route{placement::kDrainPath, "GET", &PlacementServer::drain},
       Route{placement::kEngineLivePath, "GET", &PlacementServer::engine_live},
       Route{placement::kEngineReadyPath, "GET", &PlacementServer::engine_ready}};
+  // Only on these two routes does the guard vouch for the caller.
+  if (request.headers.find(placement::kTerminatingHeader) &&
+      (request.path() == placement::kHoldingsPath || request.path() == worker::kLorasPath))
+    services_.drain.note_termination();
   const auto* route = std::ranges::find(kRoutes, request.path(), &Route::path);
   if (route == kRoutes.end()) co_return co_await services_.next.handle(std::move(request));
   if (request.method == route->method)
@@ -203,9 +207,8 @@ Async<http::Response> PlacementServer::share(http::Request request) {
 
 // The kubelet reports a hook that fails as an event, so the time limit is a success too.
 Async<http::Response> PlacementServer::drain(http::Request request) {
-  Drain& state = services_.drain;
-  Task<bool> waiting = request.query() == placement::kDrainWaitQuery ? state.wait() : state.drain();
-  const bool is_drained = co_await std::move(waiting);
+  const placement::DrainRequest wanted = placement::parse_drain_query(request.query());
+  const bool is_drained = co_await services_.drain.drain(wanted);
   co_return http::json_response(
       200, encode_json(json::object{{"status", "success"}, {"drained", is_drained}}));
 }

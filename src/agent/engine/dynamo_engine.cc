@@ -135,6 +135,16 @@ Task<placement::DynamoInstance> DynamoEngine::find_instance(SteadyTime since) {
                                       metadata ? sequences_in_metadata(metadata->body) : 0};
 }
 
+// A failed read says nothing of the requests, so the count before it stands.
+Task<std::optional<std::size_t>> DynamoEngine::open_requests(SteadyTime since) {
+  if (metrics_ == nullptr) co_return 0;
+  (void)co_await metrics_->read(ReadPriority::kNormal, EngineLimits().look);
+  const MetricsReader::Reading reading = metrics_->latest();
+  if (reading && reading->status && *reading->status < 500) counted_ = reading;
+  if (!counted_ || counted_->time < since) co_return std::nullopt;
+  co_return counted_->signals.open_requests();
+}
+
 Task<EngineHealth> DynamoEngine::health() {
   const auto answer = co_await worker_.get(std::string(worker::kHealthPath), EngineLimits().look);
   if (!answer && answer.error().kind == Error::Kind::kUnavailable && metrics_ != nullptr)

@@ -57,6 +57,7 @@ class DynamoEngine final : public Engine {
   // By vLLM's gauge, because a worker has no route that says so.
   [[nodiscard]] Task<bool> is_asleep() override;
   [[nodiscard]] Task<placement::DynamoInstance> find_instance(SteadyTime since) override;
+  [[nodiscard]] Task<std::optional<std::size_t>> open_requests(SteadyTime since) override;
   [[nodiscard]] Async<bool> caches_by_name() override;
   // A worker cannot preempt its requests.
   [[nodiscard]] Task<worker::CacheReset> reset_prefix_cache(ResetMode mode) override;
@@ -68,6 +69,7 @@ class DynamoEngine final : public Engine {
   EngineHttp worker_;
   Url url_;
   MetricsReader* metrics_;
+  MetricsReader::Reading counted_;  // the last one that open_requests() could use
   std::optional<EngineHttp> frontend_;
   std::string base_model_;
   std::vector<std::string> base_names_;

@@ -2,7 +2,9 @@
 // folders of this machine. One file per engine.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -105,6 +107,12 @@ class Engine {
   // is 0 if the worker has not stated it at or after `since`.
   [[nodiscard]] virtual Task<placement::DynamoInstance> find_instance(SteadyTime /*since*/) {
     co_return placement::DynamoInstance();
+  }
+
+  // Counts the requests that reach it without passing the agent, as with Traits::has_frontend.
+  // Returns its latest count, or nothing if it has stated none at or after `since`.
+  [[nodiscard]] virtual Task<std::optional<std::size_t>> open_requests(SteadyTime /*since*/) {
+    co_return 0;
   }
 
   // Whether its prefix cache may take new weights under an old name for the old ones.

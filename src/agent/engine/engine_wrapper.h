@@ -47,6 +47,10 @@ class EngineWrapper : public Engine {
     return inner_.find_instance(since);
   }
 
+  [[nodiscard]] Task<std::optional<std::size_t>> open_requests(SteadyTime since) override {
+    return inner_.open_requests(since);
+  }
+
   [[nodiscard]] Async<bool> caches_by_name() override { return inner_.caches_by_name(); }
 
   [[nodiscard]] Task<worker::CacheReset> reset_prefix_cache(ResetMode mode) override {

@@ -17,6 +17,7 @@
 #include "base/with_timeout.h"
 #include "protocol/placement/agent_token.h"
 #include "protocol/placement/capabilities.h"
+#include "protocol/placement/drain_request.h"
 #include "protocol/worker/lora_api.h"
 
 namespace dynamod::agent {
@@ -56,7 +57,7 @@ Async<http::Response> GroupFollower::handle(http::Request request) {
     co_return http::text_response(is_full ? kFollowerFullStatus : 503, synced.error().message);
   }
   if (request.method == "GET") {
-    if (path == placement::kDrainPath) co_await await_leader_drain();
+    if (path == placement::kDrainPath) co_await await_leader_drain(std::string(request.query()));
     // The leader has the group's metrics.
     if (path == placement::kDrainPath || path == "/metrics" ||
         path == placement::kEngineMetricsPath ||
@@ -145,8 +146,10 @@ Async<> GroupFollower::copy(std::string digest, std::string ticket) {
 
 // The leader's requests need every rank. The wait is in steps, because a connection to a lost node
 // stays open.
-Task<> GroupFollower::await_leader_drain() {
-  const std::string drain = fmt::format("{}?{}", placement::kDrainPath, placement::kDrainWaitQuery);
+Task<> GroupFollower::await_leader_drain(std::string query) {
+  const bool asks_engine = placement::parse_drain_query(query).asks_engine;
+  const std::string drain =
+      placement::drain_target({.starts_drain = false, .asks_engine = asks_engine});
   const auto get = [this](std::string target) {
     return with_timeout(services_.clock, kLeaderAnswerLimit, "the leader",
                         services_.transport.send(leader_, {.target = std::move(target)}, {}));

@@ -38,7 +38,7 @@ class GroupFollower final : public http::Handler {
   Async<SyncPlan> read_plan(std::string ticket);
   Async<std::vector<std::string>> apply(SyncPlan plan, std::uint64_t asked_at);
   Async<> copy(std::string digest, std::string ticket);
-  Task<> await_leader_drain();
+  Task<> await_leader_drain(std::string query);
 
   Services services_;
   Url leader_;

@@ -53,9 +53,15 @@ telemetry::EngineReport EngineReporter::report() const {
   if (services_.admission != nullptr)
     report.without_batch_slot =
         static_cast<std::uint32_t>(services_.admission->without_batch_slot());
+  const ResidentTable& table = adapters.slots().table();
+  report.moving_copies = static_cast<std::uint32_t>(table.moving_count());
+  if (!adapters.has_frontend()) report.open_requests = table.copies().requests();
   if (services_.engine_metrics == nullptr) return report;
-  if (const auto reading = services_.engine_metrics->recent(kReportedReadingAgeMax))
-    add_signals(reading->signals, report);
+  const auto reading = services_.engine_metrics->recent(kReportedReadingAgeMax);
+  if (!reading) return report;
+  add_signals(reading->signals, report);
+  if (reading->has_page() && adapters.has_frontend())
+    report.open_requests = static_cast<std::uint32_t>(reading->signals.open_requests());
   return report;
 }
 

@@ -136,7 +136,7 @@ Result<> FleetView::apply(WorkerId id, const placement::HoldingsUpdate& update, 
   index_.apply(id, update);
   estimates_.apply(id, update.work, now);
   worker.sequence = update.sequence;
-  worker.is_ready = update.is_ready;
+  worker.is_ready = update.is_ready && !update.is_closed;
   worker.is_draining = update.is_draining;
   worker.progress = update.progress;
   health_.set_suspect(id, update.progress == EngineProgress::kSuspect, now);

@@ -8,6 +8,7 @@
 
 #include "base/with_timeout.h"
 #include "kube/wire/item_splitter.h"
+#include "protocol/placement/drain_request.h"
 
 namespace dynamod::gateway {
 
@@ -55,8 +56,21 @@ void Followers::set(const std::string& name, std::optional<WorkerPod> pod) {
     tasks_.spawn("follow " + name, run(known->second));
   }
   if (!is_terminating) return;
-  known->second->worker->is_terminating = true;
-  router_.set_terminating(*known->second->worker);
+  Worker& worker = *known->second->worker;
+  if (!worker.is_terminating.exchange(true))
+    tasks_.spawn("tell " + name, tell_of_termination(worker.pod.address));
+  router_.set_terminating(worker);
+}
+
+// Agents of every release allow this request. The operator repeats the news if it gets lost.
+Async<> Followers::tell_of_termination(Url agent) {
+  http::Request request{.target = std::string(placement::kHoldingsPath)};
+  request.headers.set(placement::kTerminatingHeader, "true");
+  token_.add_to(request.headers);
+  const http::SendOptions options{.connect_limit = kAgentConnectLimit,
+                                  .head_limit = kAgentSilenceLimit};
+  (void)co_await transport_.send(agent, std::move(request), options);
+  co_return Result<>();
 }
 
 std::size_t Followers::untried() const {

@@ -63,6 +63,7 @@ class Followers {
   Async<> run(FollowerPtr follower);
   Async<> reconnect_forever(FollowerPtr follower);
   Async<> follow(FollowerPtr follower);
+  Async<> tell_of_termination(Url agent);
   [[nodiscard]] Result<> apply(Follower& follower, std::string_view line);
   void warn_of_unmanaged(Follower& follower, const std::vector<std::string>& adapters);
   void note_failure(Follower& follower, const Error& error);

@@ -2,6 +2,7 @@
 // Pure. What each version does is in engine_traits.h.
 #pragma once
 
+#include <chrono>
 #include <initializer_list>
 #include <optional>
 #include <string>
@@ -20,6 +21,12 @@ inline constexpr std::string_view kDynamoVersionVariable = "DYNAMOD_RUNTIME_VERS
 inline constexpr std::string_view kDynamoLoraVariable = "DYN_LORA_ENABLED";
 // Unless it is false, a frontend with the variable above chooses the holders itself.
 inline constexpr std::string_view kDynamoAllocationVariable = "DYN_LORA_ALLOCATION_ENABLED";
+
+// After SIGTERM, a worker leaves discovery, waits this many seconds however many requests it has,
+// and then aborts them. See Behavior::kDelaysAbort.
+inline constexpr std::string_view kDynamoAbortDelayVariable =
+    "DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS";
+inline constexpr std::chrono::seconds kDynamoAbortDelay{5};  // the variable's default
 
 // Reads the version from kDynamoVersionVariable, or else from the tag of one of Dynamo's own
 // images.

@@ -25,11 +25,12 @@ constexpr std::array kVllmChanges{Change{{0, 31}, Behavior::kCachesByPath},
 constexpr std::array kSglangChanges{Change{{1, 0}, Behavior::kSkipsUnknownWeights}};
 // tests/engine_rules/dynamo compares these with Dynamo's own runtime and frontend.
 constexpr std::array kDynamoChanges{
-    Change{{1, 3}, Behavior::kRoutesToHolders},    Change{{1, 3}, Behavior::kPassesSalt},
-    Change{{1, 4}, Behavior::kHostsMetadata},      Change{{1, 5}, Behavior::kRefusesUnknownNames},
-    Change{{1, 5}, Behavior::kRefusesUnknownPins}, Change{{1, 5}, Behavior::kRejectsOtherCards},
-    Change{{1, 5}, Behavior::kMayForgetHolders},   Change{{1, 5}, Behavior::kChecksHealth},
-    Change{{1, 6}, Behavior::kSglangTakesSalt},    Change{{1, 6}, Behavior::kLimitsPrefix}};
+    Change{{1, 0}, Behavior::kDelaysAbort},         Change{{1, 3}, Behavior::kRoutesToHolders},
+    Change{{1, 3}, Behavior::kPassesSalt},          Change{{1, 4}, Behavior::kHostsMetadata},
+    Change{{1, 5}, Behavior::kRefusesUnknownNames}, Change{{1, 5}, Behavior::kRefusesUnknownPins},
+    Change{{1, 5}, Behavior::kRejectsOtherCards},   Change{{1, 5}, Behavior::kMayForgetHolders},
+    Change{{1, 5}, Behavior::kChecksHealth},        Change{{1, 6}, Behavior::kSglangTakesSalt},
+    Change{{1, 6}, Behavior::kLimitsPrefix}};
 
 constexpr std::array kEngines{
     EngineTraits{.kind = EngineKind::kVllm,
@@ -57,6 +58,7 @@ constexpr std::array kEngines{
                  .cache_report_flag = "--enable-cache-report",
                  .listens_on_loopback = true,
                  .health_fails_when_busy = true,
+                 .finishes_on_sigterm = true,
                  .routes = {"/load_lora_adapter", "/unload_lora_adapter", "does not exist"},
                  .adapter_field = "lora_path",  // it ignores `model`
                  .versions = {.route = "/server_info",

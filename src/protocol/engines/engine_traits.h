@@ -41,6 +41,7 @@ enum class Behavior : std::uint8_t {
   kIgnoresPreClassifier,
   kSkipsUnknownWeights,
   // The following traits describe Dynamo.
+  kDelaysAbort,      // after SIGTERM, a worker leaves discovery and waits before it aborts requests
   kRoutesToHolders,  // with DYN_LORA_ENABLED, a frontend skips the workers that lack an adapter
   kPassesSalt,       // a frontend hands nvext.cache_salt to the worker; older ones drop it
   kSglangTakesSalt,  // dynamo.sglang hands it to its engine
@@ -86,6 +87,7 @@ struct EngineTraits {
   std::string_view lora_variable = {};      // must be "True" in its environment; "" for none
   bool listens_on_loopback = false;         // unless it is given --host
   bool health_fails_when_busy = false;      // its /health waits for output, and then answers 503
+  bool finishes_on_sigterm = false;         // otherwise it aborts its running requests
   AdapterRoutes routes = {};
   // The field of a completion request that selects an adapter.
   std::string_view adapter_field = {};

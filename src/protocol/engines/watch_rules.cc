@@ -39,6 +39,7 @@ constexpr auto kMetricRules = [] {
       {kSglang, kTokens, "sglang:generation_tokens_total"},
       {kSglang, kCacheUsage, "sglang:num_used_tokens"},
       {kSglang, kCacheTokens, "sglang:max_total_num_tokens"},
+      {kDynamo, kInFlight, "dynamo_component_inflight_requests", R"(dynamo_endpoint="generate")"},
   });
 }();
 

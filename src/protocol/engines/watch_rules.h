@@ -20,6 +20,7 @@ enum class MetricMeaning : std::uint8_t {
   kTokens,
   kCacheUsage,
   kAwake,
+  kInFlight,        // Requests that a Dynamo worker has taken, and not answered in full.
   kCacheConfig,     // its labels give the size of the prefix cache
   kCacheTokens,     // its value does
   kAdapterHistory,  // never read: it gains a series for each set of adapters, and loses none

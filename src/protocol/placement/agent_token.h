@@ -22,9 +22,6 @@ inline constexpr std::string_view kPeerAudience = "dynamod.dev/peer";
 inline constexpr std::string_view kPeerTokenDirectory = "/dynamod/peer-token";
 inline constexpr std::string_view kPeerTokenVariable = "DYNAMOD_PEER_TOKEN_FILE";
 
-// With this query, kDrainPath only waits: loads go on, and gateways are told nothing.
-inline constexpr std::string_view kDrainWaitQuery = "start=false";
-
 // The audience of the tokens that the agents of a namespace accept.
 [[nodiscard]] inline std::string agent_audience(std::string_view name_space) {
   return std::string("dynamod.dev/agent/").append(name_space);

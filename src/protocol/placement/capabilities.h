@@ -69,7 +69,7 @@ inline constexpr std::string_view kMovesPath = "/v1/moves";
 // GET: the engine's metrics, with the agent's queue added to the gauges of waiting requests.
 inline constexpr std::string_view kEngineMetricsPath = "/engine/metrics";
 // GET, for a preStop hook: returns when the operator has released the kept copies and no request
-// is in flight, or at a time limit.
+// is in flight, or at a time limit. See drain_request.h.
 inline constexpr std::string_view kDrainPath = "/v1/drain";
 // GET, for the engine container's probes. Both answer at once, from what the agent knows, and need
 // no token. The first is 503 only after a stall that calls for a restart. The second is 503 while

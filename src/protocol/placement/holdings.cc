@@ -175,6 +175,7 @@ std::string encode_update(const HoldingsUpdate& update) {
   put_unless_default(object, "snapshot", update.is_snapshot);
   put_unless_default(object, "ready", update.is_ready);
   put_unless_default(object, "draining", update.is_draining);
+  put_unless_default(object, "closed", update.is_closed);
   put_unless_default(object, "hostSlots", update.slots.host);
   put_unless_default(object, "batchSlots", update.slots.batch);
   put_unless_default(object, "requests", update.requests);
@@ -219,7 +220,8 @@ Result<HoldingsUpdate> parse_update(std::string_view line) {
       .progress = parse_progress(text_in(*object, "progress")),
       .engine = std::string(text_in(*object, "engine")),
       .engine_version = std::string(text_in(*object, "engineVersion")),
-      .instance = {.sequences = count_in(*object, "sequences")}};
+      .instance = {.sequences = count_in(*object, "sequences")},
+      .is_closed = true_in(*object, "closed")};
   const std::string_view instance = text_in(*object, "instance");
   std::from_chars(instance.data(), instance.data() + instance.size(), update.instance.id);
   if (object->contains("models")) update.models = read_models(object_in(*object, "models"));

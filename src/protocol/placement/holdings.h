@@ -113,6 +113,9 @@ struct HoldingsUpdate {
   std::string engine = {};
   std::string engine_version = {};
   DynamoInstance instance = {};  // Every update has it.
+  // The pod is terminating, and the agent refuses new requests while it finishes those that it has.
+  // It stays ready, because gateways before 0.3.0 end the requests of a worker that is not.
+  bool is_closed = false;
 
   friend bool operator==(const HoldingsUpdate&, const HoldingsUpdate&) = default;
 };

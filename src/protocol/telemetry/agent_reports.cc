@@ -41,6 +41,8 @@ std::string encode_engine_report(const EngineReport& report) {
                       {"withoutBatchSlot", report.without_batch_slot}};
   if (report.kv_cache_percent) object["kvCachePercent"] = *report.kv_cache_percent;
   if (report.running) object["running"] = *report.running;
+  if (report.open_requests) object["openRequests"] = *report.open_requests;
+  if (report.moving_copies > 0) object["movingCopies"] = report.moving_copies;
   return encode_json(object);
 }
 
@@ -56,6 +58,9 @@ std::optional<EngineReport> parse_engine_report(std::string_view header) {
   if (object->contains("kvCachePercent"))
     report.kv_cache_percent = number_up_to(*object, "kvCachePercent", 100);
   if (object->contains("running")) report.running = number_up_to(*object, "running", INT32_MAX);
+  if (object->contains("openRequests"))
+    report.open_requests = number_up_to(*object, "openRequests", INT32_MAX);
+  report.moving_copies = number_up_to(*object, "movingCopies", INT32_MAX);
   return report;
 }
 

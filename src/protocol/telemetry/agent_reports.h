@@ -37,6 +37,10 @@ struct EngineReport {
   std::uint32_t without_batch_slot = 0;
   std::optional<std::uint32_t> kv_cache_percent = {};
   std::optional<std::uint32_t> running = {};  // absent if the engine does not say
+  // A stop would wait for these requests, and for these kept copies to move. Agents of 0.4.0 and
+  // before report neither.
+  std::optional<std::uint32_t> open_requests = {};
+  std::uint32_t moving_copies = 0;
 
   friend bool operator==(const EngineReport&, const EngineReport&) = default;
 };

@@ -111,6 +111,9 @@ void EngineSignals::add_line(std::string_view line) {
   }
   if (meaning == MetricMeaning::kAwake) {
     is_awake = is_awake.value_or(true) && sample->value > 0;
+  } else if (meaning == MetricMeaning::kInFlight) {
+    in_flight =
+        in_flight.value_or(0) + static_cast<std::size_t>(std::min(sample->value, kSequencesMax));
   } else if (meaning == MetricMeaning::kCacheConfig || meaning == MetricMeaning::kCacheTokens) {
     // A prefix is cached by only one rank.
     cache_tokens = std::max(cache_tokens, cache_tokens_in(*sample));
@@ -156,6 +159,12 @@ std::optional<double> EngineSignals::cache_share() const {
 
 bool EngineSignals::has_several_ranks() const {
   return ranks.size() - ranks.count(std::nullopt) > 1;
+}
+
+std::size_t EngineSignals::open_requests() const {
+  std::size_t sequences = 0;
+  for (const auto& [number, rank] : ranks) sequences += rank.running + rank.waiting.value_or(0);
+  return in_flight.value_or(sequences);
 }
 
 bool is_adapter_history(std::string_view line) {

@@ -39,7 +39,8 @@ struct EngineSignals {
   std::uint64_t cache_tokens = 0;  // the size of its prefix cache: 0 if unknown, and 1 if it is off
   double full_cache_usage = 1;     // the engine counts a share, or else tokens
   CacheMetrics prefix_cache = {};
-  std::uint64_t worker_id = 0;  // Dynamo workers report it from 1.0 on.
+  std::uint64_t worker_id = 0;                // Dynamo workers report it from 1.0 on.
+  std::optional<std::size_t> in_flight = {};  // Only Dynamo workers report it.
   // See protocol/engines/cpu_lora.h.
   bool has_cpu_block_size = false;
   bool has_cpu_correction = false;
@@ -53,6 +54,9 @@ struct EngineSignals {
   // The part of the KV cache that running requests use, over all ranks.
   [[nodiscard]] std::optional<double> cache_share() const;
   [[nodiscard]] bool has_several_ranks() const;
+  // Counts the requests that run or wait. The engine's gauges stand in for Dynamo's, which is not
+  // found if the worker's endpoint has another name.
+  [[nodiscard]] std::size_t open_requests() const;
 };
 
 // Whether a line or a name is of the metric that grows without end.

@@ -106,5 +106,17 @@ TEST(EngineSignals, GiveTheShareOfTheKvCacheThatIsInUse) {
             0.25);
 }
 
+TEST(EngineSignals, CountsADynamoWorkersOpenRequestsByItsOwnGaugeIfItHasOne) {
+  const std::string engine = "vllm:num_requests_running 2\nvllm:num_requests_waiting 3\n";
+  const auto gauge = [](const std::string& endpoint, const std::string& value) {
+    return R"(dynamo_component_inflight_requests{dynamo_endpoint=")" + endpoint + "\"} " + value +
+           "\n";
+  };
+  EXPECT_EQ(read_engine_signals(engine + gauge("generate", "7")).open_requests(), 7U);
+  EXPECT_EQ(read_engine_signals(engine + gauge("generate", "0")).open_requests(), 0U);
+  EXPECT_EQ(read_engine_signals(engine + gauge("other", "7")).open_requests(), 5U);
+  EXPECT_EQ(read_engine_signals(gauge("list_loras", "1")).open_requests(), 0U);
+}
+
 }  // namespace
 }  // namespace dynamod::worker

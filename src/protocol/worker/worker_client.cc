@@ -8,6 +8,7 @@
 
 #include "protocol/placement/agent_token.h"
 #include "protocol/placement/capabilities.h"
+#include "protocol/placement/drain_request.h"
 #include "protocol/worker/metric_lines.h"
 
 namespace dynamod::worker {
@@ -59,6 +60,7 @@ Task<ListOutcome> WorkerClient::list(WorkerAddress worker) {
   Question question{Call::kList, "", ""};
   http::Request request;
   request.target = kLorasPath;
+  if (worker.is_terminating) request.headers.set(placement::kTerminatingHeader, "true");
   Result<Answer> answer = co_await call(worker, std::move(request), limits_.list);
   ListOutcome list;
   if (answer && answer->said && answer->said->names) {

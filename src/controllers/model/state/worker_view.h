@@ -26,7 +26,11 @@ struct WorkerIdentity {
   bool runs_vllm = false;          // It is a Dynamo worker that runs vLLM.
   bool terminating = false;
 
-  [[nodiscard]] worker::WorkerAddress worker_address() const { return {address, name_space.str()}; }
+  [[nodiscard]] worker::WorkerAddress worker_address() const {
+    worker::WorkerAddress result(address, name_space.str());
+    result.is_terminating = terminating;
+    return result;
+  }
 
   friend bool operator==(const WorkerIdentity&, const WorkerIdentity&) = default;
 };

@@ -173,8 +173,58 @@ TEST(Inject, PreparesAPlainEngineForAGateway) {
             R"({"name":"DYNAMOD_RESTRICT_ADDRESSES","value":"true"},)"
             R"({"name":"DYNAMOD_PEER_TOKEN_FILE","value":"/dynamod/peer-token/token"}])");
   for (const json::value& container : array_at(pod, "spec.containers"))
-    EXPECT_EQ(string_at(container, "lifecycle.preStop.httpGet.path"), "/v1/drain");
+    EXPECT_EQ(string_at(container, "lifecycle.preStop.httpGet.path"), "/v1/drain?serve=120");
   EXPECT_EQ(inject_agent(injected->yaml, given).value().yaml, injected->yaml);
+}
+
+// Returns the manifest after `edit` has changed its spec, and an injection for a gateway.
+json::value injected_after(json::value document, const std::function<void(json::object&)>& edit) {
+  edit(document.at("spec").as_object());
+  const InjectOptions given{.base_model = "m", .for_gateway = true};
+  return decode_yaml(inject_agent(encode_json(document), given).value().yaml).value();
+}
+
+json::object& pod_spec_in(json::object& spec) {
+  return make_object(make_object(spec, "template"), "spec");
+}
+
+std::string period_and_hooks(const json::value& document) {
+  const json::object& pod = object_at(document.as_object(), "spec.template.spec");
+  std::string text = std::to_string(integer_in(pod, "terminationGracePeriodSeconds"));
+  for (const json::value& container : array_in(pod, "containers"))
+    text += " " + string_at(container, "lifecycle.preStop.httpGet.path");
+  return text;
+}
+
+TEST(Inject, LetsAStopWaitForAnswersUnlessTheUserHasChosenOtherwise) {
+  const std::string is_long = "1800 /v1/drain?serve=120 /v1/drain?serve=120";
+  const std::string is_short = "120 /v1/drain /v1/drain";
+  const auto nothing = [](json::object&) {};
+  const auto recreate = [](json::object& spec) { spec["strategy"] = {{"type", "Recreate"}}; };
+  const auto own_period = [](json::object& spec) {
+    pod_spec_in(spec)["terminationGracePeriodSeconds"] = 600;
+  };
+  const json::value deployment = decode_yaml(workload(kVllm)).value();
+  const json::value injected = injected_after(deployment, nothing);
+  EXPECT_EQ(period_and_hooks(injected), is_long);
+  for (const json::value& before : {deployment, injected}) {
+    EXPECT_EQ(period_and_hooks(injected_after(before, recreate)), is_short);
+    EXPECT_EQ(period_and_hooks(injected_after(before, own_period)), "600 /v1/drain /v1/drain");
+  }
+  const json::value set = decode_yaml(workload(kVllm, "StatefulSet")).value();
+  EXPECT_EQ(period_and_hooks(injected_after(set, nothing)), is_short);
+  EXPECT_EQ(period_and_hooks(injected_after(set, [](json::object& spec) { spec["replicas"] = 2; })),
+            is_long);
+}
+
+// Release 0.4.0 wrote such a pod for every strategy.
+TEST(Inject, RestartsNoPodToLengthenItsStop) {
+  const json::value earlier =
+      injected_after(decode_yaml(workload(kVllm)).value(),
+                     [](json::object& spec) { spec["strategy"] = {{"type", "Recreate"}}; });
+  const json::value again =
+      injected_after(earlier, [](json::object& spec) { spec.erase("strategy"); });
+  EXPECT_EQ(again.at("spec").at("template"), earlier.at("spec").at("template"));
 }
 
 TEST(Inject, ScrapesAnEngineOnLoopbackThroughItsAgent) {

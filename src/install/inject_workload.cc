@@ -13,6 +13,7 @@
 #include "controllers/graph/injection/agent_auth.h"
 #include "controllers/graph/injection/cache_volume.h"
 #include "controllers/graph/injection/dynamo_port.h"
+#include "controllers/graph/injection/planned_stop.h"
 #include "controllers/graph/injection/trace_variables.h"
 #include "controllers/graph/multinode/group_pod.h"
 #include "controllers/graph/multinode/parallelism.h"
@@ -30,6 +31,7 @@
 #include "install/workload_layout.h"
 #include "kinds/graph/pod_template.h"
 #include "kinds/group_pod.h"
+#include "kinds/stop_periods.h"
 #include "protocol/engines/command_edit.h"
 #include "protocol/engines/engine_traits.h"
 #include "protocol/lora/worker_text.h"
@@ -229,8 +231,13 @@ void finish_weights(json::object& workload, std::vector<std::string>& warnings) 
   std::ranges::move(protect_weights_rollout(workload), std::back_inserter(warnings));
 }
 
-// Returns what the graph renderer reports about its additions; "" if it made them before.
-Result<std::string> inject_pod(json::object& pod_template, const PodTarget& pod,
+struct InjectedPod {
+  std::string
+      note;  // what the graph renderer reports about its additions; "" if it made them before
+  graph::AgentRole role;
+};
+
+Result<InjectedPod> inject_pod(json::object& pod_template, const PodTarget& pod,
                                const InjectOptions& options, const EarlierAgent& earlier,
                                std::vector<std::string>& warnings) {
   const std::size_t engine_index = pod.container;
@@ -294,7 +301,8 @@ Result<std::string> inject_pod(json::object& pod_template, const PodTarget& pod,
   if (options.for_gateway)
     make_object(make_object(pod_template, "metadata"), "annotations")
         .insert_or_assign(kinds::kGatewayAnnotation, "true");
-  return additions_note(std::move(additions), is_shell_edited);
+  return InjectedPod{additions_note(std::move(additions), is_shell_edited),
+                     graph::agent_role(component)};
 }
 
 std::string update_note(const json::object& earlier, const json::object& agent) {
@@ -336,6 +344,24 @@ Result<> join_group(json::object& workload, const PodTarget& pod,
   return {};
 }
 
+// Returns nothing if an earlier injection has settled how the pod stops, because any change would
+// restart it. `before` is the pod's template before this run.
+std::optional<graph::GraceChoice> grace_choice(const json::object& workload, const PodTarget& pod,
+                                               const json::object& before,
+                                               const EarlierAgent& earlier) {
+  const json::object& annotations = object_at(before, "metadata.annotations");
+  const bool gains_gateway =
+      text_in(annotations, kinds::kGatewayAnnotation) != "true" && is_behind_gateway(workload);
+  if (!earlier.container.empty() && !gains_gateway &&
+      !annotations.contains(kinds::kShutdownSecondsAnnotation))
+    return std::nullopt;
+  if (value_in(object_in(before, "spec"), "terminationGracePeriodSeconds") != nullptr &&
+      !graph::has_long_period(before))
+    return graph::GraceChoice::kWritten;
+  return has_update_gap(workload, pod.layout) ? graph::GraceChoice::kShort
+                                              : graph::GraceChoice::kLong;
+}
+
 struct PodReport {
   std::string note = {};  // "" if nothing has changed
   std::vector<std::string> warnings = {};
@@ -347,8 +373,13 @@ Result<PodReport> inject_template(json::object& workload, const PodTarget& pod,
   json::object& pod_template = make_pod_template(workload, pod.role);
   const json::value before = pod_template;
   PodReport report;
-  TRY(report.note, inject_pod(pod_template, pod, settings, earlier, report.warnings));
+  TRY(InjectedPod injected, inject_pod(pod_template, pod, settings, earlier, report.warnings));
+  report.note = std::move(injected.note);
   CHECK_OK(join_group(workload, pod, report.warnings));
+  const std::string engine(text_in(pod.engine_in(workload), "name"));
+  if (const auto grace = grace_choice(workload, pod, before.get_object(), earlier))
+    graph::plan_worker_stop(pod_template, {engine, injected.role, *grace});
+  graph::share_drain_hook(make_object(pod_template, "spec"), engine);
 
   json::object& agent = *find_agent(make_object(pod_template, "spec"));
   restore_order(agent, earlier.container);

@@ -5,8 +5,10 @@
 #include <utility>
 
 #include "base/document/json_fields.h"
+#include "controllers/graph/injection/planned_stop.h"
 #include "controllers/graph/multinode/parallelism.h"
 #include "controllers/graph/render/agent_sidecar.h"
+#include "protocol/weights/pod_contract.h"
 
 namespace dynamod::install {
 
@@ -91,6 +93,34 @@ bool starts_leader_first(const json::object& workload) {
   return group_template_of(workload).empty()
              ? text_at(workload, "spec.podManagementPolicy") != "Parallel"
              : text_at(workload, "spec.startupPolicy") == "LeaderReady";
+}
+
+bool has_update_gap(const json::object& workload, Layout layout) {
+  const json::object& spec = object_in(workload, "spec");
+  const std::int64_t replicas = integer_in(spec, "replicas", 1);
+  const auto limits_allow_gap = [&](std::string_view path, const char* surge,
+                                    const char* unavailable) {
+    const auto limit = [&](std::string_view name, const char* usual) {
+      const json::value* value = value_in(object_at(spec, path), name);
+      if (value == nullptr) return std::string(usual);
+      return value->is_string() ? std::string(value->get_string()) : encode_json(*value);
+    };
+    return graph::stops_all_first(replicas, limit("maxSurge", surge),
+                                  limit("maxUnavailable", unavailable));
+  };
+  if (spec.contains("leaderWorkerTemplate")) {
+    // Managed weights get a surge, unless the user has written a strategy.
+    const bool gets_surge =
+        object_in(spec, "rolloutStrategy").empty() &&
+        object_at(pod_template_of(workload), "metadata.labels").contains(weights::kPodLabel);
+    return !gets_surge && limits_allow_gap("rolloutStrategy.rollingUpdateConfiguration", "0", "1");
+  }
+  if (text_in(workload, "kind") == "StatefulSet" || spec.contains("serviceName")) {
+    return layout == Layout::kStatefulGroup || layout == Layout::kPartOfGroup ||
+           limits_allow_gap("updateStrategy.rollingUpdate", "0", "1");
+  }
+  return text_at(spec, "strategy.type") == "Recreate" ||
+         limits_allow_gap("strategy.rollingUpdate", "", "");
 }
 
 std::vector<std::string> differing_lora_flags(const json::object& leader,

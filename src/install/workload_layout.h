@@ -38,6 +38,9 @@ enum class Layout : std::uint8_t {
 // Whether followers are created only once their leader is ready.
 [[nodiscard]] bool starts_leader_first(const json::object& workload);
 
+// Whether an update may stop every engine before it has started a new one.
+[[nodiscard]] bool has_update_gap(const json::object& workload, Layout layout);
+
 // The LoRA flags whose values differ between two ranks of one engine.
 [[nodiscard]] std::vector<std::string> differing_lora_flags(const json::object& leader,
                                                             const json::object& follower);

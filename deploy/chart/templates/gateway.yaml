@@ -13,6 +13,9 @@
 {{- end }}
 {{- $drainDelay := get $flags "--drain-delay" | default "5s" | include "dynamod.seconds" }}
 {{- $drainLimit := get $flags "--drain-limit" | default (print $gateway.drainSeconds "s") | include "dynamod.seconds" }}
+{{- /* The default limit is for planned stops. A failed probe and `dynamod down` allow 60 s. */}}
+{{- $hasDefaultLimit := and (not (hasKey $flags "--drain-limit")) (eq $drainLimit "1800") }}
+{{- $shortGrace := add $drainDelay 60 10 }}
 {{- $selector := dict "app.kubernetes.io/name" "dynamod-gateway" }}
 {{- /* `dynamod uninstall` finds the objects by their labels. */}}
 {{- $labels := merge (dict "dynamod.dev/operator-namespace" .Release.Namespace) $selector (include "dynamod.labels" . | fromYaml) }}
@@ -106,7 +109,8 @@ spec:
     metadata:
       # `dynamod ask` finds gateways by the component type.
       labels: {{- merge (dict "nvidia.com/dynamo-component-type" "gateway") $selector .Values.podLabels | toYaml | nindent 8 }}
-      {{- with .Values.podAnnotations }}
+      {{- $shutdown := ternary (dict "dynamod.dev/shutdown-seconds" (toString $shortGrace)) (dict) $hasDefaultLimit }}
+      {{- with merge (dict) (.Values.podAnnotations | default dict) $shutdown }}
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
@@ -174,6 +178,9 @@ spec:
           httpGet: {path: /livez, port: metrics}
           periodSeconds: 20
           timeoutSeconds: 4
+          {{- if $hasDefaultLimit }}
+          terminationGracePeriodSeconds: {{ $shortGrace }}
+          {{- end }}
         readinessProbe:
           httpGet: {path: /readyz, port: metrics}
           periodSeconds: 2

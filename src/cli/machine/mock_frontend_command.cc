@@ -13,7 +13,8 @@ namespace dynamod::cli {
 
 namespace {
 
-constexpr Duration kRequestGrace = std::chrono::seconds(1);
+// Like Dynamo's frontend, it finishes its answers, for as long as its pod's grace period allows.
+constexpr Duration kRequestGrace = std::chrono::hours(24);
 
 Async<> serve_frontend(ProcessDoors* doors, const Env* env, MockFrontendFlags flags) {
   ClusterSession session(*doors, *env);

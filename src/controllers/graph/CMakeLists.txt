@@ -10,7 +10,7 @@ dynamod_layer(controllers/graph
     status/pod_trouble.cc status/report_component.cc status/report_graph.cc status/rolling_update.cc status/tally.cc
     injection/agent_access.cc injection/engine_flags.cc injection/engine_keys.cc
     injection/agent_role.cc injection/dynamo_port.cc injection/slot_flags.cc
-    injection/parallel_settings.cc injection/trace_variables.cc injection/worker_drain.cc
+    injection/parallel_settings.cc injection/trace_variables.cc injection/worker_drain.cc injection/planned_stop.cc
     injection/agent_auth.cc injection/engine_loopback.cc injection/engine_probes.cc
     injection/agent_resources.cc injection/cache_volume.cc
     generations/compatibility.cc generations/edit_review.cc generations/generation_plan.cc generations/observed_workers.cc
@@ -26,7 +26,7 @@ dynamod_layer(controllers/graph
     render/dynamo_objects_test.cc render/engine_test.cc render/render_fixture.cc render/render_property_test.cc
     render/render_test.cc status/report_test.cc admission/dry_run_test.cc render/completion_test.cc
     generations/edit_review_test.cc generations/generations_test.cc generations/pacing_test.cc injection/data_mounts_test.cc
-    admission/pod_rules_test.cc injection/platform_test.cc
+    admission/pod_rules_test.cc injection/platform_test.cc injection/planned_stop_test.cc
     multinode/group_templates_test.cc multinode/real_shell_test.cc
     workload/workload_test.cc render/dynamo_settings_test.cc day_two_test.cc weights/weights_test.cc
   TEST_USES local/apiserver testing

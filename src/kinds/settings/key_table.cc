@@ -131,6 +131,9 @@ struct KeyTable {
       {"WeightsReady", kState,
        "On a pod, as a condition: whether it has its [base weights](base-weights.md#reasons), and "
        "why not."},
+      {"shutdown-seconds", kState,
+       "On a pod that waits for its answers when it is deleted: the shorter time that it gets from "
+       "`dynamod down` and Ctrl-C."},
       {"managed-weights", kState,
        "On a pod, as a label: `true` if its base weights are managed; the operator and the "
        "NetworkPolicy select by it."},

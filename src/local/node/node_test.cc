@@ -356,6 +356,42 @@ TEST_F(NodeTest, ShutdownDoesNotWaitForADrainThatHasBegun) {
   begin_node();
 }
 
+TEST_F(NodeTest, APodWithALongPeriodGetsItsShortOneWhenTheNodeStops) {
+  ask("POST", std::string(kPods),
+      R"({"metadata":{"name":"web","annotations":{"dynamod.dev/shutdown-seconds":"75"}},
+          "spec":{"nodeName":"here","automountServiceAccountToken":false,
+          "terminationGracePeriodSeconds":1800,
+          "containers":[{"name":"main","image":"x","command":["serve"]}]}})");
+  loop_.run_for(std::chrono::seconds(1));
+  runtime_.only().ignores_term = true;
+  const LeftoverServices services{loop_.executor(), loop_, *files_, *folders_, runtime_};
+  EXPECT_EQ(loop_.await(find_leftover_pods(services, folder_)).value().at(0).grace,
+            std::chrono::seconds(75));
+  ask("DELETE", std::string(kPods) + "/web");
+  loop_.run_for(std::chrono::minutes(10));
+  EXPECT_THAT(runtime_.only().signals, ::testing::ElementsAre(SIGTERM));
+  const SteadyTime before = loop_.now();
+  shut_down();
+  EXPECT_GE(loop_.now() - before, std::chrono::seconds(75));
+  EXPECT_LT(loop_.now() - before, std::chrono::seconds(80));
+  begin_node();
+}
+
+TEST_F(NodeTest, AFailedProbeAllowsOnlyItsOwnPeriodAlsoForTheHook) {
+  EndlessDrain agent;
+  net_.listen("127.64.1.1:9090", agent);
+  create(R"("command":["serve"],"livenessProbe":{"httpGet":{"port":9090},"periodSeconds":1,
+      "terminationGracePeriodSeconds":120},
+      "lifecycle":{"preStop":{"httpGet":{"port":9090,"path":"/v1/drain?serve=120"}}})",
+         R"("terminationGracePeriodSeconds":1800,)");
+  loop_.run_for(std::chrono::seconds(115));
+  EXPECT_TRUE(runtime_.only().signals.empty());
+  loop_.run_for(std::chrono::seconds(15));
+  EXPECT_THAT(runtime_.only().signals, Contains(SIGTERM));
+  shut_down();
+  begin_node();
+}
+
 TEST_F(NodeTest, PodsKeepTheirAddresses) {
   const auto create_named = [this](const std::string& name) {
     ask("POST", std::string(kPods),

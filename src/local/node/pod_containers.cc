@@ -94,7 +94,8 @@ Async<> PodWorker::ensure_supervisor() {
   if (supervisor_) co_return Result<>{};
   for (const auto* name : {"", "/logs", "/stage", "/work", "/ends"})
     CO_CHECK(services_.folders.make(folder_ + name, 0700));
-  CO_CHECK(write_pod_record(services_.folders, folder_, pod_->metadata, spec_.grace));
+  CO_CHECK(write_pod_record(services_.folders, folder_, pod_->metadata,
+                            spec_.shutdown_grace.value_or(spec_.grace)));
   CO_TRY(supervisor_, co_await services_.runtime.create(folder_));
   runs_.clear();
   tasks_.spawn("follow its containers", follow_runs(supervisor_));
@@ -365,7 +366,7 @@ Async<> PodWorker::stop_container(std::size_t index) {
   tell(Tone::kNormal, "Killing",
        state.unhealthy.empty() ? "Stopping container " + spec.name : state.unhealthy);
   // An agent's drain waits until its adapters have moved, and none will when the whole node stops.
-  const bool is_drain = spec.pre_stop && spec.pre_stop->path == placement::kDrainPath;
+  const bool is_drain = spec.pre_stop && spec.pre_stop->path.starts_with(placement::kDrainPath);
   if (spec.pre_stop && !(is_drain && closing_) && deadline > services_.clock.now()) {
     const Duration limit = deadline - services_.clock.now();
     const auto interruption = std::make_shared<Interruption>();

@@ -9,6 +9,8 @@
 #include <fmt/format.h>
 
 #include "base/document/json_fields.h"
+#include "base/text/number.h"
+#include "kinds/stop_periods.h"
 
 namespace dynamod::node {
 
@@ -161,6 +163,9 @@ PodSpec read_pod_spec(const PodObject& pod) {
   read_all("containers", ContainerSpec::Role::kMain);
   read_all("ephemeralContainers", ContainerSpec::Role::kSidecar);
   spec.grace = seconds_in(json, "terminationGracePeriodSeconds", 30);
+  const std::string_view shutdown = pod.metadata.annotation(kinds::kShutdownSecondsAnnotation);
+  if (const auto seconds = parse_number<std::uint16_t>(shutdown))
+    spec.shutdown_grace = std::min<Duration>(std::chrono::seconds(*seconds), spec.grace);
   spec.host_network = true_in(json, "hostNetwork");
   if (value_in(json, "activeDeadlineSeconds") != nullptr) {
     spec.active_deadline = seconds_in(json, "activeDeadlineSeconds", 0);

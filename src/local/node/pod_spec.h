@@ -88,6 +88,8 @@ struct PodSpec {
   std::vector<ContainerSpec> containers = {};  // init containers first
   RestartPolicy restart = RestartPolicy::kAlways;
   Duration grace = std::chrono::seconds(30);
+  // A shorter one for when the node itself stops, if dynamod has lengthened the pod's stop.
+  std::optional<Duration> shutdown_grace = {};
   bool host_network = false;
   std::optional<Duration> active_deadline = {};
   std::vector<std::string> readiness_gates = {};

@@ -161,6 +161,8 @@ void PodWorker::note_images() {
 
 Task<> PodWorker::end() {
   closing_ = true;
+  if (spec_.shutdown_grace)
+    deletion_deadline_ = std::min(end_deadline(), services_.clock.now() + *spec_.shutdown_grace);
   for (const auto& [container, drain] : drains_) drain->interrupt();
   poke();
   SteadyTime check_at = services_.clock.now() + kFrozenCheckPeriod;

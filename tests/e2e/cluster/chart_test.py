@@ -259,7 +259,16 @@ def test_gateway_pod_follows_its_extra_flags():
     assert pod["volumes"][-1] == {"name": "secret-0", "secret": {"secretName": "a.pem"}}
     assert container["volumeMounts"][-1]["mountPath"] == "/dynamod/secrets/a.pem"
     assert objects["Service"]["spec"]["ports"][0]["name"] == "https"
-    assert gateway_objects({})["Deployment"]["spec"]["template"]["spec"]["terminationGracePeriodSeconds"] == 75
+    assert "terminationGracePeriodSeconds" not in container["livenessProbe"]
+
+
+def test_gateway_waits_for_long_answers_but_not_after_a_failed_probe():
+    pod = gateway_objects({})["Deployment"]["spec"]["template"]
+    [container] = pod["spec"]["containers"]
+    assert "--drain-limit=1800s" in container["args"]
+    assert pod["spec"]["terminationGracePeriodSeconds"] == 1815
+    assert container["livenessProbe"]["terminationGracePeriodSeconds"] == 75
+    assert pod["metadata"]["annotations"] == {"dynamod.dev/shutdown-seconds": "75"}
 
 
 @pytest.mark.parametrize(

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "kinds/stop_periods.h"
 
 namespace dynamod::controllers::graph {
 
@@ -22,7 +23,7 @@ struct GatewayArgs {
   std::int64_t metrics_port = 8080;
   std::int64_t body_memory_mib = 256;
   Duration drain_delay = std::chrono::seconds(5);
-  Duration drain_limit = std::chrono::seconds(60);
+  Duration drain_limit = kinds::kLongGracePeriod;  // The pod gets this default as a flag.
 
   // Whether a flag has the same name as `flag`, which may have a value.
   [[nodiscard]] bool has(std::string_view flag) const;

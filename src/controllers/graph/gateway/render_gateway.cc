@@ -10,6 +10,7 @@
 #include "base/document/json_fields.h"
 #include "controllers/graph/apply/documents.h"
 #include "controllers/graph/injection/agent_auth.h"
+#include "controllers/graph/injection/planned_stop.h"
 #include "controllers/graph/render/container.h"
 #include "kinds/gateway_pod.h"
 #include "kube/encode.h"
@@ -21,6 +22,8 @@ namespace {
 constexpr std::int64_t kGatewayServicePort = 8000;
 // The gateway gets this long to exit after the drain.
 constexpr Duration kGatewayExitTime = std::chrono::seconds(10);
+// Requests get this long if the gateway fails its liveness probe, or its machine stops.
+constexpr Duration kShortDrainLimit = std::chrono::seconds(60);
 
 constexpr std::string_view kTlsDirectory = "/dynamod/tls";
 constexpr std::string_view kApiKeysDirectory = "/dynamod/api-keys";
@@ -44,6 +47,7 @@ json::array gateway_args(const GatewayPlan& plan) {
   }
   if (!plan.api_keys_secret.empty())
     args.emplace_back(fmt::format("--api-keys-file={}/keys", kApiKeysDirectory));
+  args.emplace_back(fmt::format("--drain-limit={}s", kinds::kLongGracePeriod.count()));
   return args;
 }
 
@@ -134,13 +138,17 @@ void add_scheduling(json::object& pod_spec, const GatewayPlan& plan) {
   }
 }
 
+std::int64_t gateway_grace_seconds(const GatewayArgs& args, Duration drain_limit) {
+  return std::chrono::ceil<std::chrono::seconds>(args.drain_delay + drain_limit + kGatewayExitTime)
+      .count();
+}
+
 json::object gateway_pod_spec(const GatewayPlan& plan, const RenderOptions& options) {
-  const auto grace = std::chrono::ceil<std::chrono::seconds>(
-      plan.args.drain_delay + plan.args.drain_limit + kGatewayExitTime);
+  const std::int64_t grace = gateway_grace_seconds(plan.args, plan.args.drain_limit);
   // The image names a numeric user, so that a platform may assign another.
   json::object spec{{"serviceAccountName", plan.key.name},
                     {"enableServiceLinks", false},
-                    {"terminationGracePeriodSeconds", grace.count()},
+                    {"terminationGracePeriodSeconds", grace},
                     {"securityContext",
                      json::object{{"runAsNonRoot", true},
                                   {"seccompProfile", json::object{{"type", "RuntimeDefault"}}}}}};
@@ -185,6 +193,10 @@ Wanted gateway_deployment(const GatewayPlan& plan, const RenderOptions& options)
                     {"rollingUpdate", json::object{{"maxSurge", "25%"}, {"maxUnavailable", 0}}}}},
       {"template",
        json::object{{"metadata", std::move(metadata)}, {"spec", gateway_pod_spec(plan, options)}}}};
+  if (!plan.args.has("--drain-limit")) {
+    keep_short_period(make_object(spec, "template"),
+                      gateway_grace_seconds(plan.args, kShortDrainLimit));
+  }
   if (plan.replicas) spec["replicas"] = *plan.replicas;
   Wanted deployment = wanted_object(kDeployments, plan.key, gateway_labels(plan), plan.annotations);
   deployment.object["spec"] = std::move(spec);

@@ -257,7 +257,8 @@ TEST(GatewayWorker, IsProbedFromInsideUnlessItKeepsItsHost) {
     EXPECT_EQ(integer_in(probe, "timeoutSeconds"), 20);
   }
   EXPECT_EQ(integer_in(object_in(main, "startupProbe"), "periodSeconds"), 2);
-  EXPECT_EQ(encode_json(main.at("livenessProbe")), R"({"httpGet":{"port":82}})");
+  EXPECT_EQ(encode_json(main.at("livenessProbe")),
+            R"({"httpGet":{"port":82},"terminationGracePeriodSeconds":120})");
 
   const std::string open = fmt::format("{}, dynamod.dev/engine-loopback: 'false'", kGatewayOn);
   const json::object kept = container_at(worker_pod_spec(graph_document(open, worker)), 0);
@@ -306,7 +307,7 @@ TEST(GatewayWorker, MayBeTheAgentItself) {
   EXPECT_FALSE(main.contains("command"));
   EXPECT_EQ(variable_of(main, "DYNAMOD_AGENT_AUTH"), "true");
   EXPECT_EQ(variable_of(main, "DYNAMOD_VERSIONED_NAMES"), "true");
-  EXPECT_EQ(text_at(main, "lifecycle.preStop.httpGet.path"), "/v1/drain");
+  EXPECT_EQ(text_at(main, "lifecycle.preStop.httpGet.path"), "/v1/drain?serve=120");
 }
 
 TEST(GatewayWorker, KeepsItsOwnHookAndSystemPort) {
@@ -380,7 +381,7 @@ TEST(RenderGateway, AddsTheUsersFlagsInPlaceOfItsOwn) {
         render_gateway(gateway_plan_with(fmt::format("{}: '{}'", kGatewayArgs, text)), {});
     EXPECT_THAT(
         texts_in(container_at(object_at(objects[0].object, "spec.template.spec"), 0), "args"),
-        ::testing::ElementsAre("gateway", "--namespace=demo",
+        ::testing::ElementsAre("gateway", "--namespace=demo", "--drain-limit=1800s",
                                ::testing::StartsWith("--agent-token-file="), "--base-model=$$(B)",
                                "--later=a", "--later=b", "--access-log"));
   }

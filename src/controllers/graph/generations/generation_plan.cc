@@ -119,7 +119,7 @@ class GenerationPlanner {
                : NamespaceScope::kGenerations;
   }
 
-  // A terminating frontend counts, because it still has clients.
+  // A terminating frontend counts until it is unready. From then on it only finishes its answers.
   [[nodiscard]] bool has_blind_frontend(const std::string& suffix) const {
     const std::string wanted = engines::suffixed_namespace(
         dynamo_namespace(graph_.metadata.ns, graph_.metadata.name, {}), suffix);
@@ -127,7 +127,9 @@ class GenerationPlanner {
       return engines::frontend_sees(kinds::container_fields(container), wanted);
     };
     const auto is_blind = [&](const auto& pod) {
-      return !kube::ended(*pod) && std::ranges::none_of(pod->spec.containers, sees);
+      const bool has_left =
+          kube::ended(*pod) || (pod->metadata.deleting() && !kube::is_ready(*pod));
+      return !has_left && std::ranges::none_of(pod->spec.containers, sees);
     };
     // A takeover cannot wait: it would then take the stored workers for the edited ones.
     const auto is_ours = [](const Member& worker) {

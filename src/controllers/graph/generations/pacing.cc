@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/document/json_fields.h"
-#include "base/text/number.h"
 #include "controllers/graph/names.h"
 #include "controllers/graph/render/dynamo_settings.h"
 #include "controllers/graph/weights/weights_choice.h"
@@ -15,14 +14,6 @@ namespace dynamod::controllers::graph {
 namespace {
 
 using Stage = RoleProgress::Stage;
-
-// Returns a number of pods, or a percentage of the replicas, in hundredths of a pod.
-std::int64_t pod_hundredths(std::string_view text, std::int64_t replicas) {
-  if (text.empty()) text = kDefaultRolloutShare;
-  const bool is_share = text.ends_with('%');
-  text.remove_suffix(is_share ? 1 : 0);
-  return parse_number<std::int32_t>(text).value_or(0) * (is_share ? replicas : 100);
-}
 
 std::int32_t released_pods(const RoleProgress& role, std::span<const RoleProgress> roles) {
   std::int64_t replaced = role.replicas;
@@ -124,9 +115,8 @@ RoleProgress role_at_start(const kinds::Component& worker) {
   if (has_prefill_role(worker)) role.stage = Stage::kPrefill;
   kube::ObjectMeta pod{.annotations = kinds::template_annotations(worker.pod_template)};
   if (has_managed_weights(worker)) pod.annotations = with_weights_rollout(pod.annotations);
-  std::int64_t unavailable = pod_hundredths(pod.annotation(kMaxUnavailable), role.replicas) / 100;
-  if (unavailable == 0 && pod_hundredths(pod.annotation(kMaxSurge), role.replicas) == 0)
-    unavailable = 1;
+  std::int64_t unavailable = unavailable_pods_max(role.replicas, pod.annotation(kMaxSurge),
+                                                  pod.annotation(kMaxUnavailable));
   if (is_recreated(worker)) unavailable = role.replicas;
   role.unavailable_max =
       static_cast<std::int32_t>(std::min<std::int64_t>(unavailable, role.replicas));

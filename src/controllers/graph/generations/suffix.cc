@@ -55,9 +55,12 @@ std::string why_frozen(const kinds::Component& component, bool has_prefill,
 }  // namespace
 
 bool is_stock_frontend(const kinds::Component& component) {
-  if (component.type != kinds::kFrontend || component.global_dynamo_namespace ||
-      names_namespace(component))
-    return false;
+  return runs_dynamo_frontend(component) && !component.global_dynamo_namespace &&
+         !names_namespace(component);
+}
+
+bool runs_dynamo_frontend(const kinds::Component& component) {
+  if (component.type != kinds::kFrontend) return false;
   const std::vector<std::string> words = words_of(kinds::main_container(component.pod_template));
   return words.empty() || words.front().starts_with("--") ||
          runs_module(component, "dynamo.frontend");

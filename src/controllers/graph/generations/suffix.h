@@ -50,4 +50,7 @@ struct SuffixHistory {
 // Returns whether the component runs Dynamo's own frontend in the namespace of its graph.
 [[nodiscard]] bool is_stock_frontend(const kinds::Component& component);
 
+// Whether its program is Dynamo's own frontend, whichever workers it is told to use.
+[[nodiscard]] bool runs_dynamo_frontend(const kinds::Component& component);
+
 }  // namespace dynamod::controllers::graph

@@ -18,23 +18,27 @@ namespace dynamod::controllers::graph {
 
 namespace {
 
-constexpr std::int64_t kShutdownSeconds = 60;  // what a worker has without a hook
-constexpr std::int64_t kAgentDrainSeconds = 60;
-
-void add_pre_stop(json::object& pod_spec, json::object& container, json::object handler,
-                  std::int64_t seconds) {
+void add_pre_stop(json::object& container, json::object handler) {
   make_object(container, "lifecycle").emplace("preStop", std::move(handler));
+}
+
+void allow_for_hook(json::object& pod_spec, std::int64_t seconds) {
   pod_spec.emplace("terminationGracePeriodSeconds", kShutdownSeconds + seconds);
 }
 
 }  // namespace
 
-void wait_for_agent_drain(json::object& pod_spec, json::object& container) {
+void add_drain_hook(json::object& container) {
   // By number, because a port's name is known only in the container that declares it.
   const json::object request{{"path", placement::kDrainPath},
                              {"port", std::int64_t{engines::kSystemPort}},
                              {"scheme", "HTTP"}};
-  add_pre_stop(pod_spec, container, {{"httpGet", request}}, kAgentDrainSeconds);
+  add_pre_stop(container, {{"httpGet", request}});
+}
+
+void wait_for_agent_drain(json::object& pod_spec, json::object& container) {
+  add_drain_hook(container);
+  allow_for_hook(pod_spec, kAgentDrainSeconds);
 }
 
 Result<> wait_for_drain_seconds(json::object& pod_spec, json::object& container,
@@ -44,7 +48,8 @@ Result<> wait_for_drain_seconds(json::object& pod_spec, json::object& container,
   if (!seconds || *seconds == 0) return {};
   // The handler `sleep` would need Kubernetes 1.30, and the engines' images have the program.
   const json::object command{{"command", json::array{"sleep", std::to_string(*seconds)}}};
-  add_pre_stop(pod_spec, container, {{"exec", command}}, *seconds);
+  add_pre_stop(container, {{"exec", command}});
+  allow_for_hook(pod_spec, *seconds);
   return {};
 }
 

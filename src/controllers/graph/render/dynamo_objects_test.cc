@@ -104,6 +104,19 @@ void drop_namespace_prefix(json::object& object) {
   });
 }
 
+void wait_for_answers(json::object& object) {
+  visit_main(object, [&object](json::object& main) {
+    json::array& env = make_array(main, "env");
+    const std::string type = literal_env(env, "DYN_COMPONENT").value_or("");
+    if (kinds::is_worker_type(type))
+      env.push_back({{"name", "DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS"}, {"value", "45"}});
+    if (type != kinds::kFrontend) return;
+    make_object(main, "livenessProbe")["terminationGracePeriodSeconds"] = 60;
+    json::object& pod = make_object(make_object(make_object(object, "spec"), "template"), "spec");
+    pod["terminationGracePeriodSeconds"] = 1800;
+  });
+}
+
 struct Difference {
   std::string_view what;
   void (*make_ours)(json::object&);
@@ -117,6 +130,7 @@ constexpr Difference kDifferences[] = {
     {"A frontend beside workers that take adapters knows of them", enable_adapters},
     {"Such a frontend routes an adapter to the workers that hold it", disable_allocation},
     {"A frontend does not use the workers of a graph with a longer name", drop_namespace_prefix},
+    {"A pod that stops has time for its running answers", wait_for_answers},
 };
 
 // --- comparing ---

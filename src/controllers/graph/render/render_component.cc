@@ -7,6 +7,8 @@
 #include "base/document/json_fields.h"
 #include "base/text/ascii.h"
 #include "controllers/graph/generations/pacing.h"
+#include "controllers/graph/generations/suffix.h"
+#include "controllers/graph/injection/planned_stop.h"
 #include "controllers/graph/picker/endpoint_picker.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/container.h"
@@ -17,6 +19,7 @@
 #include "controllers/graph/workload/leader_worker_set.h"
 #include "controllers/graph/workload/workload.h"
 #include "kinds/conversion/conversion.h"
+#include "kinds/graph/pod_template.h"
 #include "kube/encode.h"
 
 namespace dynamod::controllers::graph {
@@ -39,6 +42,34 @@ json::object rollout_strategy(const kube::Labels& annotations) {
   return {{"type", "RollingUpdate"},
           {"rollingUpdate",
            json::object{{"maxSurge", pods(kMaxSurge)}, {"maxUnavailable", pods(kMaxUnavailable)}}}};
+}
+
+GraceChoice grace_choice(const kinds::ComponentDeploymentSpec& component,
+                         kube::Labels annotations) {
+  const json::object& written = kinds::template_spec(component.pod_template);
+  if (value_in(written, "terminationGracePeriodSeconds") != nullptr) return GraceChoice::kWritten;
+  if (has_managed_weights(component)) annotations = with_weights_rollout(std::move(annotations));
+  // By default, a LeaderWorkerSet starts no group beyond its replicas.
+  if (component.multinode && !annotations.contains(kMaxSurge) &&
+      !annotations.contains(kMaxUnavailable)) {
+    annotations.emplace(kMaxSurge, "0");
+    annotations.emplace(kMaxUnavailable, "1");
+  }
+  const bool has_gap =
+      value_of(annotations, kStrategy, "") == "Recreate" ||
+      stops_all_first(component.replicas.value_or(1), value_of(annotations, kMaxSurge, ""),
+                      value_of(annotations, kMaxUnavailable, ""));
+  return has_gap ? GraceChoice::kShort : GraceChoice::kLong;
+}
+
+void plan_stop(json::object& pod_template, const kinds::ComponentDeploymentSpec& component,
+               const kube::Labels& annotations) {
+  const GraceChoice grace = grace_choice(component, annotations);
+  if (kinds::is_worker_type(component.type)) {
+    plan_worker_stop(pod_template, {kinds::kMainContainer, agent_role(component), grace});
+  } else if (runs_dynamo_frontend(component)) {
+    plan_frontend_stop(pod_template, grace);
+  }
 }
 
 Wanted render_deployment(const kinds::DynamoComponentDeployment& component, const Place& place,
@@ -189,6 +220,7 @@ Result<std::vector<Wanted>> render_component(kinds::DynamoComponentDeployment de
   if (deployment.spec.type == kinds::kEpp) complete_picker(deployment.spec, place);
   ComponentLabels labels = component_labels(deployment, place);
   TRY(json::object pod_template, render_pod_template(deployment, place, labels, options));
+  plan_stop(pod_template, deployment.spec, labels.annotations);
   const json::object main = fields_of(array_at(pod_template, "spec.containers").front());
 
   std::vector<Wanted> objects;

@@ -82,7 +82,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-disagg
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: disagg-frontend
-      annotations: {dynamod.dev/namespace-scope: minted}
+      annotations: {dynamod.dev/namespace-scope: minted, dynamod.dev/shutdown-seconds: "60"}
     spec:
       containers:
       - name: main
@@ -108,6 +108,7 @@ spec:
           timeoutSeconds: 1
           failureThreshold: 3
           initialDelaySeconds: 15
+          terminationGracePeriodSeconds: 60
         readinessProbe:
           httpGet: {path: /health, port: http, scheme: HTTP}
           periodSeconds: 10
@@ -118,7 +119,7 @@ spec:
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 1800
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: disagg-k8s-service-discovery
@@ -194,7 +195,7 @@ spec:
         nvidia.com/dynamo-worker-hash: d0d0db4e
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: disagg-prefill
-      annotations: {dynamod.dev/source: f1f542e3c0fd5d8b}
+      annotations: {dynamod.dev/source: f1f542e3c0fd5d8b, dynamod.dev/shutdown-seconds: "5"}
     spec:
       containers:
       - name: main
@@ -221,6 +222,7 @@ spec:
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
         - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d0db4e}
         - {name: HF_HOME, value: /cache}
+        - {name: DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS, value: "45"}
         livenessProbe:
           httpGet: {path: /live, port: system, scheme: HTTP}
           periodSeconds: 5
@@ -318,7 +320,7 @@ spec:
         nvidia.com/dynamo-worker-hash: d0d0db4e
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: disagg-decode
-      annotations: {dynamod.dev/source: d719f30f7c7a0656}
+      annotations: {dynamod.dev/source: d719f30f7c7a0656, dynamod.dev/shutdown-seconds: "5"}
     spec:
       containers:
       - name: main
@@ -345,6 +347,7 @@ spec:
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
         - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d0db4e}
         - {name: HF_HOME, value: /cache}
+        - {name: DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS, value: "45"}
         livenessProbe:
           httpGet: {path: /live, port: system, scheme: HTTP}
           periodSeconds: 5

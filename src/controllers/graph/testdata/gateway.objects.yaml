@@ -114,6 +114,7 @@ spec:
         dynamod.dev/gateway: "true"
         dynamod.dev/gateway-accounts: fleet-gateway
         nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B
+        dynamod.dev/shutdown-seconds: "120"
     spec:
       imagePullSecrets: [{name: registry}]
       containers:
@@ -151,6 +152,7 @@ spec:
             - python3
             - -ISc
             - "import os, socket, sys\ndef get(port, path):\n  try:\n    s = socket.create_connection((os.getenv('DYN_SYSTEM_HOST') or '127.0.0.1', port), 3)\n    s.sendall(f'GET {path} HTTP/1.1\\r\\nHost: localhost\\r\\nConnection: close\\r\\n\\r\\n'.encode())\n    return s.makefile(errors='replace').readline(99)[9:12]\n  except OSError as e:\n    return 'refused' if isinstance(e, ConnectionRefusedError) else ''\nif get(9090, '/engine/live') == '503':\n  sys.exit('the engine has stalled: see the log of its agent')\nif get(9090, '/engine/ready') != '200' and get(8000, '/health') in ('refused', '500', '503'):\n  sys.exit('the engine refuses connections or reports a failure')\n"
+          terminationGracePeriodSeconds: 120
         readinessProbe:
           failureThreshold: 3
           periodSeconds: 10
@@ -169,8 +171,9 @@ spec:
             - python3
             - -ISc
             - "import os, socket, sys\ndef get(port, path):\n  try:\n    s = socket.create_connection((os.getenv('DYN_SYSTEM_HOST') or '127.0.0.1', port), 3)\n    s.sendall(f'GET {path} HTTP/1.1\\r\\nHost: localhost\\r\\nConnection: close\\r\\n\\r\\n'.encode())\n    return s.makefile(errors='replace').readline(99)[9:12]\n  except OSError as e:\n    return 'refused' if isinstance(e, ConnectionRefusedError) else ''\nhealth = get(8000, '/health')\nif health != '200' and (health == 'refused' or get(9090, '/engine/ready') != '200') and get(9090, '/engine/health') != '200':\n  sys.exit('the engine has not started yet')\n"
+          terminationGracePeriodSeconds: 120
         terminationMessagePolicy: FallbackToLogsOnError
-        lifecycle: {preStop: {httpGet: {path: /v1/drain, port: 9090, scheme: HTTP}}}
+        lifecycle: {preStop: {httpGet: {path: /v1/drain?serve=120, port: 9090, scheme: HTTP}}}
       - name: dynamod-agent
         image: "dynamod:0.1.0"
         args:
@@ -185,6 +188,7 @@ spec:
           periodSeconds: 10
           timeoutSeconds: 4
           failureThreshold: 3
+          terminationGracePeriodSeconds: 120
         readinessProbe:
           httpGet: {path: /health, port: system, scheme: HTTP}
           periodSeconds: 10
@@ -209,7 +213,7 @@ spec:
         - {name: DYNAMOD_GATEWAY_ACCOUNT, value: fleet-gateway}
         - {name: DYNAMOD_RESTRICT_ADDRESSES, value: "true"}
         - {name: DYNAMOD_PEER_TOKEN_FILE, value: /dynamod/peer-token/token}
-        lifecycle: {preStop: {httpGet: {path: /v1/drain, port: 9090, scheme: HTTP}}}
+        lifecycle: {preStop: {httpGet: {path: /v1/drain?serve=120, port: 9090, scheme: HTTP}}}
       volumes:
       - {name: dynamod-adapters, emptyDir: {}}
       - {name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}
@@ -222,7 +226,7 @@ spec:
       - name: dynamod-peer-token
         projected:
           sources: [{serviceAccountToken: {path: token, expirationSeconds: 14400, audience: dynamod.dev/peer}}]
-      terminationGracePeriodSeconds: 120
+      terminationGracePeriodSeconds: 1800
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: fleet-k8s-service-discovery
@@ -270,10 +274,11 @@ spec:
         nvidia.com/dynamo-component-type: gateway
         nvidia.com/dynamo-graph-deployment-name: fleet
         nvidia.com/selector: fleet-gateway
+      annotations: {dynamod.dev/shutdown-seconds: "75"}
     spec:
       serviceAccountName: fleet-gateway
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 75
+      terminationGracePeriodSeconds: 1815
       securityContext: {runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
       volumes:
       - name: tls
@@ -292,6 +297,7 @@ spec:
         - --tls-cert-file=/dynamod/tls/tls.crt
         - --tls-key-file=/dynamod/tls/tls.key
         - --api-keys-file=/dynamod/api-keys/keys
+        - --drain-limit=1800s
         - --agent-token-file=/dynamod/agent-token/token
         ports:
         - {containerPort: 8000, name: http, protocol: TCP}
@@ -301,6 +307,7 @@ spec:
           periodSeconds: 20
           timeoutSeconds: 4
           failureThreshold: 3
+          terminationGracePeriodSeconds: 75
         readinessProbe:
           httpGet: {path: /readyz, port: metrics, scheme: HTTP}
           periodSeconds: 2

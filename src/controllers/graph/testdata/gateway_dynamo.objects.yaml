@@ -89,7 +89,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-fleet
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: fleet-frontend
-      annotations: {dynamod.dev/namespace-scope: generations}
+      annotations: {dynamod.dev/namespace-scope: generations, dynamod.dev/shutdown-seconds: "60"}
     spec:
       containers:
       - name: main
@@ -117,6 +117,7 @@ spec:
           timeoutSeconds: 1
           failureThreshold: 3
           initialDelaySeconds: 15
+          terminationGracePeriodSeconds: 60
         readinessProbe:
           httpGet: {path: /health, port: http, scheme: HTTP}
           periodSeconds: 10
@@ -127,7 +128,7 @@ spec:
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 1800
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: fleet-k8s-service-discovery
@@ -216,12 +217,13 @@ spec:
         dynamod.dev/gateway-accounts: fleet-gateway
         nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B
         dynamod.dev/source: 887b9c2f26d87dba
+        dynamod.dev/shutdown-seconds: "120"
     spec:
       containers:
       - name: main
         image: "nvcr.io/nvidia/ai-dynamo/vllm-runtime:1.6.1"
         args: [--model, Qwen/Qwen3-0.6B, --max-cpu-loras, "4", --enable-lora, --max-loras, "4"]
-        startupProbe: {httpGet: {path: /health, port: 9091}, failureThreshold: 60}
+        startupProbe: {httpGet: {path: /health, port: 9091}, failureThreshold: 60, terminationGracePeriodSeconds: 120}
         command: [python3, -m, dynamo.vllm]
         env:
         - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
@@ -248,6 +250,7 @@ spec:
           periodSeconds: 5
           timeoutSeconds: 4
           failureThreshold: 3
+          terminationGracePeriodSeconds: 120
         readinessProbe:
           httpGet: {path: /health, port: 9091, scheme: HTTP}
           periodSeconds: 10
@@ -257,7 +260,7 @@ spec:
         - {containerPort: 9091, name: worker, protocol: TCP}
         - {containerPort: 19090, name: nixl, protocol: TCP}
         terminationMessagePolicy: FallbackToLogsOnError
-        lifecycle: {preStop: {httpGet: {path: /v1/drain, port: 9090, scheme: HTTP}}}
+        lifecycle: {preStop: {httpGet: {path: /v1/drain?serve=120&engine=true, port: 9090, scheme: HTTP}}}
       - name: dynamod-agent
         image: "dynamod:0.1.0"
         args:
@@ -272,6 +275,7 @@ spec:
           periodSeconds: 10
           timeoutSeconds: 4
           failureThreshold: 3
+          terminationGracePeriodSeconds: 120
         readinessProbe:
           httpGet: {path: /health, port: system, scheme: HTTP}
           periodSeconds: 2
@@ -294,7 +298,7 @@ spec:
         - {name: DYNAMOD_GATEWAY_ACCOUNT, value: fleet-gateway}
         - {name: DYNAMOD_RESTRICT_ADDRESSES, value: "true"}
         - {name: DYNAMOD_PEER_TOKEN_FILE, value: /dynamod/peer-token/token}
-        lifecycle: {preStop: {httpGet: {path: /v1/drain, port: 9090, scheme: HTTP}}}
+        lifecycle: {preStop: {httpGet: {path: /v1/drain?serve=120&engine=true, port: 9090, scheme: HTTP}}}
       volumes:
       - {name: dynamod-adapters, emptyDir: {}}
       - {name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}
@@ -307,7 +311,7 @@ spec:
       - name: dynamod-peer-token
         projected:
           sources: [{serviceAccountToken: {path: token, expirationSeconds: 14400, audience: dynamod.dev/peer}}]
-      terminationGracePeriodSeconds: 120
+      terminationGracePeriodSeconds: 1800
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: fleet-k8s-service-discovery
@@ -352,10 +356,11 @@ spec:
         nvidia.com/dynamo-component-type: gateway
         nvidia.com/dynamo-graph-deployment-name: fleet
         nvidia.com/selector: fleet-gateway
+      annotations: {dynamod.dev/shutdown-seconds: "75"}
     spec:
       serviceAccountName: fleet-gateway
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 75
+      terminationGracePeriodSeconds: 1815
       securityContext: {runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
       volumes:
       - name: agent-token
@@ -369,6 +374,7 @@ spec:
         - --namespace=demo
         - --base-model=Qwen/Qwen3-0.6B
         - "--frontend-url=http://fleet-frontend:8000"
+        - --drain-limit=1800s
         - --agent-token-file=/dynamod/agent-token/token
         ports:
         - {containerPort: 8000, name: http, protocol: TCP}
@@ -378,6 +384,7 @@ spec:
           periodSeconds: 20
           timeoutSeconds: 4
           failureThreshold: 3
+          terminationGracePeriodSeconds: 75
         readinessProbe:
           httpGet: {path: /readyz, port: metrics, scheme: HTTP}
           periodSeconds: 2

@@ -85,7 +85,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-lora
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: lora-frontend
-      annotations: {dynamod.dev/namespace-scope: minted}
+      annotations: {dynamod.dev/namespace-scope: minted, dynamod.dev/shutdown-seconds: "60"}
     spec:
       containers:
       - name: main
@@ -112,6 +112,7 @@ spec:
           timeoutSeconds: 1
           failureThreshold: 3
           initialDelaySeconds: 15
+          terminationGracePeriodSeconds: 60
         readinessProbe:
           httpGet: {path: /health, port: http, scheme: HTTP}
           periodSeconds: 10
@@ -122,7 +123,7 @@ spec:
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 1800
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: lora-k8s-service-discovery
@@ -204,7 +205,10 @@ spec:
         nvidia.com/dynamo-worker-hash: d0d031b2
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: lora-vllmworker
-      annotations: {nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B, dynamod.dev/source: 39d807886aa72b81}
+      annotations:
+        nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B
+        dynamod.dev/source: 39d807886aa72b81
+        dynamod.dev/shutdown-seconds: "5"
     spec:
       containers:
       - name: main
@@ -233,6 +237,7 @@ spec:
         - {name: DYN_LORA_ENABLED, value: "true"}
         - {name: DYN_LORA_PATH, value: /tmp/loras}
         - {name: AWS_ENDPOINT, value: "http://minio:9000"}
+        - {name: DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS, value: "45"}
         resources: {limits: {nvidia.com/gpu: "1"}}
         livenessProbe:
           httpGet: {path: /live, port: system, scheme: HTTP}

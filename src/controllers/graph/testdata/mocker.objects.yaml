@@ -77,6 +77,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-mocker
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: mocker-frontend
+      annotations: {dynamod.dev/shutdown-seconds: "60"}
     spec:
       containers:
       - name: main
@@ -89,6 +90,7 @@ spec:
           timeoutSeconds: 1
           failureThreshold: 3
           initialDelaySeconds: 15
+          terminationGracePeriodSeconds: 60
         readinessProbe:
           httpGet: {path: /health, port: http, scheme: HTTP}
           periodSeconds: 10
@@ -110,7 +112,7 @@ spec:
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 1800
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: mocker-k8s-service-discovery
@@ -182,6 +184,7 @@ spec:
         nvidia.com/dynamo-sub-component-type: decode
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: mocker-decode
+      annotations: {dynamod.dev/shutdown-seconds: "5"}
     spec:
       containers:
       - name: main
@@ -224,6 +227,7 @@ spec:
         - {name: NIXL_TELEMETRY_ENABLE, value: "n"}
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
+        - {name: DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS, value: "45"}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]

@@ -86,6 +86,7 @@ spec:
         nvidia.com/dynamo-namespace: default-my-deployment
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: my-deployment-frontend
+      annotations: {dynamod.dev/shutdown-seconds: "60"}
     spec:
       containers:
       - name: main
@@ -111,6 +112,7 @@ spec:
           timeoutSeconds: 1
           failureThreshold: 3
           initialDelaySeconds: 15
+          terminationGracePeriodSeconds: 60
         readinessProbe:
           httpGet: {path: /health, port: http, scheme: HTTP}
           periodSeconds: 10
@@ -121,7 +123,7 @@ spec:
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 1800
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: my-deployment-k8s-service-discovery
@@ -197,7 +199,10 @@ spec:
         nvidia.com/dynamo-namespace: default-my-deployment
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: my-deployment-worker
-      annotations: {nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B, dynamod.dev/source: e97fef5799ad72b8}
+      annotations:
+        nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B
+        dynamod.dev/source: e97fef5799ad72b8
+        dynamod.dev/shutdown-seconds: "5"
     spec:
       containers:
       - name: main
@@ -223,6 +228,7 @@ spec:
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
         - {name: DYN_LORA_ENABLED, value: "true"}
+        - {name: DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS, value: "45"}
         livenessProbe:
           httpGet: {path: /live, port: system, scheme: HTTP}
           periodSeconds: 5

@@ -281,6 +281,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-picked
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: picked-worker
+      annotations: {dynamod.dev/shutdown-seconds: "5"}
     spec:
       containers:
       - name: main
@@ -322,6 +323,7 @@ spec:
         - {name: NIXL_TELEMETRY_ENABLE, value: "n"}
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
+        - {name: DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS, value: "45"}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       - name: frontend

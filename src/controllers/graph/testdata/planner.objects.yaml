@@ -144,6 +144,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-planned
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: planned-frontend
+      annotations: {dynamod.dev/shutdown-seconds: "60"}
     spec:
       containers:
       - name: main
@@ -169,6 +170,7 @@ spec:
           timeoutSeconds: 1
           failureThreshold: 3
           initialDelaySeconds: 15
+          terminationGracePeriodSeconds: 60
         readinessProbe:
           httpGet: {path: /health, port: http, scheme: HTTP}
           periodSeconds: 10
@@ -179,7 +181,7 @@ spec:
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 1800
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: planned-k8s-service-discovery
@@ -420,6 +422,7 @@ spec:
         nvidia.com/deployment-strategy: Recreate
         nvidia.com/dynamo-base-model: a
         team: a
+        dynamod.dev/shutdown-seconds: "5"
     spec:
       terminationGracePeriodSeconds: 600
       containers:
@@ -461,6 +464,7 @@ spec:
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
         - {name: DYN_LORA_ENABLED, value: "true"}
         - {name: SGLANG_DISABLE_DSA_INDEXER_FUSION, value: "1"}
+        - {name: DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS, value: "585"}
         readinessProbe:
           httpGet: {path: /health, port: system, scheme: HTTP}
           periodSeconds: 10

@@ -302,7 +302,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-weights
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: weights-dynamo
-      annotations: {dynamod.dev/weights: qwen3, dynamod.dev/weights-size: 20Gi}
+      annotations: {dynamod.dev/weights: qwen3, dynamod.dev/weights-size: 20Gi, dynamod.dev/shutdown-seconds: "60"}
     spec:
       volumes:
       - {name: dynamod-weights, hostPath: {path: /var/cache/weights, type: DirectoryOrCreate}}
@@ -333,6 +333,7 @@ spec:
           periodSeconds: 5
           timeoutSeconds: 4
           failureThreshold: 3
+          terminationGracePeriodSeconds: 60
         readinessProbe:
           httpGet: {path: /health, port: 9091, scheme: HTTP}
           periodSeconds: 10
@@ -343,6 +344,7 @@ spec:
           periodSeconds: 10
           timeoutSeconds: 5
           failureThreshold: 720
+          terminationGracePeriodSeconds: 60
         ports:
         - {containerPort: 9091, name: worker, protocol: TCP}
         - {containerPort: 19090, name: nixl, protocol: TCP}
@@ -366,6 +368,7 @@ spec:
         - {name: HF_HUB_CACHE, value: /dynamod/hub}
         - {name: HF_HUB_OFFLINE, value: "1"}
         terminationMessagePolicy: FallbackToLogsOnError
+        lifecycle: {preStop: {httpGet: {path: /v1/drain?serve=0&engine=true, port: 9090, scheme: HTTP}}}
       securityContext: {supplementalGroups: [65532], fsGroup: 1000}
       initContainers:
       - name: dynamod-share-weights
@@ -388,6 +391,7 @@ spec:
           periodSeconds: 10
           timeoutSeconds: 4
           failureThreshold: 3
+          terminationGracePeriodSeconds: 60
         readinessProbe:
           httpGet: {path: /health, port: system, scheme: HTTP}
           periodSeconds: 2
@@ -419,8 +423,10 @@ spec:
           periodSeconds: 1
           timeoutSeconds: 4
           failureThreshold: 2147483647
+          terminationGracePeriodSeconds: 60
         restartPolicy: Always
-      terminationGracePeriodSeconds: 60
+        lifecycle: {preStop: {httpGet: {path: /v1/drain?serve=0&engine=true, port: 9090, scheme: HTTP}}}
+      terminationGracePeriodSeconds: 1800
       restartPolicy: Always
       serviceAccountName: weights-k8s-service-discovery
   progressDeadlineSeconds: 2147483647

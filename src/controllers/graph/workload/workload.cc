@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/text/ascii.h"
+#include "base/text/number.h"
 #include "controllers/graph/names.h"
 
 namespace dynamod::controllers::graph {
@@ -27,6 +28,14 @@ std::string name_of_set(const std::string& component) {
   return short_name(name, kSetNameMax - kSetSuffix.size()).append(kSetSuffix);
 }
 
+// Returns a number of pods, or a percentage of the replicas, in hundredths of a pod.
+std::int64_t pod_hundredths(std::string_view text, std::int64_t replicas) {
+  if (text.empty()) text = kDefaultRolloutShare;
+  const bool is_share = text.ends_with('%');
+  text.remove_suffix(is_share ? 1 : 0);
+  return parse_number<std::int32_t>(text).value_or(0) * (is_share ? replicas : 100);
+}
+
 }  // namespace
 
 const kube::ResourceType& workload_type(const kinds::Component& component) {
@@ -46,6 +55,12 @@ std::span<const std::string_view> pod_template_paths(const kube::ResourceType& t
 json::value pods_or_percent(std::string_view text) {
   const bool is_number = !text.empty() && text.size() < 10 && std::ranges::all_of(text, is_digit);
   return is_number ? json::value(std::stoi(std::string(text))) : json::value(json::string(text));
+}
+
+std::int64_t unavailable_pods_max(std::int64_t replicas, std::string_view max_surge,
+                                  std::string_view max_unavailable) {
+  const std::int64_t unavailable = pod_hundredths(max_unavailable, replicas) / 100;
+  return unavailable == 0 && pod_hundredths(max_surge, replicas) == 0 ? 1 : unavailable;
 }
 
 kube::ObjectKey workload_key(const kinds::DynamoComponentDeployment& component,

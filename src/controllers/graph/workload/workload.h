@@ -29,4 +29,8 @@ namespace dynamod::controllers::graph {
 // "2" is a number of pods, "25%" a part of them.
 [[nodiscard]] json::value pods_or_percent(std::string_view text);
 
+// Resolves the limits of a rolling update as Kubernetes does. "" is a Deployment's default.
+[[nodiscard]] std::int64_t unavailable_pods_max(std::int64_t replicas, std::string_view max_surge,
+                                                std::string_view max_unavailable);
+
 }  // namespace dynamod::controllers::graph

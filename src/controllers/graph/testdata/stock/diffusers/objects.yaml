@@ -122,6 +122,7 @@ spec:
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
         - {name: LD_LIBRARY_PATH, value: ""}
         - {name: HF_HOME, value: /home/dynamo/.cache/huggingface}
+        - {name: DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS, value: "45"}
         resources: {limits: {nvidia.com/gpu: "1"}, requests: {nvidia.com/gpu: "1"}}
         volumeMounts:
         - {name: huggingface-cache, mountPath: /home/dynamo/.cache/huggingface}
@@ -219,6 +220,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-fastvideo-agg
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: fastvideo-agg-frontend
+      annotations: {dynamod.dev/shutdown-seconds: "60"}
     spec:
       imagePullSecrets: [{name: my-image-pull-secret}]
       containers:
@@ -233,6 +235,7 @@ spec:
           timeoutSeconds: 1
           failureThreshold: 3
           initialDelaySeconds: 15
+          terminationGracePeriodSeconds: 60
         readinessProbe:
           httpGet: {path: /health, port: http, scheme: HTTP}
           periodSeconds: 10
@@ -254,7 +257,7 @@ spec:
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 1800
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: fastvideo-agg-k8s-service-discovery

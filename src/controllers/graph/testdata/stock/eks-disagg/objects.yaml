@@ -92,6 +92,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-eks-disagg
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: eks-disagg-frontend
+      annotations: {dynamod.dev/shutdown-seconds: "60"}
     spec:
       affinity:
         podAffinity:
@@ -124,6 +125,7 @@ spec:
           timeoutSeconds: 1
           failureThreshold: 3
           initialDelaySeconds: 15
+          terminationGracePeriodSeconds: 60
         readinessProbe:
           httpGet: {path: /health, port: http, scheme: HTTP}
           periodSeconds: 10
@@ -135,7 +137,7 @@ spec:
       volumes:
       - {name: model-cache, persistentVolumeClaim: {claimName: model-cache}}
       - {name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 1800
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: eks-disagg-k8s-service-discovery
@@ -216,6 +218,7 @@ spec:
         nvidia.com/dynamo-sub-component-type: decode
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: eks-disagg-vllmdecodeworker
+      annotations: {dynamod.dev/shutdown-seconds: "5"}
     spec:
       nodeSelector: {node.kubernetes.io/instance-type: g7e.12xlarge}
       tolerations: [{key: nvidia.com/gpu, operator: Exists, effect: NoSchedule}]
@@ -268,6 +271,7 @@ spec:
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
         - {name: VLLM_CACHE_ROOT, value: /home/dynamo/.cache/vllm}
+        - {name: DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS, value: "45"}
         terminationMessagePolicy: FallbackToLogsOnError
       volumes:
       - {name: model-cache, persistentVolumeClaim: {claimName: model-cache}}

@@ -132,7 +132,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-gp-ctrl
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: gp-ctrl-frontend
-      annotations: {dynamod.dev/namespace-scope: prefix}
+      annotations: {dynamod.dev/namespace-scope: prefix, dynamod.dev/shutdown-seconds: "60"}
     spec:
       containers:
       - name: main
@@ -145,6 +145,7 @@ spec:
           timeoutSeconds: 1
           failureThreshold: 3
           initialDelaySeconds: 15
+          terminationGracePeriodSeconds: 60
         readinessProbe:
           httpGet: {path: /health, port: http, scheme: HTTP}
           periodSeconds: 10
@@ -167,7 +168,7 @@ spec:
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 1800
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: gp-ctrl-k8s-service-discovery

@@ -80,7 +80,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-mocker-agg
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: mocker-agg-frontend
-      annotations: {dynamod.dev/namespace-scope: minted}
+      annotations: {dynamod.dev/namespace-scope: minted, dynamod.dev/shutdown-seconds: "60"}
     spec:
       containers:
       - name: main
@@ -93,6 +93,7 @@ spec:
           timeoutSeconds: 1
           failureThreshold: 3
           initialDelaySeconds: 15
+          terminationGracePeriodSeconds: 60
         readinessProbe:
           httpGet: {path: /health, port: http, scheme: HTTP}
           periodSeconds: 10
@@ -115,7 +116,7 @@ spec:
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 1800
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: mocker-agg-k8s-service-discovery
@@ -196,7 +197,7 @@ spec:
         nvidia.com/dynamo-worker-hash: d0d001c6
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: mocker-agg-decode
-      annotations: {dynamod.dev/source: 896da55af598ea84}
+      annotations: {dynamod.dev/source: 896da55af598ea84, dynamod.dev/shutdown-seconds: "5"}
     spec:
       containers:
       - name: main
@@ -247,6 +248,7 @@ spec:
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
         - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d001c6}
+        - {name: DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS, value: "45"}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]

@@ -80,7 +80,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-mocker-disagg
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: mocker-disagg-frontend
-      annotations: {dynamod.dev/namespace-scope: minted}
+      annotations: {dynamod.dev/namespace-scope: minted, dynamod.dev/shutdown-seconds: "60"}
     spec:
       containers:
       - name: main
@@ -93,6 +93,7 @@ spec:
           timeoutSeconds: 1
           failureThreshold: 3
           initialDelaySeconds: 15
+          terminationGracePeriodSeconds: 60
         readinessProbe:
           httpGet: {path: /health, port: http, scheme: HTTP}
           periodSeconds: 10
@@ -115,7 +116,7 @@ spec:
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 1800
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: mocker-disagg-k8s-service-discovery
@@ -190,7 +191,7 @@ spec:
         nvidia.com/dynamo-worker-hash: d0d054d5
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: mocker-disagg-decode
-      annotations: {dynamod.dev/source: 5bec012a81ed6603}
+      annotations: {dynamod.dev/source: 5bec012a81ed6603, dynamod.dev/shutdown-seconds: "5"}
     spec:
       containers:
       - name: main
@@ -235,6 +236,7 @@ spec:
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
         - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d054d5}
+        - {name: DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS, value: "45"}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
@@ -313,7 +315,7 @@ spec:
         nvidia.com/dynamo-worker-hash: d0d054d5
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: mocker-disagg-prefill
-      annotations: {dynamod.dev/source: 7c9a32333a21191f}
+      annotations: {dynamod.dev/source: 7c9a32333a21191f, dynamod.dev/shutdown-seconds: "5"}
     spec:
       containers:
       - name: main
@@ -358,6 +360,7 @@ spec:
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
         - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d054d5}
+        - {name: DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS, value: "45"}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]

@@ -81,7 +81,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-sglang-disagg
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: sglang-disagg-frontend
-      annotations: {dynamod.dev/namespace-scope: minted}
+      annotations: {dynamod.dev/namespace-scope: minted, dynamod.dev/shutdown-seconds: "60"}
     spec:
       containers:
       - name: main
@@ -94,6 +94,7 @@ spec:
           timeoutSeconds: 1
           failureThreshold: 3
           initialDelaySeconds: 15
+          terminationGracePeriodSeconds: 60
         readinessProbe:
           httpGet: {path: /health, port: http, scheme: HTTP}
           periodSeconds: 10
@@ -116,7 +117,7 @@ spec:
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 1800
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: sglang-disagg-k8s-service-discovery
@@ -200,7 +201,7 @@ spec:
         nvidia.com/dynamo-worker-hash: d0d033a6
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: sglang-disagg-decode
-      annotations: {dynamod.dev/source: 4edb1e799a9bb016}
+      annotations: {dynamod.dev/source: 4edb1e799a9bb016, dynamod.dev/shutdown-seconds: "5"}
     spec:
       containers:
       - name: main
@@ -253,6 +254,7 @@ spec:
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
         - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d033a6}
+        - {name: DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS, value: "45"}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
@@ -340,7 +342,7 @@ spec:
         nvidia.com/dynamo-worker-hash: d0d033a6
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: sglang-disagg-prefill
-      annotations: {dynamod.dev/source: 427033c1acb0f573}
+      annotations: {dynamod.dev/source: 427033c1acb0f573, dynamod.dev/shutdown-seconds: "5"}
     spec:
       containers:
       - name: main
@@ -393,6 +395,7 @@ spec:
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
         - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d033a6}
+        - {name: DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS, value: "45"}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]

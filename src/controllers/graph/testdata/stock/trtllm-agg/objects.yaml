@@ -81,7 +81,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-trtllm-agg
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: trtllm-agg-frontend
-      annotations: {dynamod.dev/namespace-scope: minted}
+      annotations: {dynamod.dev/namespace-scope: minted, dynamod.dev/shutdown-seconds: "60"}
     spec:
       containers:
       - name: main
@@ -94,6 +94,7 @@ spec:
           timeoutSeconds: 1
           failureThreshold: 3
           initialDelaySeconds: 15
+          terminationGracePeriodSeconds: 60
         readinessProbe:
           httpGet: {path: /health, port: http, scheme: HTTP}
           periodSeconds: 10
@@ -116,7 +117,7 @@ spec:
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 1800
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: trtllm-agg-k8s-service-discovery
@@ -192,7 +193,7 @@ spec:
         nvidia.com/dynamo-worker-hash: d0d0ef5b
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: trtllm-agg-trtllmworker
-      annotations: {dynamod.dev/source: 64d5bc5e21901246}
+      annotations: {dynamod.dev/source: 64d5bc5e21901246, dynamod.dev/shutdown-seconds: "5"}
     spec:
       containers:
       - name: main
@@ -240,6 +241,7 @@ spec:
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
         - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d0ef5b}
+        - {name: DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS, value: "45"}
         terminationMessagePolicy: FallbackToLogsOnError
       volumes:
       - {name: nvidia-config, configMap: {name: nvidia-config}}

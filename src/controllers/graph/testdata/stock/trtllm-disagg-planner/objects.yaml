@@ -133,7 +133,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-trtllm-disagg-planner
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: trtllm-disagg-planner-frontend
-      annotations: {dynamod.dev/namespace-scope: minted}
+      annotations: {dynamod.dev/namespace-scope: minted, dynamod.dev/shutdown-seconds: "60"}
     spec:
       containers:
       - name: main
@@ -146,6 +146,7 @@ spec:
           timeoutSeconds: 1
           failureThreshold: 3
           initialDelaySeconds: 15
+          terminationGracePeriodSeconds: 60
         readinessProbe:
           httpGet: {path: /health, port: http, scheme: HTTP}
           periodSeconds: 10
@@ -168,7 +169,7 @@ spec:
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 1800
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: trtllm-disagg-planner-k8s-service-discovery
@@ -359,7 +360,7 @@ spec:
         nvidia.com/dynamo-worker-hash: d0d07c91
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: trtllm-disagg-planner-trtllmdecodeworker
-      annotations: {dynamod.dev/source: a0500c3465f80aa1}
+      annotations: {dynamod.dev/source: a0500c3465f80aa1, dynamod.dev/shutdown-seconds: "5"}
     spec:
       terminationGracePeriodSeconds: 600
       containers:
@@ -397,6 +398,7 @@ spec:
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
         - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d07c91}
+        - {name: DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS, value: "585"}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
@@ -476,7 +478,7 @@ spec:
         nvidia.com/dynamo-worker-hash: d0d07c91
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: trtllm-disagg-planner-trtllmprefillworker
-      annotations: {dynamod.dev/source: 442d88711bd6b8ff}
+      annotations: {dynamod.dev/source: 442d88711bd6b8ff, dynamod.dev/shutdown-seconds: "5"}
     spec:
       terminationGracePeriodSeconds: 600
       containers:
@@ -522,6 +524,7 @@ spec:
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
         - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d07c91}
+        - {name: DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS, value: "585"}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]

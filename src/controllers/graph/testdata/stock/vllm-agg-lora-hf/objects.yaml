@@ -87,7 +87,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-vllm-agg-lora-hf
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-agg-lora-hf-frontend
-      annotations: {dynamod.dev/namespace-scope: minted}
+      annotations: {dynamod.dev/namespace-scope: minted, dynamod.dev/shutdown-seconds: "60"}
     spec:
       containers:
       - name: main
@@ -114,6 +114,7 @@ spec:
           timeoutSeconds: 1
           failureThreshold: 3
           initialDelaySeconds: 15
+          terminationGracePeriodSeconds: 60
         readinessProbe:
           httpGet: {path: /health, port: http, scheme: HTTP}
           periodSeconds: 10
@@ -124,7 +125,7 @@ spec:
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 1800
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: vllm-agg-lora-hf-k8s-service-discovery
@@ -205,7 +206,10 @@ spec:
         nvidia.com/dynamo-worker-hash: d0d0f276
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-agg-lora-hf-worker
-      annotations: {nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B, dynamod.dev/source: fcce9fed70c194f1}
+      annotations:
+        nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B
+        dynamod.dev/source: fcce9fed70c194f1
+        dynamod.dev/shutdown-seconds: "5"
     spec:
       containers:
       - name: main
@@ -233,6 +237,7 @@ spec:
         - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d0f276}
         - {name: DYN_LORA_ENABLED, value: "true"}
         - {name: HF_HOME, value: /home/dynamo/.cache/huggingface}
+        - {name: DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS, value: "45"}
         resources: {limits: {nvidia.com/gpu: "1"}}
         livenessProbe:
           httpGet: {path: /live, port: system, scheme: HTTP}

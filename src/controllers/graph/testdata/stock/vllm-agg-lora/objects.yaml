@@ -87,7 +87,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-vllm-agg-lora
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-agg-lora-frontend
-      annotations: {dynamod.dev/namespace-scope: minted}
+      annotations: {dynamod.dev/namespace-scope: minted, dynamod.dev/shutdown-seconds: "60"}
     spec:
       containers:
       - name: main
@@ -114,6 +114,7 @@ spec:
           timeoutSeconds: 1
           failureThreshold: 3
           initialDelaySeconds: 15
+          terminationGracePeriodSeconds: 60
         readinessProbe:
           httpGet: {path: /health, port: http, scheme: HTTP}
           periodSeconds: 10
@@ -124,7 +125,7 @@ spec:
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 1800
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: vllm-agg-lora-k8s-service-discovery
@@ -215,7 +216,10 @@ spec:
         nvidia.com/dynamo-worker-hash: d0d0a216
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-agg-lora-vllmdecodeworker
-      annotations: {nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B, dynamod.dev/source: 9595d41d469da4d2}
+      annotations:
+        nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B
+        dynamod.dev/source: 9595d41d469da4d2
+        dynamod.dev/shutdown-seconds: "5"
     spec:
       containers:
       - name: main
@@ -249,6 +253,7 @@ spec:
           valueFrom: {secretKeyRef: {name: minio-secret, key: AWS_SECRET_ACCESS_KEY}}
         - {name: AWS_REGION, value: us-east-1}
         - {name: AWS_ALLOW_HTTP, value: "true"}
+        - {name: DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS, value: "45"}
         resources: {limits: {nvidia.com/gpu: "1"}}
         livenessProbe:
           httpGet: {path: /live, port: system, scheme: HTTP}

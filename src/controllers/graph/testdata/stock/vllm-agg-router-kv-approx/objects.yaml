@@ -90,7 +90,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-vllm-agg-router-kv-approx
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-agg-router-kv-approx-frontend
-      annotations: {dynamod.dev/namespace-scope: minted}
+      annotations: {dynamod.dev/namespace-scope: minted, dynamod.dev/shutdown-seconds: "60"}
     spec:
       containers:
       - name: main
@@ -116,6 +116,7 @@ spec:
           timeoutSeconds: 1
           failureThreshold: 3
           initialDelaySeconds: 15
+          terminationGracePeriodSeconds: 60
         readinessProbe:
           httpGet: {path: /health, port: http, scheme: HTTP}
           periodSeconds: 10
@@ -126,7 +127,7 @@ spec:
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 1800
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: vllm-agg-router-kv-approx-k8s-service-discovery
@@ -200,7 +201,7 @@ spec:
         nvidia.com/dynamo-worker-hash: d0d0dcf1
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-agg-router-kv-approx-vllmdecodeworker
-      annotations: {dynamod.dev/source: fee06d46c28c3704}
+      annotations: {dynamod.dev/source: fee06d46c28c3704, dynamod.dev/shutdown-seconds: "5"}
     spec:
       containers:
       - name: main
@@ -245,6 +246,7 @@ spec:
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
         - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d0dcf1}
+        - {name: DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS, value: "45"}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]

@@ -89,7 +89,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-vllm-agg-tracing
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-agg-tracing-frontend
-      annotations: {dynamod.dev/namespace-scope: minted}
+      annotations: {dynamod.dev/namespace-scope: minted, dynamod.dev/shutdown-seconds: "60"}
     spec:
       containers:
       - name: main
@@ -118,6 +118,7 @@ spec:
           timeoutSeconds: 1
           failureThreshold: 3
           initialDelaySeconds: 15
+          terminationGracePeriodSeconds: 60
         readinessProbe:
           httpGet: {path: /health, port: http, scheme: HTTP}
           periodSeconds: 10
@@ -128,7 +129,7 @@ spec:
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 1800
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: vllm-agg-tracing-k8s-service-discovery
@@ -206,7 +207,7 @@ spec:
         nvidia.com/dynamo-worker-hash: d0d0da1d
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-agg-tracing-worker
-      annotations: {dynamod.dev/source: 3102bac887bce06f}
+      annotations: {dynamod.dev/source: 3102bac887bce06f, dynamod.dev/shutdown-seconds: "5"}
     spec:
       containers:
       - name: main
@@ -235,6 +236,7 @@ spec:
         - name: OTEL_EXPORTER_OTLP_TRACES_ENDPOINT
           value: "http://tempo.observability.svc.cluster.local:4317"
         - {name: OTEL_SERVICE_NAME, value: dynamo-worker-vllm}
+        - {name: DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS, value: "45"}
         resources: {limits: {nvidia.com/gpu: "1"}}
         livenessProbe:
           httpGet: {path: /live, port: system, scheme: HTTP}

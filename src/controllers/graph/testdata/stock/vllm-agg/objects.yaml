@@ -85,7 +85,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-vllm-agg
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-agg-frontend
-      annotations: {dynamod.dev/namespace-scope: minted}
+      annotations: {dynamod.dev/namespace-scope: minted, dynamod.dev/shutdown-seconds: "60"}
     spec:
       containers:
       - name: main
@@ -99,6 +99,7 @@ spec:
           timeoutSeconds: 1
           failureThreshold: 3
           initialDelaySeconds: 15
+          terminationGracePeriodSeconds: 60
         readinessProbe:
           httpGet: {path: /health, port: http, scheme: HTTP}
           periodSeconds: 10
@@ -121,7 +122,7 @@ spec:
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 1800
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: vllm-agg-k8s-service-discovery
@@ -196,7 +197,7 @@ spec:
         nvidia.com/dynamo-worker-hash: d0d0971e
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-agg-worker
-      annotations: {dynamod.dev/source: a3d4e0051f295560}
+      annotations: {dynamod.dev/source: a3d4e0051f295560, dynamod.dev/shutdown-seconds: "5"}
     spec:
       containers:
       - name: main
@@ -242,6 +243,7 @@ spec:
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
         - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d0971e}
+        - {name: DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS, value: "45"}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]

@@ -81,7 +81,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-vllm-disagg-kvbm
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-disagg-kvbm-frontend
-      annotations: {dynamod.dev/namespace-scope: minted}
+      annotations: {dynamod.dev/namespace-scope: minted, dynamod.dev/shutdown-seconds: "60"}
     spec:
       containers:
       - name: main
@@ -94,6 +94,7 @@ spec:
           timeoutSeconds: 1
           failureThreshold: 3
           initialDelaySeconds: 15
+          terminationGracePeriodSeconds: 60
         readinessProbe:
           httpGet: {path: /health, port: http, scheme: HTTP}
           periodSeconds: 10
@@ -116,7 +117,7 @@ spec:
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 1800
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: vllm-disagg-kvbm-k8s-service-discovery
@@ -190,7 +191,7 @@ spec:
         nvidia.com/dynamo-worker-hash: d0d010ab
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-disagg-kvbm-decode
-      annotations: {dynamod.dev/source: 93c5beb75c98debf}
+      annotations: {dynamod.dev/source: 93c5beb75c98debf, dynamod.dev/shutdown-seconds: "5"}
     spec:
       containers:
       - name: main
@@ -235,6 +236,7 @@ spec:
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
         - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d010ab}
+        - {name: DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS, value: "45"}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
@@ -312,7 +314,7 @@ spec:
         nvidia.com/dynamo-worker-hash: d0d010ab
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-disagg-kvbm-prefill
-      annotations: {dynamod.dev/source: 1e89043f1e2f4310}
+      annotations: {dynamod.dev/source: 1e89043f1e2f4310, dynamod.dev/shutdown-seconds: "5"}
     spec:
       containers:
       - name: main
@@ -339,6 +341,7 @@ spec:
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
         - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d010ab}
         - {name: DYN_KVBM_CPU_CACHE_GB, value: "100"}
+        - {name: DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS, value: "45"}
         resources: {limits: {memory: 250Gi, nvidia.com/gpu: "2"}, requests: {memory: 200Gi, nvidia.com/gpu: "2"}}
         livenessProbe:
           httpGet: {path: /live, port: system, scheme: HTTP}

@@ -128,7 +128,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-vllm-disagg-planner
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-disagg-planner-frontend
-      annotations: {dynamod.dev/namespace-scope: minted}
+      annotations: {dynamod.dev/namespace-scope: minted, dynamod.dev/shutdown-seconds: "60"}
     spec:
       containers:
       - name: main
@@ -141,6 +141,7 @@ spec:
           timeoutSeconds: 1
           failureThreshold: 3
           initialDelaySeconds: 15
+          terminationGracePeriodSeconds: 60
         readinessProbe:
           httpGet: {path: /health, port: http, scheme: HTTP}
           periodSeconds: 10
@@ -163,7 +164,7 @@ spec:
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 1800
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: vllm-disagg-planner-k8s-service-discovery
@@ -353,7 +354,7 @@ spec:
         nvidia.com/dynamo-worker-hash: d0d06a6e
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-disagg-planner-vllmdecodeworker
-      annotations: {dynamod.dev/source: ad2d50423dc9dad7}
+      annotations: {dynamod.dev/source: ad2d50423dc9dad7, dynamod.dev/shutdown-seconds: "5"}
     spec:
       containers:
       - name: main
@@ -398,6 +399,7 @@ spec:
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
         - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d06a6e}
+        - {name: DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS, value: "45"}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
@@ -477,7 +479,7 @@ spec:
         nvidia.com/dynamo-worker-hash: d0d06a6e
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: vllm-disagg-planner-vllmprefillworker
-      annotations: {dynamod.dev/source: fbcdc98fcec192c2}
+      annotations: {dynamod.dev/source: fbcdc98fcec192c2, dynamod.dev/shutdown-seconds: "5"}
     spec:
       containers:
       - name: main
@@ -522,6 +524,7 @@ spec:
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
         - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d06a6e}
+        - {name: DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS, value: "45"}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]

@@ -149,6 +149,15 @@ json::object document_of(const view::Gateway& gateway) {
           {"problem", gateway.problem}};
 }
 
+json::object document_of(const view::Stop& stop) {
+  return {{"namespace", stop.ns},
+          {"pod", stop.pod},
+          {"role", stop.role},
+          {"runningAnswers", stop.answers ? json::value(*stop.answers) : json::value()},
+          {"movingAdapters", stop.moving_copies},
+          {"deadline", format_time(stop.deadline)}};
+}
+
 json::object document_of(const view::Canary& canary) {
   return {{"source", canary.source},
           {"digest", canary.digest},
@@ -228,6 +237,7 @@ json::object status_document(const view::View& view) {
   document["baseModels"] = documents_of(view.bases);
   document["workers"] = documents_of(view.workers);
   document["gateways"] = documents_of(view.gateways);
+  document["stops"] = documents_of(view.stops);
   document["models"] = documents_of(view.models);
   return document;
 }

@@ -19,6 +19,7 @@
 #include "ui/overview/weights_text.h"
 #include "ui/plugin/output_text.h"
 #include "ui/terminal_text.h"
+#include "ui/view/stops.h"
 
 namespace dynamod::overview {
 
@@ -219,6 +220,16 @@ std::string weights_tables(const view::View& view, const TextOptions& options) {
   return text;
 }
 
+std::string stops_text(const view::View& view, const TextOptions& options) {
+  constexpr std::size_t kStopsShownMax = 5;
+  const std::size_t shown = std::min(view.stops.size(), options.wide ? SIZE_MAX : kStopsShownMax);
+  std::string text = shown == 0 ? "" : "\n";
+  for (const view::Stop& stop : std::span(view.stops).first(shown))
+    text += view::stop_text(stop, view.time) + "\n";
+  if (shown < view.stops.size()) text += fmt::format("and {} more\n", view.stops.size() - shown);
+  return text;
+}
+
 std::string attention_text(const view::View& view, const TextOptions& options) {
   if (view.attention.empty()) {
     return view.sees_requests ? "Nothing needs attention.\n"
@@ -258,7 +269,7 @@ std::string attention_text(const view::View& view, const TextOptions& options) {
 
 std::string status_text(const view::View& view, const TextOptions& options) {
   if (view.bases.empty() && view.gateways.empty() && view.models.empty() &&
-      view.graph_notes.empty() &&
+      view.graph_notes.empty() && view.stops.empty() &&
       std::ranges::none_of(view.attention, [](const view::Attention& item) {
         return item.subject == view::Attention::Subject::kModel ||
                item.subject == view::Attention::Subject::kGraph;
@@ -280,12 +291,14 @@ std::string status_text(const view::View& view, const TextOptions& options) {
                         options.commands.plugin({"add", "NAME", "URI"}));
   }
   for (const std::string& note : view.graph_notes) text += fmt::format("\n{}\n", note);
+  text += stops_text(view, options);
   const std::string attention = attention_text(view, options);
   return options.columns == 0 ? attention + text : text.substr(1) + "\n" + attention;
 }
 
 std::string brief_status_text(const view::View& view, const TextOptions& options) {
-  return gateway_table(view, options) + "\n" + attention_text(view, options);
+  return gateway_table(view, options) + stops_text(view, options) + "\n" +
+         attention_text(view, options);
 }
 
 std::string list_text(const view::View& view, const std::vector<std::string>& urls,

@@ -3,6 +3,6 @@ dynamod_layer(ui/view
     protocol/telemetry protocol/weights protocol/worker
   SOURCES
     attention.cc gateway_sample.cc metrics_text.cc model_health.cc model_row.cc observation.cc observer.cc pod_start.cc poller.cc
-    capacity.cc fleet_activity.cc graph_items.cc setting_items.cc symptom_items.cc symptoms.cc tenant_sample.cc view.cc weights.cc weights_items.cc worker_list.cc
-  TESTS gateway_sample_test.cc graph_items_test.cc attention_test.cc observation_test.cc observer_test.cc symptoms_test.cc
+    capacity.cc fleet_activity.cc graph_items.cc setting_items.cc stops.cc symptom_items.cc symptoms.cc tenant_sample.cc view.cc weights.cc weights_items.cc worker_list.cc
+  TESTS gateway_sample_test.cc graph_items_test.cc attention_test.cc observation_test.cc observer_test.cc stops_test.cc symptoms_test.cc
   TEST_USES testing)

@@ -18,6 +18,7 @@
 #include "ui/view/model_health.h"
 #include "ui/view/model_row.h"
 #include "ui/view/pod_start.h"
+#include "ui/view/stops.h"
 
 namespace dynamod::view {
 
@@ -330,6 +331,7 @@ View build_view(const Observation& observation, const Readings& readings) {
     const bool is_coming = reading.state == Reading::State::kNotAsked && gateway.is_ready;
     if (is_coming || reading.samples.size() == 1) view.has_all_traffic = false;
   }
+  view.stops = stops_of(observation, readings);
   view.models = models_of(observation, view.workers, readings);
   count_kept_copies(view);
   view.bases = bases_of(view);

@@ -139,6 +139,18 @@ struct Gateway {
   friend bool operator==(const Gateway&, const Gateway&) = default;
 };
 
+// A pod that is being deleted, and what it waits for.
+struct Stop {
+  std::string ns = {};
+  std::string pod = {};
+  std::string role = {};                      // "worker", "gateway" or "frontend"
+  std::optional<std::uint32_t> answers = {};  // absent if the pod does not report them
+  std::uint32_t moving_copies = 0;            // The operator has yet to move these elsewhere.
+  WallTime deadline = {};                     // the end of its grace period
+
+  friend bool operator==(const Stop&, const Stop&) = default;
+};
+
 // A base model that a DynamoModel or a worker names.
 struct Base {
   std::string ns = {};
@@ -238,6 +250,7 @@ struct View {
   std::vector<Base> bases = {};
   std::vector<Worker> workers = {};
   std::vector<Gateway> gateways = {};
+  std::vector<Stop> stops = {};
   std::vector<Model> models = {};
   std::vector<RefusedTenant> tenants = {};
   std::vector<Attention> attention = {};  // most urgent first; at most kAttentionMax

@@ -11,8 +11,10 @@ usage: light_worker.py MODEL_FOLDER --name NAME [--max-rank N] [--load-seconds S
 
 import argparse
 import asyncio
+import contextlib
 import json
 import os
+import signal
 import sys
 from pathlib import Path
 
@@ -22,6 +24,8 @@ from tiny_model import word_numbers, words
 # Until 1.0 these two had other names.
 register_model = getattr(core, "register_model", None) or core.register_llm
 unregister_model = getattr(core, "unregister_model", None) or core.unregister_llm
+# A frontend may repeat a request that fails with this on another worker. Older versions use a built-in exception.
+EngineShutdown = getattr(core, "EngineShutdown", GeneratorExit)
 
 
 def make_runtime() -> core.DistributedRuntime:
@@ -34,13 +38,16 @@ def make_runtime() -> core.DistributedRuntime:
     return core.DistributedRuntime(asyncio.get_running_loop(), discovery, request_plane, **options)
 
 
-def leave_in_order(runtime: core.DistributedRuntime, endpoints) -> None:
-    """At SIGTERM, as Dynamo's own newer workers: out of discovery first, and the end when frontends know it."""
+def stop_on_sigterm(runtime: core.DistributedRuntime, endpoints) -> asyncio.Event:
+    """Returns the event at which dynamo.vllm aborts its requests. From 1.0 on, it first leaves discovery and waits."""
+    aborting, loop = asyncio.Event(), asyncio.get_running_loop()
     try:
         from dynamo.common.utils.graceful_shutdown import install_signal_handlers
     except ImportError:
-        return
-    install_signal_handlers(asyncio.get_running_loop(), runtime, endpoints)
+        loop.add_signal_handler(signal.SIGTERM, lambda: (aborting.set(), runtime.shutdown()))
+    else:
+        install_signal_handlers(loop, runtime, endpoints, aborting)
+    return aborting
 
 
 def make_endpoint(runtime: core.DistributedRuntime, name: str):
@@ -68,7 +75,7 @@ class LightWorker:
         runtime = make_runtime()
         self.endpoints = {name: make_endpoint(runtime, name)
                           for name in ("generate", "load_lora", "unload_lora", "list_loras")}
-        leave_in_order(runtime, self.endpoints.values())
+        self.aborting = stop_on_sigterm(runtime, self.endpoints.values())
 
     async def run(self) -> None:
         await self.register(model_name=self.options.name)
@@ -151,9 +158,18 @@ class LightWorker:
             raise ValueError(f"unknown model or LoRA adapter: '{model}'")
         count = (request.get("stop_conditions") or {}).get("max_tokens") or 16
         for position, number in enumerate(word_numbers(weights, count, len(self.tokens)), start=1):
-            await asyncio.sleep(self.options.token_seconds)
+            await self.compute(self.options.token_seconds)
             last = {"finish_reason": "length"} if position == count else {}
             yield {"token_ids": [self.tokens[number]], **last}
+
+    async def compute(self, seconds: float) -> None:
+        """Takes the time of one step of the engine, unless the worker aborts its requests first."""
+        await asyncio.sleep(0)
+        if seconds > 0:
+            with contextlib.suppress(asyncio.TimeoutError):
+                await asyncio.wait_for(self.aborting.wait(), seconds)
+        if self.aborting.is_set():
+            raise EngineShutdown("The worker has stopped before the answer was complete.")
 
 
 def check_adapter(folder: Path, max_rank: int) -> Path:

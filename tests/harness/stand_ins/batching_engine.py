@@ -53,7 +53,7 @@ class BatchingEngine(Engine):
         super().finish_request(request, client_address)
 
     def drain(self):
-        """Lets the running requests end, and gives the last answer time to be sent."""
+        """SGLang lets the running requests end after SIGTERM. The last answer gets time to be sent."""
         self.shutdown()
         self.server_close()
         while self._requests:
@@ -101,7 +101,11 @@ class BatchingEngine(Engine):
         head = {"model": body.get("model", name)}
         pieces = self._generate(spoken[:count])
         if body.get("stream"):
-            return 200, (head | {"choices": [choice_with(piece, path, "delta")]} for piece in pieces)
+            choices = (
+                choice_with(piece, path, "delta") | {"finish_reason": "length" if number == count else None}
+                for number, piece in enumerate(pieces, start=1)
+            )
+            return 200, (head | {"choices": [choice]} for choice in choices)
         choice = choice_with("".join(pieces), path, "message") | {"finish_reason": "length"}
         return 200, head | {"choices": [choice], "usage": {"prompt_tokens": 8, "completion_tokens": count}}
 
@@ -133,6 +137,10 @@ parser.add_argument("--host", default="0.0.0.0")
 parser.add_argument("--port", type=int)
 parser.add_argument("--sequences", type=int, required=True)
 parser.add_argument("--token-seconds", type=float, required=True)
-engine = BatchingEngine(parser.parse_known_args()[0])
-signal.signal(signal.SIGTERM, lambda *_: threading.Thread(target=engine.drain).start())
+flags = parser.parse_known_args()[0]
+engine = BatchingEngine(flags)
+if flags.kind == "sglang":
+    signal.signal(signal.SIGTERM, lambda *_: threading.Thread(target=engine.drain).start())
+else:
+    signal.signal(signal.SIGTERM, lambda *_: os._exit(0))  # vLLM aborts them.
 engine.serve_forever()

@@ -75,7 +75,7 @@ class Worker(light_worker.LightWorker):
         weights = self.weights_of(request.get("model") or OPTIONS.name)
         own = {"weights": word_numbers(weights, 8, 1000), "cache": [OPTIONS.kv_cache_dtype, NAMESPACE]}
         if OPTIONS.role == "prefill":
-            await asyncio.sleep(OPTIONS.prefill_seconds)
+            await self.compute(OPTIONS.prefill_seconds)
             yield {"token_ids": self.tokens[:1], "disaggregated_params": {"kv_transfer_params": own}}
             return
         handed = ((request.get("prefill_result") or {}).get("disaggregated_params") or {}).get(
@@ -89,7 +89,7 @@ class Worker(light_worker.LightWorker):
             for position, number in enumerate(numbers, start=1):
                 if context and context.is_stopped():
                     return
-                await asyncio.sleep(OPTIONS.token_seconds)
+                await self.compute(OPTIONS.token_seconds)
                 yield {"token_ids": [self.tokens[number]], **({"finish_reason": "length"} if position == count else {})}
 
     def weights_of(self, model):

@@ -20,6 +20,8 @@ constexpr Duration kBudgetRecheck = std::chrono::milliseconds(50);
 constexpr unsigned kYieldsMax = 8;
 // A wait for a name outlasts the pause between two calls of the operator.
 constexpr Duration kNameWaitGrace = std::chrono::milliseconds(500);
+// A load waits no longer for the batch to catch up, because busy adapters may never become idle.
+constexpr Duration kLoadPaceLimit = std::chrono::seconds(2);
 
 std::unexpected<EngineSlots::Unplaced> not_placed(placement::Refusal::Cause cause,
                                                   std::string why) {
@@ -193,6 +195,19 @@ std::optional<LoadTurns::Turn> EngineSlots::turn_to_yield_to() const {
   });
 }
 
+// Returns whether one tenant's many loads have got far ahead of the batch slots. vLLM keeps an
+// unloaded adapter in its memory, and makes room by dropping the least recently used one. That would
+// be a copy that has waited long for its first batch slot, and it would then be read a second time.
+bool EngineSlots::is_ahead_of_batch() const {
+  if (slots_.batch == 0 || slots_.host <= slots_.batch || table_.all().size() < capacity()) return false;
+  const std::size_t lead = (slots_.host - slots_.batch + 2) / 3;
+  if (awaiting_slot_.size() <= lead || services_.clock.now() - current_.since >= kLoadPaceLimit ||
+      current_.yields > 0 || turn_of_other_tenant())
+    return false;
+  const auto is_busy = [](const auto& entry) { return entry.second->leases > 0; };
+  return std::cmp_greater_equal(std::ranges::count_if(table_.spares(), is_busy), slots_.batch + lead);
+}
+
 // Returns whether the load whose turn it is has no client, while a later one has.
 bool EngineSlots::delays_requests() const {
   const auto has_requests = [](const LoadWaiters* other) { return other->requests > 0; };
@@ -226,6 +241,7 @@ Task<EngineSlots::Step> EngineSlots::wait_for_slot(Resident wanted, std::string 
     Step step = Step::kWaitForSlot;
     std::optional<LoadTurns::Turn> passing;
     const auto is_decided = [this, &step, &wanted, &passing] {
+if (is_ahead_of_batch()) return false;
       step = next_step(wanted);
       passing = step == Step::kWaitForSlot ? turn_to_yield_to() : std::nullopt;
       if (step == Step::kWaitForSlot) set_wants_slot(true);

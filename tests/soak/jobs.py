@@ -16,8 +16,8 @@ from versions import uri_of
 # Their bodies take about 50 MB for each worker, and the last one waits for longer than a plain fleet's hold.
 DOCUMENTS_PER_WORKER = 260
 DOCUMENT_TOKENS = 8
-# A new worker must take this much of an equal share. Requests that are repeated after a refusal bring it less.
-EQUAL_SHARE_MIN = 0.4
+# A new worker must take this much of an equal share. It takes about half, since only a clear gain moves a request.
+EQUAL_SHARE_MIN = 0.2
 # A pod can serve for this long before the fleet's poll shows it as ready.
 READINESS_LAG_SECONDS = 3
 

@@ -299,12 +299,13 @@ Task<Attempt> FrontendDispatcher::send(FrontendPlan plan) {
   const FrontendAnswer seen = describe(*answer, plan, services_.clock.now() - began);
   const FrontendVerdict verdict = read_frontend_answer(seen);
   if (seen.status == 404 || seen.says_not_ready) ++name_index_;
+  // A stop may have cut a long answer, with any error. That must not use up the hold.
+  if (seen.meets_stop && verdict != FrontendVerdict::kFinal)
+    queued_time_ += services_.clock.now() - began;
   if (verdict == FrontendVerdict::kUnready) co_return hold();
   if (verdict == FrontendVerdict::kStopped) {
     steering_ = steering_after(seen, verdict);
-    Attempt held = try_again(seen.is_aborted ? 500 : seen.status);
-    queued_time_ += services_.clock.now() - began;  // The lost answer must not use up the hold.
-    co_return held;
+    co_return try_again(seen.is_aborted ? 500 : seen.status);
   }
   if (verdict == FrontendVerdict::kRedraw) {
     ++redraws_;

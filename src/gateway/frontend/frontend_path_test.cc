@@ -177,6 +177,19 @@ TEST_F(FrontendTest, HoldsARequestThatFailsWhileWorkersStop) {
   EXPECT_EQ(frontend_.seen.size(), (2 * kBrokenAttemptsMax) + 1);
 }
 
+TEST_F(FrontendTest, RepeatsALongAnswerThatAStopEndsWith503) {
+  add_worker();
+  frontend_.replies = {{.status = 503,
+                        .headers = {},
+                        .delay = std::chrono::minutes(2),
+                        .pieces = {R"({"message":"Service temporarily unavailable"})"}}};
+  start();
+  ClientCall& call = begin(chat("a"));
+  loop.run_for(std::chrono::minutes(1));
+  api.remove("pods", "ns", "w1");
+  EXPECT_EQ(finish(call).status, 200);
+}
+
 TEST_F(FrontendTest, CountsFailuresAfterAStopAndAfterACrash) {
   add_worker();
   add_worker();

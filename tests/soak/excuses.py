@@ -166,6 +166,15 @@ EXCUSES = [
             )
         ),
     ),
+    Excuse(
+        "upgrading.md",
+        "An agent of 0.4.0 cannot tell when a Dynamo worker's last answer has ended, so a stop can cut that worker's long "
+        "streams.",
+        lambda it: (
+            it.has(Entry.OLD_AGENTS, DYNAMO, End.CUT, 200, (*EDITS, Event.SCALE_DOWN))
+            and (it.seen.clients, it.seen.is_stream, it.meets_deletion) == (Clients.LONG, True, True)
+        ),
+    ),
     # These apply without a gateway.
     Excuse(
         "reference/dynamo-gateway.md",

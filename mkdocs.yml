@@ -51,68 +51,72 @@ nav:
       - Manage models with DynamoModel: models.md
       - Install: install.md
       - Run the demo: demo.md
-      - Serve your own model: serving.md
+      - Serve your own adapters: serving.md
       - Tutorial for a cluster: tutorial.md
-      - Call a model: clients.md
   - Guides:
+      - Call a model:
+          - curl and the SDKs: clients.md
+          - Tool calls and structured output: tools.md
+          - LangChain and Open WebUI: frameworks.md
       - Manage adapters:
-          - The kubectl plugin: kubectl.md
+          - Daily commands: kubectl.md
           - Canaries and rollback: rollouts.md
-          - Publish from a trainer: publishing.md
-          - Serve thousands of adapters: placement.md
-          - The dashboard: dashboard.md
-      - Deploy:
-          - On a cluster: cluster.md
-          - Manage a base model's weights: base-weights.md
-          - Move from Dynamo's operator: migrating.md
-          - Plain vLLM or SGLang: plain-engines.md
+          - QLoRA and chat templates: qlora.md
+          - Follow a trainer: publishing.md
+          - Thousands of adapters: placement.md
+      - Manage base models:
+          - Base weights: base-weights.md
+          - A second base model: second-base-model.md
+          - A new base model: new-base-model.md
           - Models that span nodes: multinode.md
-          - On one machine: one-machine.md
+      - Deploy:
+          - As a service: service.md
+          - Manifests on one machine: one-machine.md
+          - On a cluster: cluster.md
           - Platforms: platforms.md
+          - An existing vLLM or SGLang: plain-engines.md
+          - Move from Dynamo's operator: migrating.md
+          - A gateway in front of Dynamo: dynamo.md
       - Operate:
-          - Tenants and API keys: tenants.md
-          - Slow and failing requests: requests.md
-          - Troubleshooting: troubleshooting.md
+          - API keys and tenants: tenants.md
+          - Update and drain workers: operations.md
+          - Autoscaling: autoscaling.md
           - Monitoring: monitoring.md
-          - Restarts, drains and backups: operations.md
           - Security: security.md
-          - Upgrading: upgrading.md
-  - Concepts:
+          - Upgrades and backups: upgrading.md
+      - Find what is wrong:
+          - Troubleshooting: troubleshooting.md
+          - Slow and failing requests: requests.md
+  - Understand:
       - How dynamod works: concepts.md
+      - Guarantees and known gaps: guarantees.md
       - Benchmarks: benchmarks.md
   - Reference:
       - Settings:
+          - Command line: reference/cli.md
           - DynamoModel: reference/dynamomodel.md
           - DynamoGraphDeployment: reference/dynamographdeployment.md
           - Annotations and labels: reference/annotations.md
-          - Command line: reference/cli.md
-      - Status:
-          - Conditions, reasons and events: reference/reasons.md
-          - Metrics and logs: reference/metrics.md
-      - Requests:
-          - Gateway: reference/gateway.md
-          - In front of Dynamo: reference/dynamo-gateway.md
-          - Generations of workers: reference/generations.md
-          - Routing: reference/routing.md
-          - Failing workers: reference/failures.md
-          - Overload: reference/overload.md
-          - Keys, limits and usage: reference/tenants.md
-          - Fair queue: reference/fair-queue.md
-      - Loading:
-          - Adapters: reference/adapters.md
-          - Base weights: reference/base-weights.md
+          - The keys file: reference/tenants.md
+      - Messages:
+          - Reasons and events: reference/reasons.md
+          - Paths, errors and headers: reference/gateway.md
+          - Metrics, logs and traces: reference/metrics.md
+      - What is supported:
+          - Limits and timeouts: reference/limits.md
           - Sources: reference/sources.md
-          - Publishing: reference/publishing.md
-          - Agent: reference/agent.md
-          - Slots: reference/agent-slots.md
-          - Injection: reference/injection.md
-          - Tokens and access rules: reference/access.md
+          - Adapters: reference/adapters.md
+          - Engines: reference/engines.md
+          - One machine: reference/machine.md
+          - Permissions and access: reference/access.md
       - Project:
           - Changelog: repository/CHANGELOG.md
           - Security policy: repository/SECURITY.md
   - Contribute:
       - Contributing: repository/CONTRIBUTING.md
       - Architecture: internals/architecture.md
+      - Managing a model: internals/models.md
+      - Working with Dynamo: internals/dynamo.md
       - Calls to agents: internals/agent-protocol.md
       - Stored formats: internals/stored-formats.md
       - Embedded API server: internals/api-server.md

@@ -52,8 +52,8 @@ def _waits_in_hung_engine(it):
 
 EXCUSES = [
     Excuse(
-        "reference/gateway.md",
-        "The request waits for up to `--hold-limit`, and then gets 503 with `Retry-After`.",
+        "guarantees.md",
+        "A request that finds no worker waits for up to `--hold-limit`, and then gets 503.",
         lambda it: (
             it.has(CALL, (503, End.ANSWERED))
             and it.is_during(Event.SCALE_TO_ZERO)
@@ -61,79 +61,79 @@ EXCUSES = [
         ),
     ),
     Excuse(
-        "reference/failures.md",
-        "A stream that has begun cannot move.",
+        "guarantees.md",
+        "A stream that has begun cannot move to another worker",
         lambda it: it.has(End.CUT, 200) and it.seen.is_stream and it.is_during(*KILLS, first=1),
     ),
     Excuse(
-        "reference/failures.md",
-        "Requests that reached an engine or its agent's queue before it became suspect may wait for `--stall-limit`.",
+        "guarantees.md",
+        "The requests that are already in it wait for `--stall-limit` before they move.",
         _waits_in_hung_engine,
     ),
     Excuse(
-        "reference/failures.md",
+        "guarantees.md",
         "The open requests of a gateway that is killed end with it.",
         lambda it: it.has(CALL, End.CUT) and it.is_during(SoakEvent.KILL_GATEWAY, first=1),
     ),
     Excuse(
-        "reference/overload.md",
-        "the queue lets in three requests for each that it starts, and refuses the others at once",
+        "guarantees.md",
+        "Under a heavy and lasting overload, the excess requests get 429.",
         lambda it: it.has(429, "overloaded") and it.seen.clients == Clients.OVERLOADING,
     ),
     Excuse(
-        "reference/gateway.md",
-        "The adapter cannot be loaded. | 502",
+        "guarantees.md",
+        "A request for a model that cannot be loaded gets 502.",
         lambda it: it.has(SoakEvent.BROKEN_MODEL, 502) and it.seen.model == "broken",
     ),
     Excuse(
-        "reference/gateway.md",
-        "A `Replicas` model is scaled to zero, and its status lists no copy. | 503",
+        "guarantees.md",
+        "one for a `Replicas` model that is scaled to zero gets 503",
         lambda it: it.has(SoakEvent.BROKEN_MODEL, "model_scaled_to_zero") and it.seen.model == "broken",
     ),
     Excuse(
-        "reference/gateway.md",
-        "The model is declared, but not accepted yet. | 404",
+        "guarantees.md",
+        "One for a model that is not accepted yet gets 404",
         lambda it: it.has(SoakEvent.BROKEN_MODEL, 404) and it.seen.model == "broken",
     ),
     Excuse(
-        "kubectl.md",
+        "guarantees.md",
         "A command that cannot reach the API server says so, and exits with 1.",
         lambda it: it.has(Rule.COMMAND) and it.seen.exit_code == 1 and it.is_during(*API_OUTAGES),
     ),
     Excuse(
-        "reference/publishing.md",
-        "The store, the workers, the operator or the API server have failed",
+        "guarantees.md",
+        "A publishing call fails with 503 while the operator or the API server is down.",
         lambda it: it.has(Rule.PUBLISHING, (503, End.ANSWERED)) and it.is_during(*API_OUTAGES, after=MARGIN),
     ),
     Excuse(
-        "requests.md",
-        "Each gateway counts its own, so the counts begin again when it is replaced.",
+        "guarantees.md",
+        "Each gateway counts its own requests, so the counts of `status` begin again when it is replaced.",
         lambda it: it.has(Rule.UNNAMED) and it.has_new_gateway,
     ),
     Excuse(
-        "reference/agent-slots.md",
-        "The files of a load that the engine never answered also stay for an hour",
+        "guarantees.md",
+        "The files of a load that the engine never answered stay in the cache for an hour.",
         lambda it: it.has(Rule.UNMET, NO_FILES_OF_CUT_LOADS),
     ),
     # These apply in front of Dynamo.
     Excuse(
-        "reference/dynamo-gateway.md",
-        "It finds a worker that fails or hangs in about 13 s. Within another 12 s, the pod is unready",
+        "guarantees.md",
+        "From Dynamo 1.5, a worker that fails or hangs stays in use for about 25 s.",
         lambda it: it.has(Engine.NEWEST_DYNAMO) and _meets_sick_dynamo_worker(it, 25 + MARGIN),
     ),
     Excuse(
-        "reference/dynamo-gateway.md",
-        "Before 1.5, a worker that fails or hangs stays in use",
+        "guarantees.md",
+        "Before Dynamo 1.5, a worker that fails or hangs stays in use.",
         lambda it: it.has(Engine.OLDEST_DYNAMO) and _meets_sick_dynamo_worker(it, None),
     ),
     Excuse(
-        "reference/dynamo-gateway.md",
-        "With Kubernetes discovery, a worker announces each adapter through the API server, so loads fail while that is down.",
+        "guarantees.md",
+        "With Kubernetes discovery, loads on demand fail while the API server is down.",
         lambda it: it.has(Rule.REQUEST, DYNAMO, Asked.ON_DEMAND, "LoadFailed") and it.is_during(*API_OUTAGES),
     ),
     Excuse(
-        "reference/dynamo-gateway.md",
-        "A frontend that has not yet seen an announcement then serves that adapter only once its own watch has recovered.",
+        "guarantees.md",
+        "An adapter that was loaded just before is served only once the frontend's watch has recovered.",
         lambda it: (
             it.has(Rule.REQUEST, DYNAMO, (Asked.ON_DEMAND, Asked.PUBLISHED), "model_not_ready")
             and it.is_during(*API_OUTAGES)
@@ -141,7 +141,7 @@ EXCUSES = [
     ),
     # These apply to a gateway or to agents of the previous release.
     Excuse(
-        "upgrading.md",
+        "guarantees.md",
         "While a gateway or an agent of 0.4.0 remains, a request can fail when the last workers stop.",
         lambda it: (
             it.has(Rule.REQUEST, OLD_PARTS)
@@ -154,7 +154,7 @@ EXCUSES = [
         ),
     ),
     Excuse(
-        "upgrading.md",
+        "guarantees.md",
         "While a gateway or an agent of 0.4.0 remains, queued requests stay with their worker, long prompts can get 429, "
         "and a wait for a host slot can end with 503.",
         lambda it: (
@@ -167,7 +167,7 @@ EXCUSES = [
         ),
     ),
     Excuse(
-        "upgrading.md",
+        "guarantees.md",
         "An agent of 0.4.0 cannot tell when a Dynamo worker's last answer has ended, so a stop can cut that worker's long "
         "streams.",
         lambda it: (
@@ -177,20 +177,20 @@ EXCUSES = [
     ),
     # These apply without a gateway.
     Excuse(
-        "reference/dynamo-gateway.md",
-        "A worker unloads a `Replicas` copy that has moved, and the frontend learns of that a moment later.",
+        "guarantees.md",
+        "Dynamo's frontend learns of it a moment later, and a request in that moment gets 400.",
         lambda it: (
             it.has(Entry.NO_GATEWAY, Engine.NEWEST_DYNAMO, Asked.REPLICAS, NEW_WORKERS, 400) and it.meets_handover
         ),
     ),
     Excuse(
-        "reference/agent.md",
-        "It asks the engine every 5 s, so without a gateway, an engine that restarts faster than that can lack them for as long.",
+        "guarantees.md",
+        "An engine that restarts within 5 s can lack its adapters for that long.",
         lambda it: it.has(Entry.NO_GATEWAY, PLAIN, Asked.ALL, (400, 404)) and it.is_during(Event.KILL_ENGINE, after=5),
     ),
     Excuse(
-        "reference/dynamo-gateway.md",
-        "Without a gateway, the base model can still answer in the moment in which you update or delete the adapter itself.",
+        "guarantees.md",
+        "Before Dynamo 1.5, the base model can answer for an adapter while you update or delete it",
         lambda it: (
             it.has(Entry.NO_GATEWAY, (Event.UPDATE, Event.UNDO, Event.UNLOAD))
             and _is_base_for_adapter(it)
@@ -198,9 +198,8 @@ EXCUSES = [
         ),
     ),
     Excuse(
-        "reference/failures.md",
-        "Without a gateway, no request is held or repeated: one that reaches a pod that is failing or stopping fails with it. "
-        "Every request fails while there is no worker.",
+        "guarantees.md",
+        "One that reaches a failing or stopping pod fails with it, and every request fails while there is no worker.",
         lambda it: (
             it.has(Rule.REQUEST, Entry.NO_GATEWAY)
             and (
@@ -211,21 +210,21 @@ EXCUSES = [
         ),
     ),
     Excuse(
-        "reference/dynamomodel.md",
-        "Without [versioned names](agent-slots.md#versioned-names), a copy is missing while it reloads.",
+        "guarantees.md",
+        "During an update of an adapter, each worker lacks it while it reloads.",
         lambda it: (
             it.has(Entry.NO_GATEWAY, (Event.UPDATE, Event.UNDO), (Asked.ALL, Asked.REPLICAS), (400, 404))
             and it.meets_command
         ),
     ),
     Excuse(
-        "reference/dynamo-gateway.md",
+        "guarantees.md",
         "During an update, one version can prefill a request and the other decode it.",
         lambda it: it.has(Entry.NO_GATEWAY, (Event.UPDATE, Event.UNDO), MIXED_WEIGHTS) and it.meets_command,
     ),
     Excuse(
-        "reference/failures.md",
-        "Nothing protects the engines from overload then, and `status` cannot see how requests end.",
+        "guarantees.md",
+        "Nothing protects the engines from overload, and `status` cannot see how requests end.",
         lambda it: (
             it.has((Rule.FLOOD, Rule.UNNAMED), Entry.NO_GATEWAY)
             and (it.follows_crowd or it.is_during(*SICKNESS, after=MARGIN))

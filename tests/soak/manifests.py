@@ -27,7 +27,7 @@ def hold_seconds(shape):
 
 
 def needs_nats(shape):
-    """Over ZeroMQ, this frontend starts thousands of threads. See docs/reference/dynamo-gateway.md."""
+    """Over ZeroMQ, this frontend starts thousands of threads. See docs/guarantees.md."""
     return (shape.engine, shape.router) == (Engine.OLDEST_DYNAMO, Router.KV)
 
 

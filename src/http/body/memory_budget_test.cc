@@ -24,7 +24,7 @@ TEST(MemoryLimits, RequestsAreRefusedBeforeMemoryConnectionsOrFilesRunOut) {
   }
 }
 
-// The figures in docs/reference/overload.md.
+// The figures in docs/reference/limits.md.
 TEST(MemoryLimits, OfTheRenderedContainers) {
   const MemoryLimits gateway = memory_limits({gateway_memory_bytes(256 * kMebibyte)}, 0);
   EXPECT_EQ(gateway.total_bytes, 704 * kMebibyte);

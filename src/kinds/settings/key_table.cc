@@ -11,9 +11,10 @@ struct KeyTable {
   using enum SettingKey::Type;
 
   static constexpr auto kKeys = std::to_array<SettingKey>({
-      {"probe", kModel, "[Probes](dynamomodel.md#probing-for-an-effect) each load.", kSwitch,
-       "false"},
-      {"reconcile", kModel, "A new value [reconciles now](dynamomodel.md#reconciling-now).", kText},
+      {"probe", kModel, "Refuses a later load if the adapter does not change the engine's output.",
+       kSwitch, "false"},
+      {"reconcile", kModel,
+       "A new value [reads the source again](dynamomodel.md#changing-a-model).", kText},
       {"awaited", kModel,
        "The `/health` of a gateway with [`--await-models`](gateway.md#routes) waits for the model. "
        "`serve` sets this.",
@@ -23,14 +24,14 @@ struct KeyTable {
        "time](../operations.md#drain-nodes), such as `\"1\"` or `\"25%\"`.",
        kText},
       {"worker-generations", kGraph,
-       "`\"true\"` starts [a generation](generations.md#which-edits-start-a-generation) at every "
-       "edit of the workers, and `\"false\"` at none.",
+       "`\"true\"` starts [a worker generation](dynamographdeployment.md#worker-generations) at "
+       "every edit of the workers, and `\"false\"` at none.",
        kSwitch},
       {"gateway-replicas", kGateway,
        "Sets the number of gateways. Without it, an autoscaler may change that.", kCount, "1", 100},
       {"gateway-resources", kGateway,
        "Sets its resources, such as `{\"limits\":{\"cpu\":\"2\"}}`. Without it, a gateway requests "
-       "500m and 64Mi, with a limit of [1Gi or more](dynamographdeployment.md#gateway-flags).",
+       "500m and 64Mi, with a limit of [1Gi or more](dynamographdeployment.md#gateway).",
        kJson},
       {"gateway-tls-secret", kGateway,
        "Names a Secret with `tls.crt` and `tls.key`. Without it, the gateway serves plain HTTP.",
@@ -38,8 +39,8 @@ struct KeyTable {
       {"gateway-api-keys-secret", kGateway,
        "Names a Secret whose `keys` has the [API keys](tenants.md). Without it, no key is needed.",
        kText},
-      {"gateway-args", kGateway,
-       "Adds up to 16 KiB of [flags](dynamographdeployment.md#gateway-flags).", kText},
+      {"gateway-args", kGateway, "Adds up to 16 KiB of [flags](dynamographdeployment.md#gateway).",
+       kText},
       {"gateway-secrets", kGateway,
        "Names up to 16 Secrets, separated by commas, to mount at `/dynamod/secrets/NAME`.", kText},
       {"gateway-scheduling", kGateway,
@@ -48,7 +49,7 @@ struct KeyTable {
        kJson},
       {"gateway", kGraphOrWorker,
        "Creates [a gateway](dynamographdeployment.md#gateway). On a worker, it only [prepares that "
-       "worker for one](injection.md#behind-a-gateway).",
+       "worker for one](engines.md#what-injection-adds).",
        kSwitch, "false"},
       {"agent", kGraphOrWorker,
        "`inject` [adds an agent](../plain-engines.md#in-a-graph) to a plain engine; `\"false\"` "
@@ -59,35 +60,31 @@ struct KeyTable {
        "commas, each as `NAME` or `NAME@sha256:...`. `\"false\"` excludes a worker. It is also the "
        "name of those models' finalizer.",
        kText},
-      {"weights-size", kGraphOrWorker,
-       "The size of the [volume](base-weights.md#the-volume) for them, such as `20Gi`.", kText},
+      {"weights-size", kGraphOrWorker, "The size of the volume for them, such as `20Gi`.", kText},
       {"gateway-accounts", kGraphOrWorker,
-       "The ServiceAccounts of the gateways that [agents accept](access.md#in-injected-pods), "
-       "separated by commas.",
-       kText},
+       "The ServiceAccounts of the gateways that agents accept, separated by commas.", kText},
       {"versioned-names", kGraphOrWorker,
-       "`\"true\"` gives [each version its own name](dynamo-gateway.md#versioned-names) on "
+       "`\"true\"` gives [each version its own name](../dynamo.md#3-turn-on-versioned-names) on "
        "Dynamo's workers behind a gateway. Plain engines always have such names there.",
        kSwitch, "false"},
-      {"fair-queue", kGraphOrWorker,
-       "`\"false\"` turns the [fair queue](fair-queue.md) off, except under overload.", kSwitch,
-       "true"},
+      {"fair-queue", kGraphOrWorker, "`\"false\"` turns the fair queue off, except under overload.",
+       kSwitch, "true"},
       {"traces-endpoint", kGraphOrWorker,
-       "The URL of a collector for the agents' [traces](../requests.md#traces). On a graph, it "
+       "The URL of a collector for the agents' [traces](../monitoring.md#traces). On a graph, it "
        "also applies to the gateway.",
        kText},
       {"engine-loopback", kGraphOrWorker,
-       "`\"false\"` leaves [the host and the probes](../security.md#engines-on-loopback) of a "
-       "plain engine alone, for one that other pods must call.",
+       "`\"false\"` leaves the host and the probes of a plain engine alone, for one that other "
+       "pods must call.",
        kSwitch, "true"},
       {"drain-seconds", kGraphOrWorker,
-       "Without a gateway, it delays SIGTERM to a deleted worker, so that [its adapters can "
-       "move](../placement.md#with-dynamo). The image needs the program `sleep`.",
+       "Without a gateway, it delays SIGTERM to a deleted worker, so that its adapters can move. "
+       "The image needs the program `sleep`.",
        kCount, "0", 3600},
-      {"stall-limit", kGraphOrWorker,
-       "Sets the agent's [`--stall-limit`](failures.md#engine-progress).", kDuration},
+      {"stall-limit", kGraphOrWorker, "Sets the agent's [`--stall-limit`](limits.md#requests).",
+       kDuration},
       {"stall-restart-limit", kGraphOrWorker,
-       "Sets the agent's [`--stall-restart-limit`](failures.md#engine-progress).", kDuration},
+       "Sets the agent's [`--stall-restart-limit`](limits.md#requests).", kDuration},
       {"adapter-gate", kWorker,
        "`\"true\"` turns on the [adapter "
        "gate](../operations.md#keep-adapters-served-during-a-rollout).",
@@ -96,18 +93,18 @@ struct KeyTable {
        "`\"false\"` keeps the operator from enabling LoRA, although the worker has a `modelRef`.",
        kSwitch, "true"},
       {"host-slots", kWorker,
-       "Its [host slots](agent-slots.md#slots-for-kept-copies), if no agent reports them.", kCount,
-       "", 2147483647},
+       "Its [host slots](../placement.md#size-the-slots), if no agent reports them.", kCount, "",
+       2147483647},
       {"source-credentials", kSecret,
        "This is a label. It lets [models name the "
        "Secret](../security.md#credentials-for-each-model).",
        kSwitch, "false"},
       {"allowed-sources", kSecret, "The URI prefixes for which it may be used.", kText},
       {"expected-digest", kState,
-       "On a model, `GENERATION DIGEST` is [the content that a rollback "
-       "expects](#the-expected-digest) at its unpinned source."},
+       "On a model, `GENERATION DIGEST` is the content that a rollback expects at its unpinned "
+       "source."},
       {"publisher", kState,
-       "On a model, the tenant that [published](publishing.md) it, or `(no key)`."},
+       "On a model, the tenant that [published](../publishing.md) it, or `(no key)`."},
       {"used-at", kState,
        "When a model was last published or, with `--publish-expiry`, last used."},
       {"last-call", kState,
@@ -116,20 +113,20 @@ struct KeyTable {
       {"refused-checkpoint", kState,
        "`GENERATION MESSAGE`. Newer files than those of that generation failed the check. `status` "
        "and `why` report it as `CheckpointRefused`."},
-      {"applied", kState,
-       "What the model may have on workers. [See below](#what-the-operator-has-applied)."},
+      {"applied", kState, "What the model may have on workers."},
       {"pin", kState,
-       "The source, revision and digest that a base model is [pinned to](base-weights.md#the-pin). "
-       "The source is not redacted. Keep it in backups."},
+       "The source, revision and digest that a base model is [pinned "
+       "to](../base-weights.md#change-to-new-weights). The source is not redacted. Keep it in "
+       "backups."},
       {"history", kState,
        "The `source` that the operator saw last, and during an update the `lastGood` one. Neither "
        "is redacted. If an edit of the source removes this annotation, as `kubectl replace` does, "
-       "that edit has no [record](dynamomodel.md#earlier-sources) and no last good version."},
+       "that edit has no record and no last good version."},
       {"AdaptersLoaded", kState,
        "On a pod, as a condition: the state of the adapter gate; without the gate, it only paces "
-       "[an update](generations.md)."},
+       "[an update](../operations.md#update-dynamos-workers)."},
       {"WeightsReady", kState,
-       "On a pod, as a condition: whether it has its [base weights](base-weights.md#reasons), and "
+       "On a pod, as a condition: whether it has its [base weights](reasons.md#base-weights), and "
        "why not."},
       {"shutdown-seconds", kState,
        "On a pod that waits for its answers when it is deleted: the shorter time that it gets from "
@@ -137,20 +134,16 @@ struct KeyTable {
       {"managed-weights", kState,
        "On a pod, as a label: `true` if its base weights are managed; the operator and the "
        "NetworkPolicy select by it."},
-      {"AdapterDebt", kState,
-       "On a pod, as a condition: its [pending unloads](dynamomodel.md#deleting-a-model), in the "
-       "message."},
-      {"follower", kState,
-       "A label that marks a pod as a follower in [a group](../multinode.md#the-pods-of-a-group)."},
+      {"AdapterDebt", kState, "On a pod, as a condition: its pending unloads, in the message."},
+      {"follower", kState, "A label that marks a pod as a follower in [a group](../multinode.md)."},
       {"group-leader", kState, "On a pod of a group, the name of its leader."},
       {"epp-config", kState,
        "On a pod: an [endpoint picker's](dynamographdeployment.md#endpoint-picker) inline "
        "`config`."},
       {"published", kState,
-       "On a DynamoModel, as a label: `true` if a trainer has [published](publishing.md) it."},
+       "On a DynamoModel, as a label: `true` if a trainer has [published](../publishing.md) it."},
       {"model-uid", kState, "On a ControllerRevision, as a label: its model."},
-      {"injected", kState,
-       "On a workload: what [`inject` added](../plain-engines.md#running-it-again)."},
+      {"injected", kState, "On a workload: what `inject` added."},
       {"source", kState,
        "On a graph's objects, a hash of your input, so that an upgrade replaces no pod. On a "
        "worker's pod, it distinguishes old pods from new ones."},
@@ -158,9 +151,11 @@ struct KeyTable {
       {"rendered", kState, "A hash of what was made from that input."},
       {"template", kState, "The pod template that a graph's workload uses."},
       {"scaled-replicas", kState,
-       "On a graph, the counts of its [scaling adapters](dynamographdeployment.md#scaling)."},
+       "On a graph, the counts of its [scaling adapters](../autoscaling.md)."},
       {"initial-replicas", kState, "On a graph, the counts that its manifest began with."},
-      {"worker-suffix", kState, "On a component deployment, its [generation](generations.md)."},
+      {"worker-suffix", kState,
+       "On a component deployment, its [worker "
+       "generation](../operations.md#update-dynamos-workers)."},
       {"released-pods", kState, "On a component deployment, how many of its old pods may stop."},
       {"namespace-scope", kState,
        "On a frontend's pod: that it needs [a namespace "

@@ -47,7 +47,7 @@ AGREED = [
     ("wrong-usage", "root.crt", "nothing", False),
 ]
 
-# The differences that docs/reference/adapters.md lists, with dynamod's verdict.
+# The differences that src/adapter/signature/signer.h lists, with dynamod's verdict.
 DIFFERENT = [
     ("p256", "p256.pub", "other notes", True),
     ("leaf", "intermediate.crt", "nothing", True),

@@ -3,6 +3,7 @@
 walkthrough.py says which blocks of a page are run, and how their output is compared.
 """
 
+import dataclasses
 import hashlib
 import os
 import re
@@ -13,7 +14,7 @@ import pytest
 
 from conftest import DYNAMOD, EXAMPLES, REPOSITORY
 from integrity_test import RECORDED, sign
-from walkthrough import Walkthrough, matches, steps_of
+from walkthrough import Step, Walkthrough, matches, steps_of
 
 
 @pytest.mark.parametrize(
@@ -26,13 +27,15 @@ from walkthrough import Walkthrough, matches, steps_of
         ("docs/rollouts.md", "mock answer from adapter support", 1),
         ("docs/one-machine.md", "mock answer from adapter my-custom-lora", 1),
         ("docs/placement.md", "mock answer from adapter rare", 1),
-        ("docs/clients.md", "mock answer from adapter rare", 3),
+        ("docs/clients.md", "mock answer from adapter support", 3),
         ("docs/tutorial.md", "mock answer from adapter pirate", 1),
-        ("docs/base-weights.md", "condition met", 3),
-        ("docs/kubectl.md", "mock answer from adapter acme/support", 1),
+        ("docs/base-weights.md", "condition met", 2),
+        ("docs/second-base-model.md", "mock answer from adapter legal", 1),
+        ("docs/new-base-model.md", "mock answer from adapter support@69f18b2e", 2),
         ("docs/tenants.md", "mock answer from adapter acme/support", 1),
         ("docs/requests.md", "mock answer from adapter support", 1),
         ("docs/security.md", "mock answer from adapter private", 1),
+        ("docs/reference/adapters.md", "RankTooHigh", 1),
     ],
 )
 def test_the_commands_of_a_page_work(machine, page, answer, count):
@@ -40,19 +43,46 @@ def test_the_commands_of_a_page_work(machine, page, answer, count):
     assert printed.count(answer) >= count, printed
 
 
+def test_the_dashboard_of_the_daily_commands_is_served(machine):
+    printed = Walkthrough(machine).follow(steps_of(REPOSITORY / "docs/kubectl.md"))
+    assert "mock answer from adapter acme/support" in printed and "<title>dynamod" in printed, printed
+
+
+def test_the_api_server_accepts_the_injected_deployment(machine):
+    steps = steps_of(REPOSITORY / "docs/plain-engines.md")
+    steps[0].commands[:0] = ["dynamod up --detach", "export KUBECONFIG=~/.local/state/dynamod/kubeconfig"]
+    names = "kubectl apply --dry-run=server -f injected.yaml -o jsonpath={..containers[*].name}"
+    steps.append(dataclasses.replace(steps[-1], commands=[names], output="vllm-openai dynamod-agent"))
+    Walkthrough(machine).follow(steps)
+
+
+def test_the_command_of_the_service_serves_until_sigterm(machine):
+    page = REPOSITORY / "docs/service.md"
+    blocks = re.findall(r"^```bash\n(.*?)^```", page.read_text(), re.M | re.S)
+    command = re.search(r"^ExecStart=%h/.local/bin/(.*)", page.read_text().replace("\\\n", ""), re.M)[1]
+    commands = [
+        *blocks[0].splitlines(),
+        "mkdir ~/adapters && cp -r examples/adapters/pirate ~/adapters/support-v1",
+        command.replace("%h", "$HOME").replace("0.0.0.0", "127.0.0.1") + " &",
+        blocks[1].splitlines()[-1],
+        "curl -s http://127.0.0.1:8000/v1/models",
+        "kill $! && wait $!",
+    ]
+    assert "invalid_api_key" in Walkthrough(machine).follow([Step(page, 1, "", commands, None)])
+
+
 def test_the_commands_of_the_readme_work_on_the_demo(machine):
     steps = steps_of(REPOSITORY / "README.md")
     steps[0].commands[:0] = ["dynamod demo --detach"]
-    steps[1].commands.append("dynamod down")
+    steps[2].commands.append("dynamod down")
     printed = Walkthrough(machine).follow(steps)
-    assert "mock answer from adapter support" in printed and "mock answer from adapter pirate" in printed
+    assert printed.count("mock answer from adapter support") == 2 and "canary version" in printed, printed
+    assert "rolled back to revision 1" in printed
 
 
 def test_the_commands_of_the_guides_work_on_the_demo(machine):
     answers = {
         "monitoring": 'state="ready"} 2',
-        "plain-engines": "vllm-openai dynamod-agent",
-        "dashboard": "<title>dynamod",
         "troubleshooting": "BROKEN",
         "operations": "my-deployment condition met",
     }

@@ -87,7 +87,7 @@ COUNTED = """max_lora_rank max_expert_lora_rank max_loras max_cpu_loras fully_sh
 WITHOUT_EFFECT = """default_mm_loras specialize_active_lora split_k_reduction max_lora_cls_labels enable_lora
     enable_lora_overlap_loading lora_eviction_policy device_lora_eviction_policy lora_backend max_lora_chunk_size lora_use_virtual_experts
     lora_strict_loading no_lora_strict_loading lora_drain_wait_threshold"""
-NOT_COUNTED = "enable_tower_connector_lora lora_paths uno_lora_path"  # docs/placement.md says so
+NOT_COUNTED = "enable_tower_connector_lora lora_paths uno_lora_path"  # slot_memory.h says so
 
 
 def dynamod(directory: Path, *arguments: Any) -> dict[str, Any]:

@@ -1,5 +1,8 @@
 """The CycloneDX bill of materials inside a package or an image: sbom.py PROGRAM
 
+It leaves out the compiler's own headers, code that the libraries vendor, and what is installed separately: the
+dependencies of the .deb, and engines.
+
 As a command, it reads the fields of `debian_component` from standard input, one package on each line, and prints the bill.
 """
 

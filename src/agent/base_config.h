@@ -1,6 +1,9 @@
 // Finds the config.json of the model that the engine serves, so that adapters can be compared with
 // it. It looks in a directory, then in the Hugging Face cache, then on the hub. Without a result,
 // adapters are loaded without that comparison.
+//
+// The search finds the wrong config if the engine has --hf-overrides, or if --base-model is the
+// hub's name of another model. --base-dir and --no-base-search are for those cases.
 #pragma once
 
 #include <functional>

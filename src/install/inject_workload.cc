@@ -51,7 +51,7 @@ std::string_view name_of(const json::value& container) {
 struct EarlierAgent {
   json::object container = {};
   SettingHashes added = {};  // An earlier injection added these.
-  json::object own = {};     // This is the container without the added settings.
+  json::object own = {};
 
   // Empty unless injection has set it.
   [[nodiscard]] std::optional<std::string> added_variable(std::string_view name) const {

@@ -26,7 +26,7 @@ using SettingHashes = std::set<std::string>;
 struct InjectionRecord {
   std::string model = {};  // The engine loaded this model; "" if that was not known.
   SettingHashes added = {};
-  SettingHashes added_to_followers = {};  // These are in a LeaderWorkerSet's second template.
+  SettingHashes added_to_followers = {};
 };
 
 // Empty if the workload has none. Error kInvalid if it is damaged, or from a newer version.

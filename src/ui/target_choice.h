@@ -18,8 +18,8 @@ struct Targets {
   std::string cluster = {};              // This is ~/.kube/config, if it has a current cluster.
   bool is_cluster_local = false;         // That cluster is one of the running instances.
   std::vector<std::string> running = {};
-  std::string default_directory = {};  // This is that of `up`.
-  std::string first_default = {};      // It runs in the default directory of any command.
+  std::string default_directory = {};
+  std::string first_default = {};  // It runs in the default directory of any command.
   bool is_in_pod = false;
 };
 

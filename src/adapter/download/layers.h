@@ -1,6 +1,9 @@
 // Turns the downloaded files of a Snapshot of archives or an image into those of the adapter. Most
 // sources have one archive; an OCI artifact may have several, and plain files beside them.
 // Blocking.
+//
+// The memory that this takes does not depend on the files' sizes. It does grow with an archive's
+// compression window, as from `zstd --long` or `xz -9`.
 #pragma once
 
 #include <string>

@@ -160,7 +160,7 @@ Result<SourceSecret> read_source_secret(const std::string& name, const json::val
   if (values.empty() && secret.ca_bundle.empty()) {
     return unusable_secret(name,
                            "has no supported key: add AWS_ACCESS_KEY_ID, HF_TOKEN, "
-                           ".dockerconfigjson or another key that docs/security.md lists");
+                           ".dockerconfigjson or another key that docs/reference/sources.md lists");
   }
   secret.env = Env(std::move(values));
   secret.scope = sha256_hex(scope);

@@ -1,5 +1,7 @@
 // Reads a Kubernetes Secret as the credentials of a source. The Secret must opt in with a label,
 // and may restrict its use to some URI prefixes. Only known keys are read. Pure.
+//
+// A Secret's scope includes the endpoints in its keys, but not one inside a connection string.
 #pragma once
 
 #include <string>

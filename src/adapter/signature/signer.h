@@ -1,5 +1,11 @@
 // Checks that a bundle was signed by a trusted key, or under a trusted CA. It never uses the
 // system's CAs, and fetches nothing. Pure; uses OpenSSL.
+//
+// The verdict differs from that of model-signing 1.1.1 in a few cases. dynamod accepts a change to
+// a file that no engine reads, an intermediate CA as the trusted one, and a certificate whose
+// public key is trusted. It refuses an expired certificate, as the specification requires, a
+// signature that ignores a file of the digest, and one over shards or with other hashes than
+// SHA-256.
 #pragma once
 
 #include "adapter/signature/bundle.h"

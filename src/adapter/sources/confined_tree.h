@@ -1,5 +1,8 @@
 // The file system as a file:// source may see it: what is under the prefixes of every allow-list,
 // after symbolic links. Blocking: used inside Offload jobs only.
+//
+// Hard links are not detected. A prefix that is itself a link is followed, so a model's author must
+// not be able to replace it, or a directory above it.
 #pragma once
 
 #include <set>

@@ -1,5 +1,9 @@
 // What one load may reach: the agent's own restrictions and those of the load's terms, which must
 // both hold. A store checks the URI, and builds the load's sources from the guard.
+//
+// The address rule is applied to the address of each connection, so neither DNS rebinding nor
+// another spelling of an address gets around it. A proxy resolves names itself, so behind one only
+// literal addresses and localhost can be refused.
 #pragma once
 
 #include <memory>

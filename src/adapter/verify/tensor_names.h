@@ -23,8 +23,8 @@ struct LoraPair {
 struct SortedTensors {
   // The key is a path such as "model.layers.0.self_attn.q_proj".
   std::map<std::string, LoraPair> modules;
-  std::vector<const Tensor*> head;    // weight and bias of a whole classification head
-  std::vector<const Tensor*> biases;  // These are the biases of lora_B.
+  std::vector<const Tensor*> head;  // weight and bias of a whole classification head
+  std::vector<const Tensor*> biases;
   std::vector<const Tensor*> others;
 };
 

@@ -6,6 +6,8 @@
 // takes that pod's name, or after its agent has been silent for a day.
 //
 // Beside an agent's holds, the file `pod-1` has its pod's NAMESPACE/NAME/UID.
+//
+// Pods that share the volume download one copy, which needs a file system with working locks.
 #pragma once
 
 #include <cstdint>

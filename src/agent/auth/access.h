@@ -1,4 +1,9 @@
 // Which caller may use which route of an agent with --agent-auth. Pure.
+//
+// Probes and metrics are open to everyone, and so is the drain route, which then only waits: the
+// kubelet has no token. The list of adapters is open on loopback, which includes a port-forward and
+// a service mesh's proxy. The holdings stream has hashes of prompts and session IDs, from which its
+// readers can confirm a guessed prompt.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,7 @@
 // The keys with which the cluster signs ServiceAccount tokens, kept current and stored on disk, so
 // that an agent verifies tokens while the API server is down, also after a restart.
+//
+// The default ClusterRoleBinding system:service-account-issuer-discovery lets every pod read them.
 #pragma once
 
 #include <cstdint>

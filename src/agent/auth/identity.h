@@ -1,4 +1,9 @@
 // Who a ServiceAccount token says its bearer is, checked without the API server. Pure.
+//
+// A token is therefore accepted until a minute after it expires, even if its pod or ServiceAccount
+// is deleted. Its audience names the agent's namespace, so a captured token is useless in any
+// other. Within that namespace, a pod that poses as a worker, or inherits a deleted worker's
+// address, receives the tokens of the operator and the gateways.
 #pragma once
 
 #include <array>

@@ -1,5 +1,7 @@
 // Asks the API server about tokens whose key the agent cannot get. Callers are not authenticated
 // yet, so they can cause only one review at a time, and a pause follows each one that fails.
+//
+// Each new token then needs the API server, and a flood of forged tokens can delay a real one.
 #pragma once
 
 #include <functional>

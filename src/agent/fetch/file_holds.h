@@ -1,5 +1,9 @@
 // Which cached adapters the agent keeps from eviction: those in use, and those that the engine may
 // still read. An engine can die if the files of a loaded adapter disappear.
+//
+// vLLM and SGLang may drop an adapter that the agent counts as loaded, and read it again at its
+// next request. In vLLM an unload removes only the name, and the memory is reused when its own LRU
+// list reaches the adapter. So the cache needs room for the adapters that were evicted lately, too.
 #pragma once
 
 #include <cstddef>

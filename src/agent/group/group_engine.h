@@ -1,6 +1,9 @@
 // The engine of a group's leader. No load reaches it until its path exists on every follower: a
 // load that fails on one rank can break the whole engine. This also covers reloads, which fetch
 // nothing.
+//
+// Without versioned names, SGLang unloads the old version just before the followers confirm their
+// files. If a follower fails at that moment, the adapter is absent until that follower is back.
 #pragma once
 
 #include <cstddef>

@@ -5,6 +5,10 @@
 //
 // Each side trusts only the address that it calls itself. So a ticket reaches only a follower, and
 // a follower takes instructions and files only from its leader.
+//
+// The agents trust each other's host names, as the engine's ranks do. Whoever receives that traffic
+// can read the group's adapters: a user who may edit EndpointSlices, an observer of the network, or
+// a pod that inherits a follower's address while DNS is stale.
 #pragma once
 
 #include <cstddef>

@@ -2,6 +2,11 @@
 //
 //   normal -> suspect -> stalled      Progress leads from either back to normal.
 //   any state -> paused -> normal     The engine reports both changes itself.
+//
+// An engine can pass its health check while its model is frozen, and fail it during a long prefill.
+// So the judge goes by progress instead: output, movement of the token counters, or the answer to a
+// minimal request. A stall needs two readings of the counters, so it is found late if they can be
+// read only rarely. Without counters, only a silent HTTP server counts as a stall.
 #pragma once
 
 #include <chrono>

@@ -19,9 +19,9 @@ struct HubEntry {
   std::string model_name;
   std::string digest;  // It is hexadecimal.
   std::string revision;
-  std::string source;      // a hash of the URI and the include patterns
-  std::string branch;      // the hub revision in the source's URI; "" if there is none
-  bool is_served = false;  // It is the engine's main model.
+  std::string source;  // a hash of the URI and the include patterns
+  std::string branch;  // the hub revision in the source's URI; "" if there is none
+  bool is_served = false;
   bool allows_code = false;
   std::string stamp = {};  // stamp_of() the files when they were verified
 

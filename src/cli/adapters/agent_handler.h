@@ -50,7 +50,7 @@ class AgentHandler {
   std::optional<agent::Admission> admission_;
   std::optional<agent::Carrier> carrier_;  // none beside a Dynamo worker
   std::optional<engine::EngineSettings> settings_;
-  http::Handler* first_;  // This is the first handler after the reporter.
+  http::Handler* first_;
   std::optional<agent::EngineReporter> reporter_;
 };
 

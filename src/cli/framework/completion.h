@@ -18,7 +18,7 @@ struct Completion {
   std::vector<Candidate> candidates = {};
   Completes source = Completes::kNothing;  // Says where further candidates come from.
   std::string prefix = {};
-  Arguments arguments = {};  // They are parsed from the finished words.
+  Arguments arguments = {};
 };
 
 // `words` follow the program's name; the last is the one being typed.

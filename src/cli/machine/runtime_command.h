@@ -11,7 +11,7 @@ namespace dynamod::cli {
 struct Command;
 
 struct RuntimeFlags {
-  std::string action = "ls";  // It is "ls", "install" or "rm".
+  std::string action = "ls";
   std::string name;
   std::string device = "auto";
 };

@@ -75,7 +75,7 @@ class Session {
 
   // Returns the builder of the commands that the user is told to run.
   [[nodiscard]] ui::ShellCommands commands() const;
-  [[nodiscard]] std::string directory() const;  // This is where the named kubeconfig is.
+  [[nodiscard]] std::string directory() const;
 
   [[nodiscard]] Context context() { return process_.context(); }
 

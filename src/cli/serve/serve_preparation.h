@@ -26,7 +26,7 @@ struct ServeSetup {
   std::vector<json::object> models = {};   // Each adapter that passed has a manifest here.
   serve::AdapterTracker tracker = {};      // knows which files were checked
   std::vector<std::string> refusals = {};  // Each adapter that did not pass has a line here.
-  std::vector<std::pair<serve::FoundAdapter, Error>> refused = {};  // These have bad files.
+  std::vector<std::pair<serve::FoundAdapter, Error>> refused = {};
   std::set<std::string> notes = {};  // Each note about an adapter is printed once.
 };
 

@@ -1,4 +1,8 @@
 // Pure functions that decide whether a request gets a model's stable version or its canary.
+//
+// A session's number, from 0 to 99, is the first 8 bytes of the SHA-256 of the model's UID, a
+// newline and the session's ID, read big-endian, modulo 100. The session gets the canary if that
+// number is below the weight, so all gateways agree without sharing any state.
 #pragma once
 
 #include <cstdint>

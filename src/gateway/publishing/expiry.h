@@ -1,5 +1,9 @@
 // Deletes published models that are no longer used, such as those of a trainer that has crashed.
 // Gateways share the time of a model's last use through an annotation on its DynamoModel.
+//
+// A gateway records only its own requests, so every gateway that serves these models needs
+// --publish-expiry. A model is deleted between one and one and a half such periods after its last
+// use.
 #pragma once
 
 #include <map>

@@ -2,6 +2,11 @@
 // digest, and waits until workers keep that version. If it fails, it restores the previous source,
 // or deletes the object if no version was ever accepted. Another publisher's object is never
 // changed.
+//
+// If the gateway is killed during a call, or cannot write, nothing is restored. The new version
+// then stays in the spec, and if it cannot be loaded, the previous one serves until the next load
+// or a rollback. Calls through several gateways at once can exceed a publisher's limit by a few
+// models.
 #pragma once
 
 #include <expected>

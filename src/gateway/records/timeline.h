@@ -1,5 +1,8 @@
 // Divides the duration of one request into phases. The access log, the Server-Timing header and the
 // trace all show this record. Pure.
+//
+// A download counts as a load in front of Dynamo, for a copy that the operator is loading, and if
+// the client left meanwhile.
 #pragma once
 
 #include <array>

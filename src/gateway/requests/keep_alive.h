@@ -1,4 +1,8 @@
 // Sends comments on a silent event stream, so that proxies and clients do not close it as idle.
+//
+// An engine's own comments, such as those of vLLM's --sse-keep-alive-interval, are passed on, and
+// do not count as the first byte. An early head lacks x-dynamod-worker, x-dynamod-load and
+// Server-Timing, because the request can still go to another worker.
 #pragma once
 
 #include <memory>

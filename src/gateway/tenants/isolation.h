@@ -1,5 +1,9 @@
 // Pure functions that keep a named tenant from using the caches, the stored responses or the share
 // of the engine that belong to others.
+//
+// The salt and the seal derive from the tenant's name, so a new tenant with an old name inherits
+// both. Unnamed keys are trusted: they can send a tenant's salt, or a response's ID without its
+// seal. An engine's own error may still name its base model.
 #pragma once
 
 #include <optional>

@@ -25,7 +25,7 @@ struct ModelFiles {
   std::string model = {};
   std::string cache = {};
   std::vector<std::string> names = {};
-  std::uint64_t size_bytes = 0;  // This is the total of all files.
+  std::uint64_t size_bytes = 0;
 };
 
 [[nodiscard]] ModelFiles demo_model_files(std::string model, std::string cache);

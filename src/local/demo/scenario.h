@@ -48,7 +48,7 @@ struct DemoSetup {
 };
 
 struct DemoManifest {
-  std::string name;  // This is the file's name.
+  std::string name;
   std::string yaml;
 };
 

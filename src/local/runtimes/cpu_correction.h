@@ -18,7 +18,8 @@ namespace dynamod::local {
                                           const std::string& environment);
 
 // Handles an environment that cannot be written: puts the correction into `directory`, and adds
-// that to the PYTHONPATH of the images that use the environment.
+// that to the PYTHONPATH of the images that use the environment. A container that sets that
+// variable itself runs without the correction.
 [[nodiscard]] Result<> add_cpu_correction_to_images(Folders& folders,
                                                     const std::string& environment,
                                                     const std::string& directory,

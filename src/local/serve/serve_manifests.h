@@ -42,12 +42,12 @@ struct ServePlan {
   engines::EngineKind engine = engines::EngineKind::kVllm;
   std::string engine_url = {};  // Names a running engine; "" starts one in each worker.
   EngineFlags engine_flags = {};
-  unsigned rank_limit = 0;                   // 0 if that of a running engine is not known
-  std::vector<std::string> slot_flags = {};  // They make the slots fit the GPU.
+  unsigned rank_limit = 0;  // 0 if that of a running engine is not known
+  std::vector<std::string> slot_flags = {};
   int workers = 1;
   std::string api_keys_file = {};
-  std::vector<std::string> publish_flags = {};  // They are passed to the gateway.
-  std::optional<MachinePlan> machine = {};      // none for a cluster
+  std::vector<std::string> publish_flags = {};
+  std::optional<MachinePlan> machine = {};  // none for a cluster
 };
 
 // "qwen3-0-6b"; short enough for the names that are derived from it.

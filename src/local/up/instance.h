@@ -64,7 +64,7 @@ class Instance {
   MachineDoors& doors;
   InstancePlan plan;
   OneMachine machine;
-  Broadcast changed;  // It is notified when a watched object changes.
+  Broadcast changed;
 
  private:
   Async<> interrupt_at_signal();

@@ -18,8 +18,8 @@ inline constexpr Duration kDrawPeriod = std::chrono::milliseconds(250);
 
 struct Crash {
   std::string container;
-  std::string state;    // This line names the pod and its state.
-  std::string excerpt;  // These are lines of the container's log.
+  std::string state;  // This line names the pod and its state.
+  std::string excerpt;
 };
 
 class InstanceScreen {

@@ -1,5 +1,9 @@
 // What each version of an engine does with the modules of an adapter, where that is anything but
 // applying them under their own name. tests/engine_rules/adapters compares it with their loaders.
+//
+// Injection does not add vLLM's --enable-lora-embedding-modules, because vLLM then refuses
+// prompt_logprobs. No loader between vLLM 0.14 and 0.31 is tested, so where those two differ, the
+// versions between them get a note instead of a refusal.
 #pragma once
 
 #include <cstdint>

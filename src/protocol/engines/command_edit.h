@@ -1,6 +1,11 @@
 // Changes the command that starts an engine, in a container's arguments or in its shell's text.
 // Pure. Each function takes the `line` that was read from the container as it is now. It returns
 // false, and changes nothing, if the command has no place for the change.
+//
+// In a shell's text, flags go after the model and before the user's own, so that the user's win. If
+// one variable holds both the model and flags, as in `vllm serve $ARGS`, the added flags come last
+// and override those in it. A call inside quotes, a here-document, an array or $(...) is not
+// edited.
 #pragma once
 
 #include <span>

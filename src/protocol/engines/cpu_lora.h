@@ -1,6 +1,9 @@
 // A fault of vLLM on CPUs: its LoRA kernels give the base model's tokens the weights of the adapter
 // in the last batch slot. This file says which versions have it, and decides when to warn of it.
 // tests/engine_rules/cpu_lora checks the rule. local/runtimes corrects the vLLM that we install.
+//
+// The fault shows whenever the base model shares a batch with any adapter, and also without one if
+// that adapter changes lm_head. The adapters' own answers are right, and GPUs are not affected.
 #pragma once
 
 #include <cstdint>

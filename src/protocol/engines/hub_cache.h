@@ -40,7 +40,7 @@ struct HubFlags {
 // Says which files of its model an engine is sure to open.
 struct FileNeeds {
   bool tokenizer = false;
-  bool consolidated = false;  // These two are the layouts of Mistral's repositories.
+  bool consolidated = false;
   bool transformers = false;
   bool tokenizer_follows_layout = false;
 };

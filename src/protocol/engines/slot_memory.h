@@ -1,4 +1,10 @@
 // What an engine's slots cost for a model, and whether they leave room for the KV cache. Pure.
+//
+// Each rank keeps its own copy of a loaded adapter in RAM, and tensor parallelism divides only one
+// of a module's two matrices unless they are fully sharded. The results are within 10 % of the
+// engines' allocations for the architectures that the tests build, and are estimates for others.
+// They leave out --enable-tower-connector-lora, SGLang's data-parallel attention, what it derives
+// from --lora-paths, and the rounding of PyTorch's allocator for pinned memory.
 #pragma once
 
 #include <cstdint>

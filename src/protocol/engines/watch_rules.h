@@ -1,5 +1,9 @@
 // How the agent watches a running engine: the metrics that it reads, the routes that report a pause
 // or a sleep, and the requests that show whether the model still runs.
+//
+// A sleeping vLLM has released the memory that a load writes to, and yet accepts the load. So loads
+// wait at every level of sleep, even at level 0, which keeps the weights on the GPU. Only the
+// metrics tell a pause from a sleep. SGLang keeps its adapter slots, so its loads never wait.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,8 @@
 // The changes that a gateway makes to the top-level members of a JSON request. All other bytes stay
 // as they are, and the body is not copied.
+//
+// The gateway asks for a stream's usage, and removes that event unless the client has asked too.
+// Clients that rely on SGLang's --stream-response-default-include-usage need --no-stream-usage.
 #pragma once
 
 #include <cstdint>

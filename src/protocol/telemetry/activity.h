@@ -63,8 +63,8 @@ enum class Measure : std::uint8_t {
   kWaits,  // the requests that kWaitMilliseconds adds up
   kWaitMilliseconds,
   // These count the open requests.
-  kHeld,    // They wait for a worker or a load.
-  kQueued,  // They wait in a fair queue.
+  kHeld,  // They wait for a worker or a load.
+  kQueued,
   kRunning,
   kSilent,  // running for kLongWait without streaming, so either long or hung
 };

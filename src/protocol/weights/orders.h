@@ -114,8 +114,8 @@ struct Order {
   std::string named_digest = {};  // Some workload names this digest, which may be of either rule.
   // Checking a source takes requests for each shard, so most workers wait for another to do it.
   std::uint32_t resolve_after_seconds = 0;
-  std::string pod = {};                      // This is the worker's NAMESPACE/NAME/UID.
-  std::vector<std::string> ended_pods = {};  // These are among Report::silent_pods.
+  std::string pod = {};  // This is the worker's NAMESPACE/NAME/UID.
+  std::vector<std::string> ended_pods = {};
 
   friend bool operator==(const Order&, const Order&) = default;
 };
@@ -151,7 +151,7 @@ struct Report {
   std::uint64_t done_bytes = 0;
   std::uint64_t source_bytes = 0;
   std::uint64_t peer_bytes = 0;
-  Rule rule = Rule::kKnownFiles;  // This is the newest that the agent knows.
+  Rule rule = Rule::kKnownFiles;
   // These other pods hold files on its volume, and their agents show no sign of life.
   std::vector<std::string> silent_pods = {};
   std::string warning = {};

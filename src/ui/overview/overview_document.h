@@ -1,4 +1,4 @@
-// What `status` and `top` print with -o json and -o yaml. docs/kubectl.md lists the fields.
+// What `status` and `top` print with -o json and -o yaml. Scripts rely on the fields.
 #pragma once
 
 #include <string_view>

@@ -18,7 +18,7 @@ namespace {
 using telemetry::Measure;
 using telemetry::ModelActivity;
 using telemetry::RecentRequests;
-using Name = std::pair<std::string_view, std::string_view>;  // It is a namespace and a name.
+using Name = std::pair<std::string_view, std::string_view>;
 
 struct BaseSums {
   std::optional<WallTime> watched_since = {};  // absent if no gateway reports on it

@@ -31,7 +31,7 @@ struct GraphParts {
   std::vector<const kube::Pod*> workers = {};
   std::vector<const kube::Pod*> frontends = {};
   std::vector<const kube::Pod*> others = {};
-  std::vector<const kube::Pod*> engines = {};  // These workers and others announce a model.
+  std::vector<const kube::Pod*> engines = {};
   std::vector<ServedModel> models = {};
 };
 

@@ -68,7 +68,7 @@ struct Canary {
 
 struct Model {
   std::string ns = {};
-  std::string name = {};  // This is metadata.name.
+  std::string name = {};
   std::string uid = {};
   std::string resource_version = {};
   std::string model_name = {};  // the clients' name
@@ -105,7 +105,7 @@ struct Model {
 
 struct Worker {
   std::string ns = {};
-  std::string name = {};  // This is the pod's name.
+  std::string name = {};
   std::string base = {};
   std::string node = {};
   std::string engine = {};  // "" until its agent has answered, and for a worker without one
@@ -162,9 +162,9 @@ struct Base {
   std::uint64_t slots_used = 0;
   std::uint64_t slots = 0;  // host slots of all workers; 0 if one of them has no known limit
   std::uint32_t unused_adapters = 0;
-  std::optional<WallTime> watched_since = {};  // It is the same as for its adapters.
-  std::optional<Load> load = {};               // absent unless a gateway reports on it
-  std::optional<Symptom> symptom = {};         // It describes the requests without an adapter.
+  std::optional<WallTime> watched_since = {};
+  std::optional<Load> load = {};        // absent unless a gateway reports on it
+  std::optional<Symptom> symptom = {};  // It describes the requests without an adapter.
 
   friend bool operator==(const Base&, const Base&) = default;
 };
@@ -244,8 +244,8 @@ struct View {
   bool is_complete = false;
   // False if requests may fail unseen: pods cannot be listed, or a ready gateway gives no report.
   bool sees_requests = true;
-  std::vector<std::string> notices = {};      // what the view lacks, and why: a missing permission
-  std::vector<std::string> graph_notes = {};  // These show updates, and what could not be asked.
+  std::vector<std::string> notices = {};  // what the view lacks, and why: a missing permission
+  std::vector<std::string> graph_notes = {};
   std::string unasked_frontend = {};  // This says why a frontend's models are unknown, if they are.
   std::vector<Base> bases = {};
   std::vector<Worker> workers = {};

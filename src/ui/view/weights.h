@@ -12,7 +12,7 @@
 namespace dynamod::view {
 
 struct StartingWorker {
-  std::string name = {};  // This is the pod's name.
+  std::string name = {};
   std::string reason = {};
   std::string message = {};
   bool has_failed = false;

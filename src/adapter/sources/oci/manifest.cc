@@ -108,7 +108,7 @@ void add_layer(Snapshot& snapshot, const OciLayer& layer, const std::string& nam
 }
 
 struct SortedLayers {
-  std::vector<ArchiveEntry> named;  // These layers have the name of an adapter's file.
+  std::vector<ArchiveEntry> named;
   std::vector<ArchiveEntry> signatures;
   std::vector<std::size_t> other_archives;
   std::vector<std::string> names;  // Lists every layer that has a name.

@@ -1,6 +1,11 @@
 // The agent's only reader of its engine's metrics. It asks for the few series that it needs where
 // the engine can filter, scans the page as it arrives, and keeps all reads within 2 % of the
 // engine's time. So a caller may get no reading for a long time.
+//
+// The reads can be expensive. vLLM adds a series to vllm:lora_requests_info for each set of
+// adapters that ran together, and never removes one. With dozens of busy adapters its page grows by
+// megabytes an hour, and it renders the page in the process that streams tokens. The budget does
+// not protect the engine from scrapers of its own port.
 #pragma once
 
 #include <functional>

@@ -10,7 +10,7 @@
 namespace dynamod::controllers::graph {
 
 struct EditFinding {
-  std::size_t component = 0;  // This is an index into the new graph's components.
+  std::size_t component = 0;
   std::string message = {};
   bool is_refusal = false;  // Only an edit that gives wrong answers is refused.
 };

@@ -266,8 +266,8 @@ class GenerationPlanner {
   bool has_stopping_pod_ = false;
   std::vector<Member> workers_;
   std::vector<Member> frontends_;
-  std::set<std::string> stored_;  // These are the suffixes of the stored workers.
-  std::set<std::string> live_;    // These are the suffixes of their pods.
+  std::set<std::string> stored_;
+  std::set<std::string> live_;
 };
 
 void postpone(const kinds::DynamoComponentDeployment& stored, RenderedComponent& rendered) {

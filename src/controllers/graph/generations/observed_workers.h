@@ -22,7 +22,7 @@ struct ObservedComponent {
   ComponentPtr stored = nullptr;
   std::string suffix = {};  // A worker has this one now.
   bool is_edited = false;   // The worker differs from the stored one by more than its rollout.
-  std::string restarted_by = {};  // This is the restart ID that its pods are to have.
+  std::string restarted_by = {};
   ChildPtr workload = nullptr;
   Pods pods = {};
   bool falls_back = false;  // One of the pods can let the base model answer for an adapter.
@@ -32,7 +32,7 @@ struct ObservedComponent {
 struct ObservedGraph {
   // These have inherited from the graph, and have their current replicas.
   std::vector<kinds::Component> components = {};
-  std::vector<ObservedComponent> states = {};  // They are in the same order.
+  std::vector<ObservedComponent> states = {};  // states[i] describes components[i].
   bool is_new = true;
   // Only a new graph has these two. They name another graph, or are empty.
   std::string bound_to = {};  // It names this graph's namespace, or looks like a generation of it.

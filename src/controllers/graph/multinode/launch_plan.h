@@ -1,5 +1,9 @@
 // What the engine's command needs on the leader and on the followers of a LeaderWorkerSet's group.
 // Pure. A flag that the user wrote is never part of a plan.
+//
+// vLLM's ranks wait for each other for 5 minutes with data parallelism, and for 10 with mp on GPUs
+// (--distributed-timeout-seconds). With one rank in each pod, vLLM starts hybrid and external load
+// balancing only for mixture-of-experts models.
 #pragma once
 
 #include <cstdint>

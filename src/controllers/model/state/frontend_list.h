@@ -24,7 +24,7 @@ struct Listing {
   enum class State : std::uint8_t { kPassed, kAwaited, kOverdue };
 
   State state = State::kPassed;
-  std::vector<std::string> frontends = {};  // These pods are to be asked again.
+  std::vector<std::string> frontends = {};
 
   [[nodiscard]] bool holds_back() const { return state != State::kPassed; }
 };

@@ -13,8 +13,8 @@
 namespace dynamod::controllers::model {
 
 struct Versions {
-  ModelVersion wanted = {};                   // what loads ask for
-  std::optional<ModelVersion> accepted = {};  // It is read from status.accepted.
+  ModelVersion wanted = {};  // what loads ask for
+  std::optional<ModelVersion> accepted = {};
   // The accepted canary, if spec.source has become its source. A promotion leaves no other mark, so
   // any tool can make one, and a restarted operator continues it.
   std::optional<ModelVersion> promoted = {};

@@ -23,7 +23,7 @@ struct WorkerIdentity {
   Url address;
   bool callable = false;           // its containers are ready
   bool has_unready_agent = false;  // it is not callable, but its agent may say why
-  bool runs_vllm = false;          // It is a Dynamo worker that runs vLLM.
+  bool runs_vllm = false;
   bool terminating = false;
 
   [[nodiscard]] worker::WorkerAddress worker_address() const {

@@ -25,7 +25,7 @@ enum class CanaryHealth : std::uint8_t { kNone, kReady, kNotReady };
 struct Health {
   ModelHealth model = ModelHealth::kUnavailable;
   CanaryHealth canary = CanaryHealth::kNone;
-  bool is_ready_for_dynamo = false;  // It is ready by the rule of Dynamo's operator.
+  bool is_ready_for_dynamo = false;
   // Words of kinds/model/reasons.h, if the model or its canary has a problem and not just progress.
   std::string_view reason = {};
   std::string_view canary_reason = {};

@@ -12,6 +12,9 @@
 // endpoint (also the first), and a change of CanaryReady or Reconciling that has no event. A first
 // status that lacks only loads waits 100 ms, because they may end by then. The budgets never delay
 // a status that a call waits for, or the first Ready status of a generation.
+//
+// A newer status replaces one that waits, so a short state may never be stored. Pacing saves
+// nothing if pods restart more than 20 s apart, because each restart then writes every status.
 #pragma once
 
 #include <cstddef>

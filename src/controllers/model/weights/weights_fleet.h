@@ -5,6 +5,10 @@
 // Just before an order is sent, a weights::FileBoard (protocol/weights/assignment.h) adds where to
 // get each missing file. Workers that can copy from each other thus share the reading of the
 // source.
+//
+// A new pod therefore needs the operator, while a restarted container needs neither the operator
+// nor the source. Workers copy only from those with the same ServiceAccount, so each account costs
+// the source one download.
 #pragma once
 
 #include <functional>

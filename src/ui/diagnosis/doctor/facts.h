@@ -41,7 +41,7 @@ struct InstallationFacts {
   bool is_namespace_terminating = false;  // the user's
   Listing webhook_slices = {};
   Result<> invalid_model_dry_run = {};  // only admission refuses this model
-  Result<> graph_dry_run = {};          // This is the result for a valid v1alpha1 graph.
+  Result<> graph_dry_run = {};
   std::string user = {};
   std::vector<Review> operator_reviews = {};
   std::vector<Review> user_reviews = {};

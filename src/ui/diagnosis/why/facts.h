@@ -20,7 +20,7 @@ struct WorkerProbe {
 
 struct ModelFacts {
   std::string ns = {};
-  std::string name = {};  // It is spelled as the user typed it.
+  std::string name = {};
   WallTime now = {};
   Result<kinds::DynamoModel> model = {};
   // If the model is missing, these namespaces have one of that name.

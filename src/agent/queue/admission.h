@@ -82,7 +82,7 @@ class Admission {
     std::optional<Duration> overload_;
     placement::Ending ending_{placement::Ending::Kind::kClientLeft};
     Details details_;
-    std::optional<CountGuard<std::size_t>> stream_;  // These two count an admitted stream.
+    std::optional<CountGuard<std::size_t>> stream_;
     std::optional<CountGuard<std::size_t>> silent_stream_;
     double charged_ = 0;  // note_output() has charged this much so far.
     std::function<bool()> must_leave_;

@@ -91,7 +91,7 @@ class Attempts {
   // refused for overload is also tried again, after a pause or another kind of failure.
   std::vector<WorkerPtr> tried_;
   std::size_t spent_ = 0;
-  std::vector<WorkerPtr> overloaded_;  // They have just refused it for overload.
+  std::vector<WorkerPtr> overloaded_;
   // These failed attempts count against their workers only if another worker answers the request.
   std::vector<Assignment> unjudged_;
   std::optional<Answer> error_;

@@ -1,5 +1,8 @@
 // Summarizes the workers of one base model for requests that go through Dynamo's frontend. Such
 // requests bypass the agents' queues, so the gateway needs the capacity of the whole fleet.
+//
+// A worker's batch size is the smaller of what its flags and its /metadata state. If its KV cache
+// holds fewer sequences than that, the rest wait inside the engine, in their order of arrival.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,8 @@
 // How one attempt of a request on a worker ends. attempts/retry_policy.h says what each result
 // means for the request, and fleet_health.h what it means for the worker.
+//
+// The results are judged from outside the engine. If an engine answers with an error, passes its
+// health check and only then exits, the attempt counts as broken or busy, and not as a death.
 #pragma once
 
 #include <cstddef>

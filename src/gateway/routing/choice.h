@@ -1,5 +1,9 @@
 // Chooses the worker for a request: among those of the best standing, the one with the least cost,
 // in seconds. The functions are pure, and linear in the number of workers.
+//
+// A request's own work weighs more than the queued work, because it also delays the requests after
+// it. So a worker with a conversation's history in its cache and 1 s of queued work beats an idle
+// one that would prefill that history for 0.5 s. All gateway replicas break ties in the same way.
 #pragma once
 
 #include <cstdint>

@@ -2,6 +2,12 @@
 // breaker for all its requests, one for its loads, and one for each model that has failed on it. A
 // worker is ejected while the first of these is not closed. Only workers with recent failures have
 // breakers, so a healthy fleet costs next to nothing.
+//
+// A worker is blamed only if another one does better, so a base model's only worker is never
+// reported for its errors, and neither is a slow engine that still answers. No second worker can
+// test a stream that has begun. Without API keys, one client can therefore get a quiet worker
+// ejected by breaking three streams for several adapters there. The worker returns at its next
+// trial.
 #pragma once
 
 #include <cstddef>
@@ -73,7 +79,7 @@ enum class SickReason : std::uint8_t {
   kDenied,
 };
 
-// The `reason` label; docs/reference/failures.md explains each.
+// The `reason` label; docs/reference/metrics.md explains each.
 [[nodiscard]] std::string_view to_string(SickReason reason);
 
 struct Sickness {

@@ -1,4 +1,7 @@
 // The copies of adapters on a fleet's workers, and which of them may answer a request.
+//
+// A spare of files that were since overwritten is recognised as outdated only beside a kept copy
+// with other files. A gateway that starts while the model has no kept copy may therefore use it.
 #pragma once
 
 #include <cstddef>
@@ -38,7 +41,7 @@ struct HeldVersion {
   std::vector<HeldCopy> copies = {};
   SteadyTime changed_at = SteadyTime::min();  // when a copy was last loaded or unloaded
   SteadyTime next_use_report = SteadyTime::min();
-  Text content = {};                           // It is the content that was last reported.
+  Text content = {};
   SteadyTime copies_from = SteadyTime::min();  // it gets no background copy before this time
 };
 

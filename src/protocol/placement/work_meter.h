@@ -1,5 +1,8 @@
 // Makes a worker's WorkReport from what its agent observes. It does no I/O and reads no clock, so
 // the benchmark's simulated workers use it too.
+//
+// Its model of the engine's prefix cache sees neither preemptions nor generated tokens, and counts
+// the prompts of refused and moved requests as cached.
 #pragma once
 
 #include <chrono>

@@ -37,8 +37,8 @@ struct WorkReport {
   std::uint32_t queued_loads = 0;
   Duration delay = {};  // The next first token is overdue by this much.
   Speeds speeds = {};
-  KeyChanges blocks = {};                    // The engine has probably cached these.
-  KeyChanges files = {};                     // These identify the versions on the disk.
+  KeyChanges blocks = {};  // The engine has probably cached these.
+  KeyChanges files = {};
   std::vector<std::uint64_t> sessions = {};  // These had a request since the last update.
   QueueReport queue = {};                    // Only an agent with kCanRecall reports it.
 

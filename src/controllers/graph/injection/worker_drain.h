@@ -1,5 +1,8 @@
 // The preStop hooks that let a terminating worker serve until its adapters have moved. A hook or a
 // grace period of the user's is never replaced. Pure.
+//
+// An engine that has a hook of its own gets SIGTERM when that hook ends, even if requests are
+// running.
 #pragma once
 
 #include <cstdint>

@@ -33,9 +33,9 @@ struct SlotDemand {
 };
 
 struct SlotShares {
-  std::size_t all = 0;       // These slots are for the admitted All models; see newcomers.h.
-  std::size_t reserved = 0;  // These are for copies that requests load.
-  std::size_t kept = 0;      // These are for the copies that the operator places.
+  std::size_t all = 0;  // These slots are for the admitted All models; see newcomers.h.
+  std::size_t reserved = 0;
+  std::size_t kept = 0;
 
   friend bool operator==(const SlotShares&, const SlotShares&) = default;
 };

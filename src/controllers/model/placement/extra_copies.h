@@ -5,6 +5,12 @@
 // and when it has lost the last holder. Extra copies prevent both. They do not count against the
 // host slots, so they never keep another model out. These versions accept any number of adapters,
 // and the engine reads an adapter again if it had to drop it.
+//
+// Extra copies do not make a model ready, because they end with an upgrade of Dynamo. A restarted
+// operator cannot tell which copies were extra, and may then admit a few more models than fit.
+// During an update a model has one holder until its lost copy is replaced, and a failure, a
+// scale-down or a further edit can take that one too. So can an edit that removes the gateway or
+// goes back from 1.5.
 #pragma once
 
 #include <cstddef>
@@ -23,7 +29,7 @@ inline constexpr std::size_t kHoldersMin = 2;
 
 // A worker for which WorkerView::falls_back_unchecked() holds, whether or not it has room.
 struct UncheckedWorker {
-  std::size_t index = 0;  // This is its position in the fleet.
+  std::size_t index = 0;
   const WorkerView* view = nullptr;
   Candidate candidate = {};
   bool is_own = false;    // It has the model's copy, or a slot for it.

@@ -1,5 +1,9 @@
 // Decides how many requests the engine gets at a time: what it can run, and a few more, so that its
 // batch stays full while the rest wait in a fair queue. It does no I/O and reads no clock.
+//
+// A request with many prompts or a large `n` cannot be split, so later requests wait inside the
+// engine until all its sequences have started. Without the engine's gauges there is no window, and
+// only batch slots and loads are shared fairly.
 #pragma once
 
 #include <cstddef>

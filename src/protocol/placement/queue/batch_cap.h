@@ -1,6 +1,11 @@
 // Limits how many requests one tenant has in an engine, if a large batch slows the answers so much
 // that its clients time out. A timeout lowers the cap by one, and an answer raises it by a
 // fraction, or by more if it is early. It settles where about one client in 33 still times out.
+//
+// An engine that has never run a small batch is assumed to be quick with one, so an engine that is
+// slow at any size can cause a needless cap. A patient tenant that fills a large batch slows
+// everyone's answers, and is not capped. If neither the engine's gauges nor its batch size are
+// known, the cap is the only protection, and takes longer to settle.
 #pragma once
 
 #include <cstddef>

@@ -116,8 +116,13 @@ void OracleTest::compare() {
 }
 
 void OracleTest::create_models() {
-  const std::array kept{kOnEveryWorker, replicas(1), on_demand_keeping(1)};
   const std::vector<std::string> adapters = workload_.adapters();
+  // `Replicas` limits an adapter to its holders, so it suits only one with little of the work.
+  const auto asks =
+      adapters.size() < 2 ? 0 : std::ranges::count(workload_.asks, adapters[1], &Ask::adapter);
+  const bool is_minor = 8 * asks <= std::ssize(workload_.asks);
+  const std::array kept{kOnEveryWorker, is_minor ? replicas(1) : on_demand_keeping(1),
+                        on_demand_keeping(1)};
   for (std::size_t i = 0; i < adapters.size(); ++i)
     models.create(adapters[i], i < workload_.kept ? kept.at(i) : kOnDemandOnly);
   run_for(5s);

@@ -8,11 +8,10 @@ import urllib.error
 import urllib.request
 
 _DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-_SILENCE_SECONDS = 300
 
 
 class LongStream:
-    def __init__(self, url: str, model: str, tokens: int, **members: object):
+    def __init__(self, url: str, model: str, tokens: int, silence_seconds: float = 300, **members: object):
         self.worker = ""  # as a gateway names it
         self.pieces = 0
         self.problem = ""
@@ -22,7 +21,7 @@ class LongStream:
         request = urllib.request.Request(
             f"{url}/v1/completions", json.dumps(body).encode(), {"Content-Type": "application/json"}
         )
-        self._thread = threading.Thread(target=self._run, args=(request,), daemon=True)
+        self._thread = threading.Thread(target=self._run, args=(request, silence_seconds), daemon=True)
         self._thread.start()
 
     def wait_begun(self) -> "LongStream":
@@ -38,9 +37,9 @@ class LongStream:
         self._thread.join()
         return self.problem or "whole"
 
-    def _run(self, request: urllib.request.Request) -> None:
+    def _run(self, request: urllib.request.Request, silence_seconds: float) -> None:
         try:
-            with _DIRECT.open(request, timeout=_SILENCE_SECONDS) as answer:
+            with _DIRECT.open(request, timeout=silence_seconds) as answer:
                 self.worker = answer.headers.get("x-dynamod-worker", "")
                 self.problem = self._read(answer)
         except urllib.error.HTTPError as error:

@@ -46,6 +46,7 @@ class BatchingEngine(Engine):
         self._words = {self.base_model: words_of(base_weights(flags.model))}
         self._requests = deque()  # The first ones are in the batch.
         self._tokens = 0
+        self._has_aborted = False
         self._thread = threading.local()
 
     def finish_request(self, request, client_address):
@@ -53,7 +54,8 @@ class BatchingEngine(Engine):
         super().finish_request(request, client_address)
 
     def drain(self):
-        """SGLang lets the running requests end after SIGTERM. The last answer gets time to be sent."""
+        """Handles SIGTERM. SGLang finishes its answers; those of vLLM stand still until their clients leave."""
+        self._has_aborted = self._flags.kind == "vllm"
         self.shutdown()
         self.server_close()
         while self._requests:
@@ -114,7 +116,8 @@ class BatchingEngine(Engine):
         self._requests.append(request)
         try:
             while left and not self._leaves_within(self._flags.token_seconds):
-                if self._requests.index(request) < self._flags.sequences and fault() != "hang":
+                is_running = not self._has_aborted and fault() != "hang"
+                if is_running and self._requests.index(request) < self._flags.sequences:
                     self._tokens += 1
                     yield " " + left.popleft()
         finally:
@@ -137,10 +140,6 @@ parser.add_argument("--host", default="0.0.0.0")
 parser.add_argument("--port", type=int)
 parser.add_argument("--sequences", type=int, required=True)
 parser.add_argument("--token-seconds", type=float, required=True)
-flags = parser.parse_known_args()[0]
-engine = BatchingEngine(flags)
-if flags.kind == "sglang":
-    signal.signal(signal.SIGTERM, lambda *_: threading.Thread(target=engine.drain).start())
-else:
-    signal.signal(signal.SIGTERM, lambda *_: os._exit(0))  # vLLM aborts them.
+engine = BatchingEngine(parser.parse_known_args()[0])
+signal.signal(signal.SIGTERM, lambda *_: threading.Thread(target=engine.drain).start())
 engine.serve_forever()

@@ -3,6 +3,7 @@
 import argparse
 import hashlib
 import os
+import signal
 import sys
 from pathlib import Path
 
@@ -37,6 +38,7 @@ class Vllm(Engine):
         return 200, [head | {"choices": [{"index": 0, **choice}]} for choice in choices]
 
 
+signal.signal(signal.SIGTERM, lambda *_: os._exit(0))  # vLLM aborts its requests.
 parser = argparse.ArgumentParser(allow_abbrev=False)
 parser.add_argument("--served-model-name", default=sys.argv[1])
 parser.add_argument("--enable-lora", action="store_true", required=True)

@@ -1,11 +1,11 @@
-"""An edit of the context length of real dynamo.vllm workers, on this machine's CPUs."""
+"""Edits of real dynamo.vllm workers, on this machine's CPUs."""
 
 import time
 
 import pytest
 
 from dynamo_graph import BASE, TINY, Clients, Graph
-from harness import engine_environment
+from harness import engine_environment, long_roll
 from harness.metadata import NO_METADATA
 
 pytestmark = pytest.mark.real_engine
@@ -60,3 +60,20 @@ def test_new_workers_serve_a_longer_context_while_old_ones_still_run(tmp_path):
         print(len(clients.replies), "requests")
         assert set(clients.replies) == expected
         assert not old & graph.workers()
+
+
+class SlowVllmGraph(VllmGraph):
+    def __init__(self, folder):
+        super().__init__(folder)
+        self.manifest["spec"]["components"][1]["replicas"] = 1
+        self.main["args"] += ["--max-model-len=512", *long_roll.SLOW_FLAGS]
+
+    def images(self):
+        engine, agent = super().images()
+        engine["env"]["PYTHONPATH"] = long_roll.slow_engine_path()
+        return [engine, agent]
+
+
+def test_a_stream_survives_a_roll_of_its_worker_its_frontend_and_its_gateway(tmp_path):
+    with SlowVllmGraph(tmp_path) as graph:
+        long_roll.check_streams_survive(graph, graph.manifest, "support")

@@ -28,6 +28,10 @@ inline constexpr std::string_view kDynamoAbortDelayVariable =
     "DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS";
 inline constexpr std::chrono::seconds kDynamoAbortDelay{5};  // the variable's default
 
+// After SIGTERM, an older frontend finishes its answers however long they take. From this version
+// on, it cuts them after DYN_HTTP_GRACEFUL_SHUTDOWN_TIMEOUT_SECS, which is 5 by default.
+inline constexpr EngineVersion kFirstFrontendThatCutsAnswers{1, 7};
+
 // Reads the version from kDynamoVersionVariable, or else from the tag of one of Dynamo's own
 // images.
 [[nodiscard]] std::optional<EngineVersion> dynamo_version(const json::object& container);

@@ -172,9 +172,10 @@ def test_the_stand_in_for_dynamos_worker_counts_its_answers_and_aborts_them(rele
 
 
 @pytest.mark.parametrize("release", DYNAMO, ids=str)
-def test_dynamos_frontend_finishes_answers_beyond_its_own_time_limits(release, fleet):
+def test_whether_dynamos_frontend_finishes_answers_beyond_its_own_time_limits(release, fleet):
+    """We leave these limits alone, because a frontend answers 503 on its open connections until the first ends."""
     fleet.start_worker(WORKER, "--token-seconds=0.1")
     limits = {f"DYN_{part}_GRACEFUL_SHUTDOWN_TIMEOUT_SECS": "1" for part in ("HTTP", "RUNTIME")}
     frontend = fleet.launch_frontend(variables=limits)
     frontend.wait_until(lambda: dynamo_stream(1).outcome() == "whole", 60, "answer")
-    assert finishes_and_exits(frontend, dynamo_stream(8))
+    assert finishes_and_exits(frontend, dynamo_stream(8)) == rules(release)["frontend_finishes"]

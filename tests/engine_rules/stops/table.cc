@@ -15,6 +15,7 @@ namespace {
 base::json::value rules_of(EngineKind kind, EngineVersion version) {
   const bool delays = has_behavior(kind, version, Behavior::kDelaysAbort);
   return {{"finishes", traits_of(kind).finishes_on_sigterm},
+          {"frontend_finishes", version < kFirstFrontendThatCutsAnswers},
           {"delay_variable", delays ? kDynamoAbortDelayVariable : ""},
           {"delay_seconds", delays ? kDynamoAbortDelay.count() : 0}};
 }

@@ -151,7 +151,9 @@ void plan_worker_stop(json::object& pod_template, const StoppingWorker& worker) 
   }
 }
 
-// It refuses new requests after SIGTERM, and exits when its last answer has ended.
+// It closes its idle connections after SIGTERM, and exits when its last answer has ended. See
+// kFirstFrontendThatCutsAnswers: raising that limit would keep those connections open, with a 503
+// for every request on them, so it is left to the user.
 void plan_frontend_stop(json::object& pod_template, GraceChoice grace) {
   set_grace_period(pod_template, grace, kShutdownSeconds);
 }

@@ -74,7 +74,8 @@ def test_the_manual_has_one_spelling_of_the_commands():
 
 
 def test_the_reference_lists_every_error_of_the_gateway():
-    directories = (ROOT / "src/gateway/requests", ROOT / "src/gateway/publishing", ROOT / "src/gateway/tenants")
+    names = ("gateway/requests", "gateway/publishing", "gateway/tenants", "protocol/inference")
+    directories = (ROOT / "src" / name for name in names)
     sources = (path for directory in directories for path in directory.glob("*.cc") if "_test" not in path.name)
     pattern = r'(?:\b[45]\d\d,\s+|\.code = )"([a-z_]+)"'
     in_code = {code for path in sources for code in re.findall(pattern, path.read_text())}

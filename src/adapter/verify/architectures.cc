@@ -104,7 +104,7 @@ enum class Naming : std::uint8_t {
 struct WrapperType {
   std::string_view type;
   Naming naming = Naming::kNested;
-  ExpertLayout experts = ExpertLayout::kNone;  // It is set if it differs from the decoder's.
+  ExpertLayout experts = ExpertLayout::kNone;
 };
 
 constexpr auto kWrapperTypes = std::to_array<WrapperType>({

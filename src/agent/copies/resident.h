@@ -33,7 +33,7 @@ struct Resident : Lifecycle {
   std::optional<std::uint32_t> lora_id = {};
 
   SteadyTime state_since{};
-  SteadyTime closed_at{};  // It is valid while it is closed.
+  SteadyTime closed_at{};
   std::uint32_t leases = 0;
   bool is_revoked = false;      // Every model that it answered for is deleted.
   SteadyTime reserved_until{};  // It counts as busy until then, for requests that bypass the agent.

@@ -14,7 +14,7 @@ namespace dynamod::gateway {
 struct LoadFailure {
   std::string reason = {};  // It uses the reasons of a model's status.
   std::string message = {};
-  std::string pod = {};  // It is empty unless the failure concerns one worker.
+  std::string pod = {};
 };
 
 // How long a call tolerates each kind of failure. The times are short because the trainer is

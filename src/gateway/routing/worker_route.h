@@ -61,8 +61,8 @@ struct WorkerRoute {
   bool is_backlog = false;   // Balancer::reconsider() may move it
   std::uint64_t first_tokens_seen = 0;
   std::uint32_t progress_seen = 0;  // Counts the calls of reconsider() that saw new output.
-  std::uint64_t order = 0;          // It is higher for each later request.
-  bool is_queued = false;           // FleetView::place_in_queue() counts it.
+  std::uint64_t order = 0;
+  bool is_queued = false;  // FleetView::place_in_queue() counts it.
 };
 
 }  // namespace dynamod::gateway

@@ -35,7 +35,7 @@ struct WorkerPod {
   // Upstream::kFrontend.
   std::uint32_t sequences = 0;
   // These are likewise read only in front of Dynamo.
-  std::string served_name = {};  // It is empty unless the command line states it.
+  std::string served_name = {};
   std::uint64_t generation = 0;  // The frontend pairs only workers with equal values.
   bool overrides_kv = false;     // The worker states a router mode of its own, other than `kv`.
 

@@ -19,7 +19,7 @@ struct Ask {
   std::size_t prompt_bytes = 1000;
   bool is_streamed = false;
   MaxTokens max_tokens = MaxTokens::kExact;
-  Duration at = {};  // It is not sent before this time of the job.
+  Duration at = {};
 
   [[nodiscard]] std::size_t tokens() const { return static_cast<std::size_t>(answer / kStepTime); }
 };

@@ -26,9 +26,9 @@ struct ModelVersion {
   std::string digest = {};     // "" unless that revision is known to meet a pin or a signature
 
   // These fields say how the content is read. None of them changes it.
-  std::string uri = {};           // "" for a version from the status, which has only the hash
-  TermsPtr terms = {};            // null if there are none
-  std::string signers_hash = {};  // It is "" if the policy has no signers.
+  std::string uri = {};  // "" for a version from the status, which has only the hash
+  TermsPtr terms = {};   // null if there are none
+  std::string signers_hash = {};
   lora::Enforcement needs = lora::Enforcement::kNone;  // what a worker must be able to enforce
 
   // Restricts the version to workers whose agent enforces terms, even if the version has none.

@@ -120,6 +120,9 @@ class MockFleet(Up):
             connection.close()
 
     def signal_worker(self, worker: str, number: signal.Signals) -> None:
+        os.kill(self.agent_pid(worker), number)
+
+    def agent_pid(self, worker: str) -> int:
         own_flag = self._cache_flag(worker).encode()
         for entry in Path("/proc").glob("[0-9]*"):
             try:
@@ -127,7 +130,7 @@ class MockFleet(Up):
             except OSError:
                 continue
             if words[1:2] == [b"agent"] and own_flag in words:
-                return os.kill(int(entry.name), number)
+                return int(entry.name)
         raise RuntimeError(f"the agent of {worker} is not running")
 
     def _cache_flag(self, worker: str) -> str:

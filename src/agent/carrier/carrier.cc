@@ -35,6 +35,8 @@ using inference::ApiError;
 // Long enough to end a stalled upload and take its memory. After that the request is better off in
 // its gateway, which has the body anyway and can try another worker.
 constexpr Duration kBodyMemoryWaitLimit = std::chrono::seconds(2);
+// A body that waits still takes what its connection has buffered, which the budget does not count.
+constexpr std::size_t kGatewayBodyWaitersMax = 128;
 // A stalled engine ends no request and so wakes no queued one. Each checks for a stall this often.
 constexpr Duration kQueuedRecheckInterval = std::chrono::seconds(1);
 
@@ -201,7 +203,8 @@ Carrier::Carrier(Services services, CarrierOptions options)
     : services_(std::move(services)),
       options_(std::move(options)),
       budget_(options_.limits),
-      gateway_bodies_(services_, budget_, kBodyMemoryWaitLimit, inference::kRequestBytesLimitMax),
+      gateway_bodies_(services_, budget_, kBodyMemoryWaitLimit, inference::kRequestBytesLimitMax,
+                      kGatewayBodyWaitersMax),
       direct_bodies_(services_, budget_, kBodyMemoryWaitLimit, inference::kRequestBytesMax),
       pages_(services_.engine, options_.engine, services_.next),
       background_(services_, pages_),

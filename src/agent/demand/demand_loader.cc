@@ -34,6 +34,10 @@ constexpr std::string_view kDiskFull = "the cache's disk has no room for it";
 constexpr std::string_view kDiskFailedShown = "the worker cannot use its cache's disk";
 constexpr std::string_view kFollowerShown = "a follower could not get the files";
 
+bool lacks_disk_space(const Result<adapter::Fetched>& files) {
+  return !files && adapter::source_reason(files.error()) == lora::EndpointReason::kCapacityExceeded;
+}
+
 std::string_view result_word(const DemandLoad::Outcome& outcome) {
   if (outcome) return to_string(outcome->kind);
   return outcome.error().cause == RefusalCause::kSlotsBusy ? "slots_busy" : "error";
@@ -263,10 +267,14 @@ Task<DemandLoad::Outcome> DemandLoader::fetch_and_place(std::shared_ptr<DemandLo
   const CarriedRequest& request = load->request;
   const std::string& name = request.model;
   const SteadyTime begun = services_.clock.now();
-  const auto files = co_await load->fetch.run();
+  auto files = co_await load->fetch.run();
+  if (lacks_disk_space(files)) {
+    // The files of evicted copies are otherwise released only every few seconds.
+    (void)co_await services_.adapters.holds().update();
+    files = co_await load->fetch.run();
+  }
   // The other loads pin their files only until they have a slot.
-  if (!files && adapter::source_reason(files.error()) == lora::EndpointReason::kCapacityExceeded &&
-      begun_.size() > 1 && load->waiters->requests > 0) {
+  if (lacks_disk_space(files) && begun_.size() > 1 && load->waiters->requests > 0) {
     load->needs_download = true;
     enter(*load, LoadPhase::kInLine);
     co_return std::unexpected(elsewhere(request, kDiskFull));

@@ -7,6 +7,9 @@
 #include "agent/demand/demand_fixture.h"
 #include "agent/demand/load_line.h"
 #include "agent/queue/waiting_requests.h"
+#include "protocol/placement/capabilities.h"
+#include "protocol/placement/stage.h"
+#include "protocol/worker/ensure.h"
 
 namespace dynamod::agent {
 namespace {
@@ -102,6 +105,43 @@ TEST_F(TurnsTest, RecalledRequestsLeaveNoLoadBehind) {
   EXPECT_EQ(word_of(waiting.back()), "fetch");
   EXPECT_THAT(in_engine(), ElementsAre("a", "m39"));
   EXPECT_THAT(array_in(listing(), "loading"), IsEmpty());
+}
+
+TEST_F(TurnsTest, SlowLoadsAheadAreATurnButOneThatHangsIsNot) {
+  running_.clear();
+  engine.latency = 20s;
+  std::vector waiting{queue("c"), queue("d"), queue("e")};
+  for (Pending& one : waiting) {
+    loop.run_for(21s);
+    ASSERT_EQ(word_of(one), "fetch");
+    one->reset();
+  }
+  engine.latency = 4min;
+  waiting = {queue("f"), queue("g")};
+  loop.run_for(kHoldDefault + 2s);
+  for (const Pending& one : waiting) EXPECT_EQ(word_of(one), "loading");
+}
+
+TEST_F(TurnsTest, AnEnsureWaitsItsTurnOnlyForAGatewayThatAsksForStages) {
+  const auto ensure = [this](const std::string& name, bool asks_for_stages) {
+    const CarriedRequest wanted = model(name);
+    http::Headers headers = worker::ensure_headers({.name = name,
+                                                    .uid = wanted.version.uid,
+                                                    .uri = wanted.uri,
+                                                    .revision = wanted.version.revision,
+                                                    .hold = 10s});
+    headers.remove(placement::kTrialHeader);
+    if (asks_for_stages) headers.add(std::string(placement::kReportStagesHeader), "body");
+    return begin_call({"POST", std::string(placement::kEnsurePath), std::move(headers)});
+  };
+  const auto released = ensure("c", false);
+  const auto current = ensure("d", true);
+  loop.run_for(10min);
+  EXPECT_EQ(released->value().status, 503);
+  running_.clear();
+  loop.run_for(1s);
+  EXPECT_EQ(current->value().status, 200);
+  EXPECT_GE(std::stoi(current->value().headers.get(placement::kQueuedHeader)), 600'000);
 }
 
 TEST_F(TurnsTest, KeptCopiesInEverySlotRefuseAtOnce) {

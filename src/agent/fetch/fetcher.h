@@ -37,10 +37,10 @@ class Fetcher {
 
     ~Fetch();
 
-    // run() fetches as Storage::fetch() does, and may be called once. It fails with kCancelled if
-    // it is superseded. Unless the report has problems, every follower node has the files, and they
-    // stay in the cache while this object exists. It then awaits `wait`, and can still be
-    // superseded.
+    // run() fetches as Storage::fetch() does, and may be called again after a failure. It fails
+    // with kCancelled if it is superseded. Unless the report has problems, every follower node has
+    // the files, and they stay in the cache while this object exists. It then awaits `wait`, and
+    // can still be superseded.
     using Wait = std::function<Task<>(std::string digest)>;
     [[nodiscard]] Async<adapter::Fetched> run(Wait wait = {});
 

@@ -148,12 +148,15 @@ Async<ReadBody> BodyReader::read(std::unique_ptr<Body> body, std::optional<std::
 
 Async<Reservation> BodyReader::reserve(std::size_t bytes, std::string_view owner) {
   if (auto reservation = budget_.try_overdraw(bytes, owner)) co_return *std::move(reservation);
-  if (queues_[static_cast<std::size_t>(body_class(bytes))].empty()) {
+  const std::size_t waiters = queues_[static_cast<std::size_t>(body_class(bytes))].size();
+  if (waiters == 0) {
     if (auto reservation = budget_.try_reserve(bytes, owner)) co_return *std::move(reservation);
   }
-  Result<Reservation> reserved =
-      co_await with_timeout(clock_, wait_limit_, "", reserve_in_turn(bytes, owner));
-  if (reserved) co_return reserved;
+  if (waiters < waiters_max_) {
+    Result<Reservation> reserved =
+        co_await with_timeout(clock_, wait_limit_, "", reserve_in_turn(bytes, owner));
+    if (reserved) co_return reserved;
+  }
   co_return fail(Error::Kind::kRateLimited,
                  "The memory for large request bodies is in use. Try again later.");
 }

@@ -28,14 +28,16 @@ struct ReadBody {
 
 class BodyReader {
  public:
-  // `budget` outlives it. A body waits for at most `wait_limit` for each reservation.
+  // `budget` outlives it. A body waits for at most `wait_limit` for each reservation, and not at
+  // all if `waiters_max` of its class already do.
   BodyReader(const Context& context, MemoryBudget& budget, Duration wait_limit,
-             std::size_t bytes_max)
+             std::size_t bytes_max, std::size_t waiters_max = SIZE_MAX)
       : executor_(context.executor),
         clock_(context.clock),
         budget_(budget),
         wait_limit_(wait_limit),
-        bytes_max_(bytes_max) {}
+        bytes_max_(bytes_max),
+        waiters_max_(waiters_max) {}
 
   // Reads the whole body, and charges it to the tenant `owner`, which must outlive the call.
   // `length` is the Content-Length, if there is one. Fails with kTooLarge beyond `bytes_max`,
@@ -55,6 +57,7 @@ class BodyReader {
   MemoryBudget& budget_;
   Duration wait_limit_;
   std::size_t bytes_max_;
+  std::size_t waiters_max_;
   std::array<std::list<Waiter*>, 4> queues_;  // The index is a MemoryUse.
 };
 

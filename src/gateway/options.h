@@ -67,11 +67,12 @@ struct GatewayOptions {
   http::ProcessLimits process = options.process;
   if (process.memory_bytes == 0)
     process.memory_bytes = http::gateway_memory_bytes(options.body_memory_bytes);
-  const http::MemoryLimits limits =
+  http::MemoryLimits limits =
       http::memory_limits(process, options.body_memory_bytes, options.request_bytes);
-  // A user who has lowered the budget wants to save memory, so then it also bounds long prompts.
-  return options.body_memory_bytes < kBodyMemoryDefault ? limits
-                                                        : http::with_room_for_prompts(limits);
+  // Thousands of long prompts may wait for their turn. But a user who has lowered the budget wants
+  // to save memory, so then it bounds them too.
+  if (options.body_memory_bytes >= kBodyMemoryDefault) limits.prompt_bytes = limits.total_bytes / 2;
+  return limits;
 }
 
 [[nodiscard]] inline Upstream upstream_of(const GatewayOptions& options) {

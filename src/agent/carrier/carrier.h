@@ -31,7 +31,9 @@ inline constexpr Duration kDirectAnswerLimit = std::chrono::minutes(30);
 // Gives request bodies a quarter of the process's memory, and long prompts more. A larger body is
 // admitted alone.
 [[nodiscard]] inline http::MemoryLimits carrier_limits(const http::ProcessLimits& process) {
-  return http::with_room_for_prompts(http::memory_limits(process, process.memory_bytes / 4));
+  http::MemoryLimits limits = http::memory_limits(process, process.memory_bytes / 4);
+  limits.prompt_bytes = limits.total_bytes / 3;  // Further ones wait in their gateways.
+  return limits;
 }
 
 // Whether inference requests without a gateway's headers are served, and GET /v1/models.

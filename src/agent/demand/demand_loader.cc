@@ -122,7 +122,7 @@ bool DemandLoader::would_load(const CarriedRequest& request) const {
 }
 
 LoadCounts DemandLoader::count_loads() const {
-  LoadCounts counts{.begun = begun_.size(), .is_disk_full = is_disk_full_ && !begun_.empty()};
+  LoadCounts counts{.begun = begun_.size()};
   const SteadyTime now = services_.clock.now();
   for (const LoadPtr& load : begun_) {
     const bool is_fetching = load->phase == LoadPhase::kFetching;
@@ -130,6 +130,7 @@ LoadCounts DemandLoader::count_loads() const {
     ++counts.active;
     if (is_fetching && load->needs_download) ++counts.downloads;
   }
+  counts.is_disk_full = is_disk_full_ && counts.active > 0;
   return counts;
 }
 
@@ -274,7 +275,8 @@ Task<DemandLoad::Outcome> DemandLoader::fetch_and_place(std::shared_ptr<DemandLo
     files = co_await load->fetch.run();
   }
   // The other loads pin their files only until they have a slot.
-  if (lacks_disk_space(files) && begun_.size() > 1 && load->waiters->requests > 0) {
+  load->fed_at = services_.clock.now();
+  if (lacks_disk_space(files) && count_loads().active > 1 && load->waiters->requests > 0) {
     load->needs_download = true;
     enter(*load, LoadPhase::kInLine);
     co_return std::unexpected(elsewhere(request, kDiskFull));

@@ -55,6 +55,11 @@ Task<AttemptOrShortage> AgentDispatcher::attempt(WorkerQuery query, SteadyTime h
     } else {
       exchange_.ticket.reset();
       left_.push_back(assignment->worker());
+      // The new worker's download and load get a whole hold, since the request did not need them.
+      if (left_.back()->can_recall) {
+        const SteadyTime new_end = services_.clock.now() + services_.shared.options.hold_limit;
+        queued_time_ = std::max(queued_time_, new_end - hold_end);
+      }
       assignment.emplace(*std::move(sent.move));
       assignment->set_result(AttemptResult::kInconclusive);
     }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/with_timeout.h"
+#include "gateway/requests/targets.h"
 #include "protocol/placement/capabilities.h"
 #include "protocol/placement/version.h"
 
@@ -27,6 +28,13 @@ http::Request move_notice(std::string_view header, std::string id) {
   http::Request notice{.method = "POST", .target = std::string(placement::kMovesPath)};
   notice.headers.add(std::string(header), std::move(id));
   return notice;
+}
+
+// The files of a version that has been replaced may be gone from its source.
+bool is_current(const Router& router, const Exchange& exchange) {
+  const Target& target = exchange.target;
+  const auto current = find_again(router, exchange.tenant.get(), target);
+  return current && (!target.model || target.model->version == current->model->version);
 }
 
 Async<> send_recall(DispatchServices* services, WorkerPtr worker, std::string id) {
@@ -79,10 +87,12 @@ void QueueWatch::check() {
   const Target& target = call_.exchange.target;
   Assignments made = target.base->relieve(call_.assignment, target.model.get(), call_.query,
                                           call_.services.clock.now() - sent_at_, left_);
+  if (made.request) made.request->set_result(AttemptResult::kUnsent);
+  const bool needs_load = made.background_copy || (made.request && made.request->is_loading());
+  if (needs_load && !is_current(call_.services.shared.router, call_.exchange)) return schedule();
   if (made.background_copy) call_.start_copy(*std::move(made.background_copy));
   if (!made.request) return schedule();
   move_.emplace(*std::move(made.request));
-  move_->set_result(AttemptResult::kUnsent);
   call_.background.spawn("recall a request",
                          send_recall(&call_.services, call_.assignment.worker(), call_.id));
   timer_.arm(kRecallLimit, [this] { check(); });

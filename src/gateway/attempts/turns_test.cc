@@ -50,7 +50,7 @@ class AgentTurnsTest : public GatewayTest {
 
 TEST_F(AgentTurnsTest, ARequestMovesLongAfterItsHoldOnceItsAgentConfirmsTheRecall) {
   Reply recalled = refusal_for(503, "elsewhere", "recalled");
-  recalled.headers.add("x-dynamod-queued-ms", "101500");
+  recalled.headers.add("x-dynamod-queued-ms", "60000");
   ClientCall& call = queue_for(101500ms, recalled);
   loop.run_for(100s);
   EXPECT_EQ(first_.seen.size(), 1);

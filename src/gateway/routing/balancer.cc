@@ -36,10 +36,9 @@ Balancer::Relief Balancer::relieve(WorkerRoute& route, const Wanted& wanted, Dur
                                    std::span<const WorkerId> left, Constraints constraints) {
   const Waiter waiter{route.worker, fleet_.place_in_queue(route), waited};
   const WorkerLoad& own = fleet_.load(route.worker);
-  const bool is_leaving = own.availability == Availability::kLeaving;
-  if (!is_leaving)
+  if (!own.is_stopping)
     constraints.excluded.insert(constraints.excluded.end(), left.begin(), left.end());
-  if (is_leaving || own.is_suspect) {
+  if (own.is_stopping || own.is_suspect) {
     constraints.excluded.push_back(route.worker);
     return {.move = take_over(wanted, std::move(constraints))};
   }

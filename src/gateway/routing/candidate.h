@@ -56,7 +56,8 @@ struct WorkerLoad {
   // had begun to wait at this time. An agent that reports no queue leaves both at their defaults.
   std::uint32_t started = 0;
   SteadyTime waiting_since = SteadyTime::max();
-  bool is_suspect = false;  // Its agent suspects a stall.
+  bool is_suspect = false;   // Its agent suspects a stall.
+  bool is_stopping = false;  // It drains or terminates, whether or not it still takes requests.
 };
 
 // How far the requested version is from answering on a worker. The base model is always kLoaded.

@@ -439,6 +439,7 @@ void FleetView::update_availability(WorkerId id) {
   WorkerState& worker = workers_[id];
   WorkerLoad& load = candidates_[id].load;
   if (load.is_usable()) --usable_workers_;
+  load.is_stopping = worker.is_draining || worker.is_terminating;
   if (worker.phase != Phase::kConnected) {
     load.availability = Availability::kDisconnected;
   } else if (!worker.is_ready || !worker.is_capable ||
@@ -446,8 +447,7 @@ void FleetView::update_availability(WorkerId id) {
              worker.progress == EngineProgress::kPaused) {
     load.availability = Availability::kUnusable;
   } else {
-    const bool is_leaving = worker.is_draining || worker.is_terminating;
-    load.availability = is_leaving ? Availability::kLeaving : Availability::kAvailable;
+    load.availability = load.is_stopping ? Availability::kLeaving : Availability::kAvailable;
     worker.was_usable = true;
     ++usable_workers_;
   }

@@ -167,6 +167,12 @@ TEST_F(ReliefTest, ASuspectWorkerLosesItsWholeQueue) {
   EXPECT_EQ(relieve_all(), 40);
 }
 
+TEST_F(ReliefTest, AWorkerThatTakesNoMoreRequestsStillLosesItsWholeQueue) {
+  fleet_.set_terminating(0);
+  EXPECT_TRUE(report(0, {.requests = 48, .work = {{.queue = {40, 10s}}}, .is_closed = true}));
+  EXPECT_EQ(relieve_all(), 40);
+}
+
 TEST_F(ReliefTest, ATerminatingWorkerKeepsItsQueueIfNoOtherStays) {
   fleet_.set_terminating(0);
   fleet_.set_terminating(1);

@@ -43,10 +43,4 @@ inline constexpr std::uint64_t kAgentMemoryBytes = std::uint64_t{512} << 20;
 [[nodiscard]] MemoryLimits memory_limits(const ProcessLimits& process, std::size_t body_bytes,
                                          std::size_t request_bytes = kRequestBytes);
 
-// Lets long prompts use half of the total, because thousands of them may wait in a queue.
-[[nodiscard]] constexpr MemoryLimits with_room_for_prompts(MemoryLimits limits) {
-  limits.prompt_bytes = limits.total_bytes / 2;
-  return limits;
-}
-
 }  // namespace dynamod::http

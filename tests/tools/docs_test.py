@@ -1,9 +1,11 @@
 """Links and make targets in the Markdown files exist, and the reference pages list what the code has."""
 
+import os
 import re
 import subprocess
 from pathlib import Path
 
+import generated_tables
 import pytest
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -73,34 +75,48 @@ def test_the_manual_has_one_spelling_of_the_commands():
     assert [page.name for page in pages if re.search(r"kubectl dynamo [a-z]", page.read_text())] == []
 
 
+@pytest.mark.parametrize("name", generated_tables.PAGES)
+def test_the_generated_cells_of_the_reference_are_current(name):
+    page = DOCS / "reference" / name
+    renewed = generated_tables.PAGES[name](page.read_text())
+    if os.environ.get("DYNAMOD_UPDATE_GENERATED"):
+        page.write_text(renewed)
+    assert page.read_text() == renewed, "run this test with DYNAMOD_UPDATE_GENERATED=1"
+
+
+@pytest.mark.parametrize(
+    ("name", "current", "stale"),
+    [
+        ("metrics.md", r"(`dynamod_leader` \| )gauge(.*)leads", r"\1counter\2follows"),
+        ("metrics.md", r"\| `dynamod_leader` .*\n", r"\g<0>| `dynamod_gone` | gauge | | It was removed. |\n"),
+        ("gateway.md", r"504( \| `worker_timeout`)", r"500\1"),
+        ("limits.md", r"\d+( s \| `--hold-limit`)", r"7\1"),
+        ("limits.md", r"\d+( hour \(`--load-timeout`)", r"7\1"),
+        ("limits.md", r"(the keys file \| )\d+", r"\g<1>7"),
+        ("engines.md", r"(\| SGLang .* to )[\d.]+", r"\g<1>0.7"),
+        ("machine.md", r"Dynamo [\d.]+ without", "Dynamo 0.7 without"),
+    ],
+)
+def test_a_stale_cell_is_renewed(name, current, stale):
+    page = (DOCS / "reference" / name).read_text()
+    edited, count = re.subn(current, stale, page)
+    assert count == 1 and generated_tables.PAGES[name](edited) == page
+
+
+def test_a_new_metric_gets_a_row_in_the_table_of_its_role():
+    page = re.sub(r"\| `dynamod_agent_ready` .*\n", "", (DOCS / "reference/metrics.md").read_text())
+    agents = generated_tables.metrics(page).partition("## Agent metrics")[2].partition("\n## ")[0]
+    assert "| `dynamod_agent_ready` | gauge | | 1 while" in agents
+
+
 def test_the_reference_lists_every_error_of_the_gateway():
-    names = ("gateway/requests", "gateway/publishing", "gateway/tenants", "protocol/inference")
-    directories = (ROOT / "src" / name for name in names)
-    sources = (path for directory in directories for path in directory.glob("*.cc") if "_test" not in path.name)
-    pattern = r'(?:\b[45]\d\d,\s+|\.code = )"([a-z_]+)"'
-    in_code = {code for path in sources for code in re.findall(pattern, path.read_text())}
+    in_code = generated_tables.error_statuses().keys()
     assert "model_not_found" in in_code
     assert in_code - set(re.findall(r"`(\w+)`", (DOCS / "reference/gateway.md").read_text())) == set()
 
 
-def test_the_table_of_limits_has_the_defaults_of_the_flags():
-    seconds = {"s": 1, "minutes": 60, "hour": 3600}
-    flags = (DOCS / "reference/cli.md").read_text()
-    defaults = dict(re.findall(r"^\| `(--[\w-]+) VALUE`.*\(default: (\d+)s;", flags, re.M))
-    row = r"\| (\d+) (s|minutes|hour) (?:\| |\()`(--[\w-]+)`"
-    shown = re.findall(row, (DOCS / "reference/limits.md").read_text())
-    checked = {flag: str(int(count) * seconds[unit]) for count, unit, flag in shown if flag in defaults}
-    assert "--hold-limit" in checked and checked.items() <= defaults.items()
-
-
-def test_the_reference_names_the_newest_engines_that_the_rules_know():
-    traits = (ROOT / "src/protocol/engines/engine_traits.cc").read_text()
-    vllm, sglang, _ = (".".join(version) for version in re.findall(r"\.newest = \{(\d+), (\d+)\}", traits))
-    supported = dict(re.findall(r"^\| (\w+) \|.* to ([\d.]+) \|", (DOCS / "reference/engines.md").read_text(), re.M))
-    assert (supported["vLLM"], supported["SGLang"]) == (vllm, sglang)
-
-
 def test_the_reference_lists_every_metric():
+    """This also finds a metric that is defined in a way that the generator does not recognise."""
     sources = (path.read_text() for path in (ROOT / "src").rglob("*.cc") if not path.name.endswith("_test.cc"))
     in_code = {name for text in sources for name in re.findall(r'"(dynamo(?:d|_operator)_[a-z_]+)"', text)}
     listed = set(re.findall(r"^\| `(dynamo\w+)`", (ROOT / "docs/reference/metrics.md").read_text(), re.M))

@@ -367,12 +367,14 @@ Async<> PodWorker::stop_container(std::size_t index) {
        state.unhealthy.empty() ? "Stopping container " + spec.name : state.unhealthy);
   // An agent's drain waits until its adapters have moved, and none will when the whole node stops.
   const bool is_drain = spec.pre_stop && spec.pre_stop->path.starts_with(placement::kDrainPath);
-  if (spec.pre_stop && !(is_drain && closing_) && deadline > services_.clock.now()) {
+  // A later deletion with a shorter grace period interrupts a drain, which then begins again.
+  while (spec.pre_stop && !(is_drain && closing_) && deadline > services_.clock.now()) {
     const Duration limit = deadline - services_.clock.now();
     const auto interruption = std::make_shared<Interruption>();
     if (is_drain) drains_[index] = interruption;
     (void)co_await interruptible<void>(interruption, run_pre_stop(index, limit));
-    deadline = std::max(deadline, services_.clock.now() + kAfterPreStop);
+    deadline = std::max(std::min(deadline, end_deadline()), services_.clock.now() + kAfterPreStop);
+    if (!interruption->interrupted()) break;
   }
   co_await end_by(index, run_id, deadline);
   states_[index].work = Work::kNone;

@@ -130,7 +130,12 @@ void PodWorker::update(PodPtr pod) {
         gone_ ? wall : *pod_->metadata.deletion_timestamp + std::chrono::seconds(1);
     const SteadyTime deadline =
         services_.clock.now() + std::max<Duration>(end - wall, Duration::zero());
+    const bool is_shortened =
+        deletion_deadline_ && deadline + std::chrono::seconds(2) < *deletion_deadline_;
     deletion_deadline_ = std::min(deletion_deadline_.value_or(deadline), deadline);
+    if (is_shortened) {
+      for (const auto& [container, drain] : drains_) drain->interrupt();
+    }
   }
   poke();
 }

@@ -73,6 +73,17 @@ def test_old_pods_wait_for_an_answer_and_end_with_it(machine):
     eventually(lambda: not old.keys() & graph.pods().keys(), "the end of the old pods")
 
 
+def test_a_second_deletion_shortens_a_stop(machine):
+    graph = Graph(machine, "--drain-delay=0s")
+    [worker] = machine.pods(*WORKERS)
+    stream = LongStream(graph.url, "m", 20_000).wait_begun()
+    machine.kubectl("delete", "pod", worker, "--wait=false")
+    eventually(lambda: graph.stops() == {"worker": 1}, "the stop")
+    machine.kubectl("delete", "pod", worker, "--grace-period=1", "--wait=false")
+    eventually(lambda: worker not in graph.pods(), "the end of the worker")
+    assert stream.outcome() != "whole"
+
+
 def test_the_last_worker_closes_under_steady_traffic_and_cuts_nothing(machine):
     hook = {"preStop": {"httpGet": {"port": 9090, "path": "/v1/drain?serve=3"}}}
     graph = Graph(machine, "--hold-limit=5m", {"terminationGracePeriodSeconds": 1800}, lifecycle=hook)

@@ -241,6 +241,13 @@ TEST(Why, ExplainsPodsThatAreNotReady) {
       {"unschedulable", [](World& w) {
          w.pod_status(R"(conditions: [{type: PodScheduled, status: "False", reason: Unschedulable, message: Insufficient gpu}])");
        }, kBroken, "pods", "Unschedulable", {"Insufficient gpu"}},
+      {"a stopping worker still has the GPU", [](World& w) {
+         w.pod_status(R"(conditions: [{type: PodScheduled, status: "False", reason: Unschedulable, message: Insufficient gpu}])");
+         json::object old = World::make_pod("old");
+         old.at("metadata").as_object()["deletionTimestamp"] = format_time(kNow + 20min);
+         old.at("spec").as_object()["nodeName"] = "n";
+         w.facts.workers.items.push_back(old);
+       }, kWaiting, "pods", "Unschedulable", {"The worker old is stopping"}},
       {"a spare pod is unschedulable", [](World& w) {
          w.facts.workers.items[0]["status"] = yaml(R"(conditions: [{type: PodScheduled, status: "False", reason: Unschedulable}])");
        }, kWarning, "pods", "Unschedulable", {}},

@@ -51,6 +51,21 @@ std::string last_warning(const Scene& scene, const kube::Pod& pod, std::string_v
 }
 
 Finding unschedulable(const Scene& scene, const kube::Pod& pod, const std::string& message) {
+  for (const json::object& worker : scene.facts.workers.items) {
+    const auto deadline = parse_time(text_at(worker, "metadata.deletionTimestamp"));
+    if (!deadline || *deadline < scene.facts.now || text_at(worker, "spec.nodeName").empty())
+      continue;
+    const std::string name(text_at(worker, "metadata.name"));
+    Finding finding =
+        pod_broken(pod, "Unschedulable", message,
+                   {.advice = fmt::format(
+                        "The worker {} is stopping, and keeps its resources until its running "
+                        "answers have ended. To cut them, delete it with --grace-period=1.",
+                        name),
+                    .inspect = {scene.commands.kubectl({"describe", "pod", name})}});
+    finding.verdict = Verdict::kWaiting;
+    return finding;
+  }
   Remedy remedy{.advice =
                     "No node can take the pod. Add a node, free the resource that the message "
                     "names, or request less of it.",

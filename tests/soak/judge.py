@@ -178,7 +178,9 @@ def _failing_models(requests, now):
 
 
 def _still_fails(model, requests, now):
-    return any(one.model == model and now <= one.began <= now + 10 and _harm(one) for one in requests)
+    """A model has recovered if its next four requests are answered, whatever a later step does to it."""
+    later = [one for one in requests if one.model == model and now <= one.began <= now + 10]
+    return any(map(_harm, sorted(later, key=lambda one: one.began)[:4]))
 
 
 def _is_named(model, status):

@@ -124,6 +124,14 @@ void report_lease_wait(StageReporter* stages, WaitRecord* waits, bool is_turn) {
   waits->change(is_turn ? kDownload : kQueue, is_turn ? kQueue : kLoad);
 }
 
+// Lets a waiting request ask whether it would end before the requests that hold a slot.
+void ask_for_end_order(WaitingRequest& waiting, const Admission* admission, std::uint32_t tokens) {
+  if (admission == nullptr) return;
+  waiting.would_end_first = [admission, tokens](const std::string& adapter, SteadyTime since) {
+    return admission->would_end_first({.adapter = adapter, .output_tokens_max = tokens}, since);
+  };
+}
+
 // Returns whether a request that has just been admitted has the engine to itself. One that was
 // `queued` has waited for others. Without a queue, requests are not counted, so it counts as
 // shared.
@@ -237,6 +245,19 @@ Async<http::Response> Carrier::handle(http::Request request) {
   return services_.next.handle(std::move(request));
 }
 
+// These are checked before the lease, so that such a request loads nothing.
+std::optional<http::Response> Carrier::refuse_before_lease(
+    const inference::Route& route, const CarriedRequest& wanted,
+    const inference::RequestFacts& facts) const {
+  if (!wanted.version.uid.empty() && !applies_adapters(options_.kind, route))
+    return adapter_not_applied(route);
+  if (!facts.is_background || !background_.is_full()) return std::nullopt;
+  return refusal_response(route.api,
+                          {placement::Refusal::Kind::kBusy,
+                           fmt::format("The worker has {} background responses. Retry shortly.",
+                                       kBackgroundResponsesMax)});
+}
+
 Async<http::Response> Carrier::carry(const inference::Route& route, http::Request request) {
   if (request.method != route.method) co_return method_not_allowed(route);
   const bool is_direct = !is_from_gateway(request.headers);
@@ -259,16 +280,7 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
     if (!memory->assign_to(wanted->model)) co_return body_refused(route.api, http::out_of_memory());
     (void)body->reservation.assign_to(wanted->model);
   }
-  // Checked before the lease too, so that such a request loads nothing.
-  if (!wanted->version.uid.empty() && !applies_adapters(options_.kind, route)) {
-    co_return adapter_not_applied(route);
-  }
-  if (facts->is_background && background_.is_full()) {
-    co_return refusal_response(
-        route.api, {placement::Refusal::Kind::kBusy,
-                    fmt::format("The worker has {} background responses. Retry shortly.",
-                                kBackgroundResponsesMax)});
-  }
+  if (auto refusal = refuse_before_lease(route, *wanted, *facts)) co_return *std::move(refusal);
 
   const engines::ServingEngine engine{options_.kind,
                                       options_.version ? options_.version() : std::nullopt};
@@ -283,12 +295,7 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
   WaitingRequest waiting(work != nullptr ? &work->waiting() : nullptr, services_.clock,
                          request.headers.get(placement::kRecallHeader));
   waiting.on_lease_wait = std::bind_front(report_lease_wait, &stages, &waits);
-  if (const Admission* admission = services_.admission) {
-    waiting.would_end_first = [admission, tokens = facts->output_tokens_max](
-                                  const std::string& adapter, SteadyTime since) {
-      return admission->would_end_first({.adapter = adapter, .output_tokens_max = tokens}, since);
-    };
-  }
+  ask_for_end_order(waiting, services_.admission, facts->output_tokens_max);
   Call call{.route = route,
             .is_direct = is_direct,
             .wanted = *std::move(wanted),

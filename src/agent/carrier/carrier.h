@@ -16,6 +16,7 @@
 #include "http/handler.h"
 #include "http/transport.h"
 #include "protocol/engines/engine_traits.h"
+#include "protocol/inference/request_body.h"
 #include "protocol/inference/routes.h"
 
 namespace dynamod::agent {
@@ -93,6 +94,9 @@ class Carrier final : public http::Handler {
   struct Call;
   struct Turn;
 
+  [[nodiscard]] std::optional<http::Response> refuse_before_lease(
+      const inference::Route& route, const CarriedRequest& wanted,
+      const inference::RequestFacts& facts) const;
   Async<http::Response> carry(const inference::Route& route, http::Request request);
   Task<http::Response> forward(Call* call);
   Task<std::expected<Turn, http::Response>> take_turn(Call* call);

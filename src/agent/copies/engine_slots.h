@@ -169,7 +169,7 @@ class EngineSlots {
   [[nodiscard]] std::optional<LoadTurns::Turn> turn_to_yield_to() const;
   [[nodiscard]] SlotPressure pressure(std::size_t excess, SteadyTime now) const;
   [[nodiscard]] bool is_ahead_of_batch() const;
-[[nodiscard]] bool delays_requests() const;
+  [[nodiscard]] bool delays_requests() const;
   [[nodiscard]] bool should_give_up() const;
   Task<Step> wait_for_name(Resident wanted, LoadWaitersPtr waiters, SteadyTime deadline);
   Task<Step> wait_for_slot(Resident wanted, std::string uid, LoadWaitersPtr waiters);

@@ -196,16 +196,19 @@ std::optional<LoadTurns::Turn> EngineSlots::turn_to_yield_to() const {
 }
 
 // Returns whether one tenant's many loads have got far ahead of the batch slots. vLLM keeps an
-// unloaded adapter in its memory, and makes room by dropping the least recently used one. That would
-// be a copy that has waited long for its first batch slot, and it would then be read a second time.
+// unloaded adapter in its memory, and makes room by dropping the least recently used one. That
+// would be a copy that has waited long for its first batch slot, and it would then be read a second
+// time.
 bool EngineSlots::is_ahead_of_batch() const {
-  if (slots_.batch == 0 || slots_.host <= slots_.batch || table_.all().size() < capacity()) return false;
+  if (slots_.batch == 0 || slots_.host <= slots_.batch || table_.all().size() < capacity())
+    return false;
   const std::size_t lead = (slots_.host - slots_.batch + 2) / 3;
   if (awaiting_slot_.size() <= lead || services_.clock.now() - current_.since >= kLoadPaceLimit ||
       current_.yields > 0 || turn_of_other_tenant())
     return false;
   const auto is_busy = [](const auto& entry) { return entry.second->leases > 0; };
-  return std::cmp_greater_equal(std::ranges::count_if(table_.spares(), is_busy), slots_.batch + lead);
+  return std::cmp_greater_equal(std::ranges::count_if(table_.spares(), is_busy),
+                                slots_.batch + lead);
 }
 
 // Returns whether the load whose turn it is has no client, while a later one has.
@@ -241,7 +244,7 @@ Task<EngineSlots::Step> EngineSlots::wait_for_slot(Resident wanted, std::string 
     Step step = Step::kWaitForSlot;
     std::optional<LoadTurns::Turn> passing;
     const auto is_decided = [this, &step, &wanted, &passing] {
-if (is_ahead_of_batch()) return false;
+      if (current_.waiters->requests > 0 && is_ahead_of_batch()) return false;
       step = next_step(wanted);
       passing = step == Step::kWaitForSlot ? turn_to_yield_to() : std::nullopt;
       if (step == Step::kWaitForSlot) set_wants_slot(true);

@@ -129,7 +129,8 @@ TEST_F(TurnsTest, AnEnsureWaitsItsTurnOnlyForAGatewayThatAsksForStages) {
                                                     .uid = wanted.version.uid,
                                                     .uri = wanted.uri,
                                                     .revision = wanted.version.revision,
-                                                    .hold = 10s});
+                                                    .hold = 10s,
+                                                    .is_canary = false});
     headers.remove(placement::kTrialHeader);
     if (asks_for_stages) headers.add(std::string(placement::kReportStagesHeader), "body");
     return begin_call({"POST", std::string(placement::kEnsurePath), std::move(headers)});

@@ -86,7 +86,7 @@ TEST_F(TurnsTest, MoreAdaptersThanMayLoadAtOnceAreAllServed) {
     waiting.push_back(queue("m" + std::to_string(count)));
   EXPECT_EQ(array_in(listing(), "loading").size(), kActiveLoadsMax);
   running_.clear();
-  for (Pending& one : waiting) {
+  for (const Pending& one : waiting) {
     loop.run_for(1s);
     ASSERT_EQ(word_of(one), "fetch");
     one->reset();
@@ -111,7 +111,7 @@ TEST_F(TurnsTest, SlowLoadsAheadAreATurnButOneThatHangsIsNot) {
   running_.clear();
   engine.latency = 20s;
   std::vector waiting{queue("c"), queue("d"), queue("e")};
-  for (Pending& one : waiting) {
+  for (const Pending& one : waiting) {
     loop.run_for(21s);
     ASSERT_EQ(word_of(one), "fetch");
     one->reset();

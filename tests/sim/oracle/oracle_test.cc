@@ -123,12 +123,12 @@ class FixedJob : public OracleTest {
 };
 
 // The seed decides only the order of simultaneous steps, so one is enough.
-#define DYNAMOD_FIXED_JOB(group, name, make)  \
-  using name = FixedJob<make>;                \
-  TEST_P(name, IsNoWorseThanTheBareEngines) { \
-    compare();                                \
-  }                                           \
-  INSTANTIATE_TEST_SUITE_P(group, name, ::testing::Values(sim_seeds().front()), seed_name)
+#define DYNAMOD_FIXED_JOB(group, name, make)       \
+  using name##Job = FixedJob<make>;                \
+  TEST_P(name##Job, IsNoWorseThanTheBareEngines) { \
+    compare();                                     \
+  }                                                \
+  INSTANTIATE_TEST_SUITE_P(group, name##Job, ::testing::Values(sim_seeds().front()), seed_name)
 
 DYNAMOD_FIXED_JOB(Quick, ManyAdapters, many_adapters);
 DYNAMOD_FIXED_JOB(Fixed, ManyAdaptersOnOneWorker, many_adapters_on_one_worker);

@@ -3,6 +3,7 @@
 
 #include "controllers/model/planning/copy_rules.h"
 #include "controllers/model/planning/test_world.h"
+#include "controllers/model/status/report.h"
 
 namespace dynamod::controllers::model {
 namespace {

@@ -146,7 +146,7 @@ def _judge_statuses(record):
         since = status.began - REQUEST_MEMORY_SECONDS
         recent = [one for one in record.requests if one.ended >= since and one.began <= status.ended]
         for asked, model in _failing_models(recent, status.began):
-            if not _is_named(model, status) and _still_fails(model, record.requests, status.ended):
+            if not _is_named(model, status) and _still_fails(model, record, status.ended):
                 yield Rule.UNNAMED, asked, status
         if not status.attention:
             calm_at = status.began
@@ -177,10 +177,10 @@ def _failing_models(requests, now):
             yield asked, model
 
 
-def _still_fails(model, requests, now):
-    """A model has recovered if its next four requests are answered, whatever a later step does to it."""
-    later = [one for one in requests if one.model == model and now <= one.began <= now + 10]
-    return any(map(_harm, sorted(later, key=lambda one: one.began)[:4]))
+def _still_fails(model, record, now):
+    """What the next step does to a model is no sign that its present failure goes on."""
+    end = min([now + 10, *(step.began for step in record.steps if step.began > now)])
+    return any(one.model == model and now <= one.began < end and _harm(one) for one in record.requests)
 
 
 def _is_named(model, status):

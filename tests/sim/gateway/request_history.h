@@ -14,6 +14,7 @@ namespace dynamod::sim {
 struct AgentArrival {
   std::string pod;
   SteadyTime at;
+  bool lacked_memory = false;  // The agent refused it without reading it.
 };
 
 // One stay in an engine.

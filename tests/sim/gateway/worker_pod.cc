@@ -8,6 +8,7 @@
 #include "agent/carrier/carrier.h"
 #include "agent/progress/progress_monitor.h"
 #include "http/server/server.h"
+#include "protocol/placement/refusal.h"
 
 namespace dynamod::sim {
 
@@ -41,14 +42,21 @@ class ArrivalRecord final : public http::Handler {
       : environment_(environment), pod_(std::move(pod)), next_(next) {}
 
   Async<http::Response> handle(http::Request request) override {
-    if (request.path().ends_with("/completions")) {
-      environment_.histories[request.headers.get("x-request-id")].arrivals.emplace_back(
-          pod_, environment_.loop.now());
-    }
+    if (request.path().ends_with("/completions")) return record(std::move(request));
     return next_.handle(std::move(request));
   }
 
  private:
+  Async<http::Response> record(http::Request request) {
+    const std::string id = request.headers.get("x-request-id");
+    const std::size_t index = environment_.histories[id].arrivals.size();
+    environment_.histories[id].arrivals.emplace_back(pod_, environment_.loop.now());
+    CO_TRY(http::Response response, co_await next_.handle(std::move(request)));
+    environment_.histories[id].arrivals[index].lacked_memory =
+        placement::has_cause(response.headers, placement::Refusal::Cause::kMemory);
+    co_return response;
+  }
+
   Environment& environment_;
   std::string pod_;
   http::Handler& next_;

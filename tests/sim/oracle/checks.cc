@@ -149,9 +149,11 @@ std::string check_bill(const Comparison& /*comparison*/, const Traced& one) {
   return is_exact ? "" : "answered, but not billed for its tokens";
 }
 
-// It may return to a worker when the one that it had moved to is deleted.
+// It may return to a worker when the one that it had moved to is deleted. A request that an agent
+// had no memory for has stayed at its gateway.
 std::string check_moves(const Comparison& comparison, const Traced& one) {
-  const std::vector<AgentArrival>& arrivals = one.history.arrivals;
+  std::vector<AgentArrival> arrivals = one.history.arrivals;
+  std::erase_if(arrivals, [](const AgentArrival& arrival) { return arrival.lacked_memory; });
   std::set<std::string> left;
   std::size_t changes = 0;
   for (std::size_t i = 1; i < arrivals.size(); ++i) {

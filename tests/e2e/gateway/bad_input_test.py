@@ -132,7 +132,7 @@ def test_clients_that_stall_in_their_bodies_get_408(fleet):
 
 def test_uploads_that_stall_with_reserved_memory_give_way(fleet):
     begun = chat(GOOD, padding="x" * 70_000)
-    stalled = [raw_request(fleet, begun, missing_bytes=900_000) for _ in range(200)]
+    stalled = [raw_request(fleet, begun, missing_bytes=900_000) for _ in range(400)]
     assert fleet.gateway.post(chat(GOOD, padding="x" * 1_000_000)).status == 200
     answered, _, _ = select.select(stalled, [], [], WAIT_SECONDS)
     with answered[0].makefile("rb") as answer:

@@ -53,7 +53,8 @@ def server(port, statuses):
 
 
 def inject(container):
-    pod = {"containers": [{"name": "engine", **container}]}
+    # With a written period, the container's settings do not depend on the rest of the pod.
+    pod = {"containers": [{"name": "engine", **container}], "terminationGracePeriodSeconds": 120}
     workload = {"kind": "Deployment", "metadata": {"name": "d"}, "spec": {"template": {"spec": pod}}}
     command = [DYNAMOD, "inject", "--gateway", "--base-model=m", "-f", "-"]
     injected = yaml.safe_load(subprocess.check_output(command, input=json.dumps(workload), text=True))

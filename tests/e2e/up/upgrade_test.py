@@ -10,6 +10,7 @@ import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
+import yaml
 
 import stored_fleet
 import stored_generation
@@ -321,9 +322,12 @@ def test_a_group_keeps_its_pods(programs, state, expected):
 def test_inject_updates_an_earlier_injection(state):
     def injected(text, *flags):
         command = [DYNAMOD, "inject", "-f", "-", "--image=dynamod:new", *flags]
-        return subprocess.check_output(command, input=text, text=True)
+        return yaml.safe_load(subprocess.check_output(command, input=text, text=True))
 
-    assert injected((state / "injected.yaml").read_text()) == injected(stored_state.WORKLOAD, "--gateway")
+    # The period that an earlier injection wrote cannot be told from one of the user's, so it stays.
+    workload = yaml.safe_load(stored_state.WORKLOAD)
+    workload["spec"]["template"]["spec"]["terminationGracePeriodSeconds"] = 120
+    assert injected((state / "injected.yaml").read_text()) == injected(yaml.safe_dump(workload), "--gateway")
 
 
 @since_0dfa4170

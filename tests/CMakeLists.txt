@@ -1,4 +1,4 @@
-# `make test` runs the simulations and replays the fuzzers' inputs only with sanitizers.
+# `make test` runs the simulations, apart from a part of sim/oracle, and replays the fuzzers' inputs only with sanitizers.
 # `make test-standalone` compiles them too.
 if(DYNAMOD_UNITS AND NOT DYNAMOD_SANITIZE)
   set(only_on_request EXCLUDE_FROM_ALL)

@@ -5,7 +5,8 @@ add_executable(oracle_sim_test
   bare_fleet_test.cc oracle_test.cc random_workload_test.cc)
 target_link_libraries(oracle_sim_test PRIVATE gateway_sim dynamod_controllers_graph)
 dynamod_compile(oracle_sim_test)
-# `make test` leaves out the names that start with sim/.
+# `make test` builds only this simulation, and leaves out the tests whose names start with sim/.
+set_target_properties(oracle_sim_test PROPERTIES EXCLUDE_FROM_ALL OFF)
 add_test(NAME real_size COMMAND oracle_sim_test --gtest_filter=BareFleet.*:Quick/*)
 add_test(NAME sim/oracle COMMAND oracle_sim_test --gtest_filter=-BareFleet.*:Quick/*)
 set_tests_properties(real_size PROPERTIES TIMEOUT 900 COST 100)

@@ -9,7 +9,9 @@ namespace dynamod::adapter {
 
 namespace {
 
-constexpr std::size_t kFirst = 4;
+// An adapter of ordinary size has arrived before the first measurement, and an object store gives
+// each connection less than 100 MB/s. So the count must start high enough for such a file.
+constexpr std::size_t kFirst = 16;
 constexpr double kWorthwhile = 1.15;  // twice the streams, at least so much more
 constexpr unsigned kRest = 20;        // periods; a network changes in seconds
 

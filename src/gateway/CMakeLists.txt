@@ -25,7 +25,7 @@ dynamod_layer(gateway
     requests/scale_from_zero_test.cc requests/stored_responses_test.cc requests/tenants_test.cc requests/usage_test.cc
     publishing/call_test.cc publishing/publisher_test.cc records/activity_log_test.cc records/request_trace_test.cc
     attempts/agent_answer_test.cc attempts/agent_dispatcher_test.cc attempts/held_requests_test.cc attempts/sick_workers_test.cc
-    attempts/stages_test.cc attempts/turns_test.cc
+    attempts/stages_test.cc attempts/detours_test.cc attempts/turns_test.cc
     frontend/frontend_dispatcher_test.cc frontend/frontend_plan_test.cc frontend/frontend_queue_test.cc
     frontend/frontend_path_test.cc frontend/steering_test.cc frontend/versioned_names_test.cc queue/standby_window_test.cc queue/worker_queue_test.cc
   TEST_USES testing)

@@ -56,7 +56,8 @@ class GatewayRouter final : public Router {
     std::optional<gateway::WorkerRoute> chosen;
     {
       const Stopwatch watch(choice_seconds_);
-      chosen = fleet.balancer.route(wanted, {.now = cluster_.events.time()});
+      chosen = fleet.balancer.route(
+          wanted, {.preferences = {.takes_detours = true}, .now = cluster_.events.time()});
     }
     ++requests_;
     DYN_ASSERT(chosen.has_value());

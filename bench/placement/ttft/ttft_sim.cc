@@ -22,6 +22,8 @@ namespace dynamod::bench {
 
 namespace {
 
+constexpr double kInTimeSeconds = 0.5;
+
 struct TtftOptions {
   std::string router = "dynamod";
   std::size_t workers = 16;
@@ -66,12 +68,14 @@ json::object summary_of(std::span<const Request> requests) {
   double cached = 0;
   double misses = 0;
   double downloads = 0;
+  double in_time = 0;
   for (const Request& request : requests) {
     seconds.push_back(request.first_token_seconds);
     total_seconds += request.first_token_seconds;
     tokens += request.prompt_tokens;
     cached += request.cached_tokens;
     misses += request.was_loaded ? 0 : 1;
+    in_time += request.first_token_seconds <= kInTimeSeconds ? 1 : 0;
     downloads += request.was_on_disk ? 0 : 1;
   }
   std::ranges::sort(seconds);
@@ -79,6 +83,7 @@ json::object summary_of(std::span<const Request> requests) {
   return {{"mean", total_seconds / count},
           {"p90", seconds[seconds.size() * 90 / 100]},
           {"p99", seconds[seconds.size() * 99 / 100]},
+          {"in_time", in_time / count},
           {"cached", cached / tokens},
           {"misses", misses / count},
           {"downloads", downloads / count}};
@@ -140,6 +145,7 @@ int run_ttft_simulation(int argc, const char* const* argv) {
   app.add_option("--cache-tokens", options.engine.cache_tokens)->check(CLI::PositiveNumber);
   app.add_option("--block-tokens", options.engine.block_tokens)->check(CLI::PositiveNumber);
   app.add_option("--host-slots", options.engine.slots.host)->check(CLI::PositiveNumber);
+  app.add_option("--batch-slots", options.engine.slots.batch)->check(CLI::PositiveNumber);
   app.add_option("--seed", options.engine.seed);
   app.add_flag("--encode-updates", options.encodes_updates);
   CLI11_PARSE(app, argc, argv);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <string_view>
 #include <utility>
 
 #include <fmt/ranges.h>
@@ -33,11 +34,17 @@ bool is_refusal_for(const Result<Answer>& answer, placement::Refusal::Cause caus
   return answer && placement::has_cause(answer->response.headers, cause);
 }
 
+bool is_missed_load(AttemptResult result) {
+  return result == AttemptResult::kStillLoading || result == AttemptResult::kLoadFailed ||
+         result == AttemptResult::kDeclined;
+}
+
 }  // namespace
 
 Task<AttemptOrShortage> AgentDispatcher::attempt(WorkerQuery query, SteadyTime hold_end) {
   query.prompt = &exchange_.prompt;
   query.is_movable = exchange_.streams_first_token;
+  query.preferences.takes_detours = std::exchange(is_first_attempt_, false);
   if (!may_ask_for_memory()) co_return std::unexpected(Shortage::kTurn);
   std::expected<Assignment, Shortage> chosen = choose_worker(query);
   if (!chosen) co_return std::unexpected(chosen.error());
@@ -47,7 +54,10 @@ Task<AttemptOrShortage> AgentDispatcher::attempt(WorkerQuery query, SteadyTime h
   std::optional<Result<Answer>> answer;
   while (!answer) {
     if (!takes_turn(*assignment)) co_return wait_or_refuse(*std::move(assignment));
-    Sent sent = co_await send_watched(&*assignment, &query, hold_end + queued_time_);
+    SteadyTime end = hold_end + queued_time_;
+    if (const std::optional<Duration> limit = assignment->detour_limit())
+      end = std::min(end, services_.clock.now() + *limit);
+    Sent sent = co_await send_watched(&*assignment, &query, end);
     if (!sent.move) {
       answer.emplace(std::move(sent.answer));
     } else if (!exchange_.can_send()) {
@@ -68,12 +78,15 @@ Task<AttemptOrShortage> AgentDispatcher::attempt(WorkerQuery query, SteadyTime h
   if (*answer && (*answer)->response.headers.find(placement::kLoadHeader)) assignment->confirm();
   Attempt attempt = *answer ? interpret(**std::move(answer), hold_end_)
                             : failed_call(assignment->worker(), answer->error());
-  excuse(attempt, services_.clock.now() - began);
+  const bool was_detour = assignment->detour_limit() && is_missed_load(attempt.result);
+  excuse(attempt, was_detour, services_.clock.now() - began);
   if (attempt.result == AttemptResult::kAnswered) assignment->note_first_token();
   if (!attempt.lacks_memory) end_memory_wait();
   if (!is_final(attempt.result) && !attempt.lacks_memory) {
     exchange_.ticket.reset();
-    if (std::ranges::count(failed_, attempt.worker) == 0) failed_.push_back(assignment->worker());
+    // A slow download may still end before the request's turn comes elsewhere.
+    if (!was_detour && std::ranges::count(failed_, attempt.worker) == 0)
+      failed_.push_back(assignment->worker());
   }
   awaits_memory_ = attempt.lacks_memory;
   attempt.assignment.emplace(*std::move(assignment));
@@ -126,18 +139,19 @@ Task<AgentDispatcher::Sent> AgentDispatcher::send_watched(Assignment* assignment
 }
 
 // The gateway keeps a body only while that leaves room to read those of other models.
-void AgentDispatcher::excuse(Attempt& attempt, Duration took) {
+void AgentDispatcher::excuse(Attempt& attempt, bool was_detour, Duration took) {
   attempt.lacks_memory =
       attempt.answer &&
       placement::has_cause(attempt.answer->response.headers, placement::Refusal::Cause::kMemory) &&
       exchange_.can_send() &&
       (awaits_memory_ || exchange_.body_memory.pressure() < kQueuedBodyPressureMax);
   const bool was_stopped = attempt.result == AttemptResult::kDied && attempt.worker->is_terminating;
-  if (!attempt.lacks_memory && !was_stopped) return;
+  if (!attempt.lacks_memory && !was_stopped && !was_detour) return;
   attempt.result = AttemptResult::kRefused;
   attempt.answer.reset();
-  attempt.cause = fmt::format("{} {}", peer_name(attempt.worker.get()),
-                              was_stopped ? "was stopped" : "has no memory for it");
+  std::string_view cause = was_stopped ? "was stopped" : "has no memory for it";
+  if (was_detour && !attempt.lacks_memory) cause = "could not load a further copy in time";
+  attempt.cause = fmt::format("{} {}", peer_name(attempt.worker.get()), cause);
   queued_time_ = took;
 }
 
@@ -252,6 +266,8 @@ void AgentDispatcher::on_stage(placement::Stage stage) {
   if (watch_ != nullptr) watch_->on_stage(stage);
   if (exchange_.keep_alive) exchange_.keep_alive->trust_stage();
   if (!is_sent_ || stage == placement::Stage::kHeld) return;
+  // A detour's download may yet fail, and the request must then go to the loaded copy.
+  if (stage == placement::Stage::kQueued && assignment_->detour_limit()) return;
   exchange_.drop_body_above(stage == placement::Stage::kQueued ? kQueuedBodyPressureMax
                                                                : http::kSpareBodyPressureMax);
 }

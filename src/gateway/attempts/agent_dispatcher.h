@@ -16,6 +16,9 @@ namespace dynamod::gateway {
 // waits for a load or does not run the model. A request that waits at its agent may move to
 // other workers within one attempt (move_watch.h), unless its worker stores its previous response.
 //
+// The first attempt may be a detour (choice.h). That gets a short hold, and if its load fails or is
+// slow, the request goes to a loaded copy as if nothing had happened.
+//
 // If an agent has no memory for a request, the gateway keeps it. Such requests pass
 // BaseWorkers::memory_queue(), so that only a few are offered to the agents at a time.
 class AgentDispatcher final : public Dispatcher {
@@ -57,15 +60,17 @@ class AgentDispatcher final : public Dispatcher {
                                         SteadyTime hold_end);
   [[nodiscard]] Async<Answer> send(const Assignment& assignment, SteadyTime hold_end,
                                    std::string_view id_header, std::string id);
-  // Turns a failure that is only a wait, or a planned stop, into a refusal that costs no hold.
-  void excuse(Attempt& attempt, Duration took);
+  // Turns a failure that is only a wait, a planned stop or the end of a detour into a refusal that
+  // costs no hold.
+  void excuse(Attempt& attempt, bool was_detour, Duration took);
   [[nodiscard]] http::Request prepare(const Worker& worker, Duration hold) const;
   [[nodiscard]] Attempt interpret(Answer answer, SteadyTime hold_end) const;
 
   std::optional<Queued> queued_;
   std::vector<WorkerPtr> left_;    // The request has moved away from these workers.
   std::vector<WorkerPtr> failed_;  // These have refused or failed it, so it does not move to them.
-  bool awaits_memory_ = false;     // An agent has had no memory for it, and none has read it since.
+  bool is_first_attempt_ = true;
+  bool awaits_memory_ = false;  // An agent has had no memory for it, and none has read it since.
   http::Watchdog memory_timer_;
   // The remaining members describe the current call.
   QueueWatch* watch_ = nullptr;

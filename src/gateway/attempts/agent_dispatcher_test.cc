@@ -118,7 +118,7 @@ TEST_F(AgentDispatchTest, PassesOnRefusalsThatNoOtherWorkerCanHelp) {
 }
 
 TEST_F(AgentDispatchTest, WhenAnExtraCopyFailsTheBusyHolderAnswers) {
-  first_.state.requests = 50;
+  first_.state.requests = 100;
   second_.usual = refusal(502, "failed");
   propagate();
   EXPECT_EQ(send(chat("a")).worker(), "w0");

@@ -16,6 +16,17 @@ namespace {
 // A burst that an engine starts all at once is no backlog, and shows progress only once.
 constexpr std::uint32_t kProgressSeenMin = 2;
 
+// The speeds are medians over adapters of all sizes, so a healthy load may well take longer.
+Duration detour_limit(const placement::Speeds& speeds) {
+  return std::chrono::seconds(1) + (2 * (speeds.download + speeds.load));
+}
+
+bool has_failed_copy(std::span<const Candidate> workers, SteadyTime now) {
+  return std::ranges::any_of(workers, [now](const Candidate& worker) {
+    return worker.held != nullptr && now < worker.held->copies_from;
+  });
+}
+
 // Leaves out all but the first `ahead` of the worker's `waiting` requests.
 void shorten_queue(WorkerLoad& load, Duration::rep ahead, Duration::rep waiting, SteadyTime now) {
   load.queue_end = now + (std::max(load.queue_end - now, Duration::zero()) / waiting * ahead);
@@ -27,7 +38,12 @@ void shorten_queue(WorkerLoad& load, Duration::rep ahead, Duration::rep waiting,
 std::optional<WorkerRoute> Balancer::route(const Wanted& wanted, const Constraints& constraints) {
   candidates_ = fleet_.candidates(wanted, constraints);
   const Demand demand = demand_of(wanted, constraints.now);
-  const std::optional<Choice> choice = choose(candidates_, demand, constraints.preferences);
+  Preferences preferences = constraints.preferences;
+  std::optional<Choice> choice = choose(candidates_, demand, preferences);
+  if (choice && choice->is_detour && has_failed_copy(candidates_, demand.now)) {
+    preferences.takes_detours = false;
+    choice = choose(candidates_, demand, preferences);
+  }
   if (!choice) return std::nullopt;
   return open(*choice, wanted, demand);
 }
@@ -140,12 +156,13 @@ WorkerRoute Balancer::open(const Choice& choice, const Wanted& wanted, const Dem
   const Candidate& worker = candidates_[choice.worker];
   if (wanted.is_base_model()) base_turn_ = choice.worker + 1;
   const bool has_backlog = fleet_.backlog(choice.worker).tickets.size() >= kBacklogMin;
-  const WorkerRoute route{.worker = choice.worker,
-                          .adds_copy = choice.adds_copy,
-                          .is_loading = !worker.is_loaded(),
-                          .held = worker.held,
-                          .background_copy = background_copy(choice, demand.now),
-                          .is_backlog = wanted.is_movable && has_backlog};
+  WorkerRoute route{.worker = choice.worker,
+                    .adds_copy = choice.adds_copy,
+                    .is_loading = !worker.is_loaded(),
+                    .held = worker.held,
+                    .background_copy = background_copy(choice, demand.now),
+                    .is_backlog = wanted.is_movable && has_backlog};
+  if (choice.is_detour) route.detour_limit = detour_limit(worker.load.speeds);
   return fleet_.open(route, wanted, work_of(worker, demand), demand.now);
 }
 

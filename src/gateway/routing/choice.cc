@@ -14,27 +14,15 @@ using Candidates = std::span<const Candidate>;
 
 // A request's work also delays the requests after it.
 constexpr int kWorkWeight = 4;
-constexpr double kSecondsPerRequest = 0.03;
-// Conversations stay where their prefixes are, so a worker that got many of them in a burst would
-// keep its excess. Each request beyond this multiple of the mean, plus one, costs that much more.
-constexpr double kCrowdedFactor = 1.1;
-constexpr double kCrowdedMin = 6;  // fewer do not slow each other down
-constexpr double kSecondsPerExcessRequest = 0.1;
+constexpr double kSecondsPerRequest = 0.015;
 // A load that only leads to a shorter wait for a slot rarely pays, so most of the cost is fixed.
-constexpr double kSecondsWithoutSlot = 0.7;
+constexpr double kSecondsPerLastSlot = 3;
 constexpr double kSecondsPerLackingSlot = 0.3;
-constexpr double kSecondsPerScarceSlot = 4;
-constexpr double kSecondsPerTakenSlot = 0.03;
-// More requests than this slow a batch down too much to be ignored for a free slot.
-constexpr double kIgnoredRequestsMax = 32;
-constexpr double kIgnoredShareMax = 0.99;  // The rest still breaks ties.
 // A load stalls its worker's requests. Without this, a saturated fleet would spend its time on
 // further copies.
 constexpr double kStallWeight = 0.5;
-// An adapter with this many requests on its chosen worker is hot. It gets another copy if each
-// holder has twice the requests of some other worker, and kBusierBy more.
+// An adapter with this many requests on each of its copies is hot.
 constexpr std::uint32_t kHotRequestsMin = 4;
-constexpr std::uint32_t kBusierBy = 8;
 
 // The workers that one pass compares.
 struct Filter {
@@ -50,50 +38,38 @@ struct Filter {
 
   Standing worst = Standing::kGood;
   bool needs_files = false;
+  bool takes_detours = false;
 };
+
+bool takes_slot(const Candidate& worker, const Demand& demand) {
+  return demand.needs_batch_slot && worker.affinity.requests == 0 && worker.load.slots.batch > 0;
+}
 
 std::uint32_t lacking_slots(const Candidate& worker, const Demand& demand) {
   const std::uint32_t batch = worker.load.slots.batch;
-  if (!demand.needs_batch_slot || worker.affinity.requests > 0 || batch == 0) return 0;
-  return std::max(worker.load.active_adapters + 1, batch) - batch;
+  return takes_slot(worker, demand) ? std::max(worker.load.active_adapters + 1, batch) - batch : 0;
 }
 
 // Totals over the available workers that a filter admits.
 struct CopyCounts {
   std::uint32_t loaded = 0;
   std::uint32_t pending = 0;
-  std::uint32_t fewest_requests = UINT32_MAX;  // The minimum among the workers with a loaded copy.
-  std::uint32_t fewest_own = UINT32_MAX;  // The same minimum, counting only requests for the copy.
-  double mean_requests = 0;
-  // This is 0 while half of the batch slots are free, and rises to 1 when none is.
-  double slot_scarcity = 0;
+  std::uint32_t startable = 0;  // This many loaded copies have a batch slot, or can get one now.
+  std::uint32_t fewest_own = UINT32_MAX;  // No loaded copy has fewer requests.
 };
 
-CopyCounts count_copies(Candidates workers, const Filter& filter) {
+CopyCounts count_copies(Candidates workers, const Demand& demand, const Filter& filter) {
   CopyCounts copies;
-  std::uint64_t available = 0;
-  std::uint64_t requests = 0;
-  std::uint64_t active = 0;
-  std::uint64_t slots = 0;
   for (const Candidate& worker : workers) {
-    if (!worker.load.is_available() || !filter.admits(worker)) continue;
-    ++available;
-    requests += worker.load.requests;
-    active += std::min(worker.load.active_adapters, worker.load.slots.batch);
-    slots += worker.load.slots.batch;
-    if (!worker.is_holder()) continue;
+    if (!worker.is_holder() || !worker.load.is_available() || !filter.admits(worker)) continue;
     if (!worker.is_loaded()) {
       ++copies.pending;
       continue;
     }
     ++copies.loaded;
+    if (lacking_slots(worker, demand) == 0) ++copies.startable;
     copies.fewest_own = std::min(copies.fewest_own, worker.affinity.requests);
-    copies.fewest_requests = std::min(copies.fewest_requests, worker.load.requests);
   }
-  if (2 * active > slots)
-    copies.slot_scarcity = static_cast<double>((2 * active) - slots) / static_cast<double>(slots);
-  if (available > 0)
-    copies.mean_requests = static_cast<double>(requests) / static_cast<double>(available);
   return copies;
 }
 
@@ -118,35 +94,18 @@ double further_copy_cost(const Candidate& worker) {
   return worker.is_full ? (2 * stall) + (kWorkWeight * load) : stall;
 }
 
-// An adapter that runs on two workers takes two batch slots. A slot's price is shared by the
-// requests in it, so while slots are scarce, an adapter's requests gather on one worker.
-double batch_slot_cost(const Candidate& worker, const CopyCounts& copies) {
-  const WorkerLoad& load = worker.load;
-  const std::uint32_t others = worker.affinity.requests;
-  const std::uint32_t taken = others > 0 ? 0 : std::min(load.active_adapters, load.slots.batch);
-  return copies.slot_scarcity *
-         ((kSecondsPerScarceSlot / (others + 1.0)) + (kSecondsPerTakenSlot * taken));
+// An adapter that runs on two workers takes two batch slots. A slot's price rises as its worker
+// runs out of them, so an adapter's requests spread over an idle fleet, and gather in a full one.
+double slot_price(const Candidate& worker, const Demand& demand) {
+  if (!takes_slot(worker, demand)) return 0;
+  if (const std::uint32_t lacking = lacking_slots(worker, demand); lacking > 0)
+    return kSecondsPerLastSlot + (kSecondsPerLackingSlot * lacking);
+  const double slots = worker.load.slots.batch;
+  const double taken = worker.load.active_adapters;
+  return kSecondsPerLastSlot * taken / (slots * (slots - taken));
 }
 
-// Returns what the rest of the fleet adds to cost_of(). A worker with one hot adapter has many
-// requests and many free slots. So while slots are scarce, a request that needs one sees every
-// worker as if it had about the mean number of requests.
-double fleet_cost(const Candidate& worker, const Demand& demand, const CopyCounts& copies) {
-  double cost = 0;
-  double requests = worker.load.requests;
-  if (demand.needs_batch_slot && copies.slot_scarcity > 0) {
-    const double share =
-        worker.affinity.requests > 0 ? 0 : std::min(2 * copies.slot_scarcity, kIgnoredShareMax);
-    const double shift = share * std::clamp(copies.mean_requests - requests, -kIgnoredRequestsMax,
-                                            kIgnoredRequestsMax);
-    requests += shift;
-    cost = batch_slot_cost(worker, copies) + (kSecondsPerRequest * shift);
-  }
-  const double crowded_above = std::max((kCrowdedFactor * copies.mean_requests) + 1, kCrowdedMin);
-  return cost + (kSecondsPerExcessRequest * std::max(requests - crowded_above, 0.0));
-}
-
-// This is cost_of(). It runs for every worker, so it has a single division.
+// This is cost_of(), which runs for every worker.
 [[gnu::always_inline]] inline double own_cost(const Candidate& worker, const Demand& demand) {
   const WorkerLoad& load = worker.load;
   const Presence presence = worker.affinity.presence;
@@ -155,15 +114,19 @@ double fleet_cost(const Candidate& worker, const Demand& demand, const CopyCount
     time += load.speeds.download;
   if (load.requests > 0) time += std::max(load.queue_end, demand.now) - demand.now;
   time += kWorkWeight * work_of(worker, demand);
-  const std::uint32_t lacking = lacking_slots(worker, demand);
   return (to_seconds(Duration(1)) * static_cast<double>(time.count())) +
-         (kSecondsPerRequest * load.requests) +
-         (lacking > 0 ? kSecondsWithoutSlot + (kSecondsPerLackingSlot * lacking) : 0);
+         (kSecondsPerRequest * load.requests) + slot_price(worker, demand);
 }
 
 bool may_take_request(Presence presence, const CopyCounts& copies) {
   if (presence == Presence::kAbsent) return copies.loaded + copies.pending == 0;
   return presence != Presence::kDownloading || copies.loaded == 0;
+}
+
+// A download is a remedy only for the lack of a batch slot, and only on a worker that has one.
+bool offers_detour(const Candidate& worker, const Demand& demand, const CopyCounts& copies) {
+  return copies.loaded > 0 && copies.startable == 0 && lacking_slots(worker, demand) == 0 &&
+         demand.now >= worker.load.copies_from && (worker.is_holder() || copies.pending == 0);
 }
 
 // A further copy of a hot adapter will serve about as many requests as each copy has now, so one
@@ -210,20 +173,16 @@ class Least {
   double value_ = kNone;
 };
 
-// One pass finds three workers: the cheapest for the request, the cheapest for a further copy, and
-// the idlest for one. They differ because a request should not wait for a download while a loaded
-// copy exists, although later requests may gain from that download.
+// One pass finds two workers: the cheapest for the request, and the cheapest for a further copy.
+// They differ because a request should not wait for a download while a loaded copy can start it,
+// although later requests may gain from that download.
 std::optional<Choice> cheapest_available(Candidates workers, const Demand& demand,
                                          const Filter& filter, const CopyCounts& copies) {
   const bool may_add =
       copies.loaded + copies.pending < copies_allowed(workers, filter, demand.copies_max);
-  // The copies at most double at a time.
-  const bool may_copy = may_add && copies.pending < copies.loaded;
-  const bool may_be_hot =
-      may_copy && copies.fewest_requests >= kBusierBy && copies.slot_scarcity == 0;
+  const bool may_copy = may_add && copies.loaded > 0 && copies.pending == 0;
   Least cheapest(workers, demand);
   Least cheapest_copy(workers, demand);
-  Least idlest_copy(workers, demand);
   for (WorkerId id = 0; id < workers.size(); ++id) {
     const Candidate& worker = workers[id];
     const WorkerLoad& load = worker.load;
@@ -231,22 +190,20 @@ std::optional<Choice> cheapest_available(Candidates workers, const Demand& deman
     if (!worker.is_holder() && !(may_add && filter.may_load(worker))) continue;
     const bool stalls = copies.loaded > 0 && !worker.is_holder();
     const double stall = stalls ? further_copy_cost(worker) : 0;
-    const double cost = own_cost(worker, demand) + stall + fleet_cost(worker, demand, copies);
-    if (may_take_request(worker.affinity.presence, copies)) cheapest.offer(id, cost);
+    const double cost = own_cost(worker, demand) + stall;
+    if (may_take_request(worker.affinity.presence, copies) ||
+        (filter.takes_detours && offers_detour(worker, demand, copies)))
+      cheapest.offer(id, cost);
     if (!may_copy || worker.is_holder() || demand.now < load.copies_from) continue;
     cheapest_copy.offer(id, cost - amortized(worker, demand, stall, copies));
-    if (may_be_hot && lacking_slots(worker, demand) == 0) idlest_copy.offer(id, load.requests);
   }
   const std::optional<WorkerId> id = cheapest.worker();
   if (!id) return std::nullopt;
-  Choice choice{.worker = *id, .adds_copy = !workers[*id].is_holder()};
-  if (choice.adds_copy) return choice;
-  if (copies.pending == 0 && cheapest_copy.value() < cheapest.value()) {
+  Choice choice{.worker = *id,
+                .adds_copy = !workers[*id].is_holder(),
+                .is_detour = !may_take_request(workers[*id].affinity.presence, copies)};
+  if (!choice.adds_copy && cheapest_copy.value() < cheapest.value())
     choice.background_copy = cheapest_copy.worker();
-  } else if (workers[*id].affinity.requests >= kHotRequestsMin &&
-             copies.fewest_requests >= (2 * idlest_copy.value()) + kBusierBy) {
-    choice.background_copy = idlest_copy.worker();
-  }
   return choice;
 }
 
@@ -254,7 +211,7 @@ std::optional<Choice> cheapest_available(Candidates workers, const Demand& deman
 // The first request goes to the replacement, because that is what starts its load.
 std::optional<Choice> choose_within(Candidates workers, const Demand& demand,
                                     const Filter& filter) {
-  const CopyCounts copies = count_copies(workers, filter);
+  const CopyCounts copies = count_copies(workers, demand, filter);
   const std::optional<Choice> choice = cheapest_available(workers, demand, filter, copies);
   const bool is_replacement_loading = copies.loaded == 0 && copies.pending > 0;
   if (choice && !is_replacement_loading) return choice;
@@ -295,7 +252,9 @@ std::optional<Choice> choose(Candidates workers, const Demand& demand,
     if (choice || standing > preferences.worst) break;
     if (preferences.prefers_files)
       choice = choose_within(workers, demand, {.worst = standing, .needs_files = true});
-    if (!choice) choice = choose_within(workers, demand, {.worst = standing});
+    const bool takes_detours = preferences.takes_detours && standing == kGood;
+    if (!choice)
+      choice = choose_within(workers, demand, {.worst = standing, .takes_detours = takes_detours});
     if (choice && (standing != kGood || preferences.prefers_files)) choice->background_copy.reset();
   }
   return choice;

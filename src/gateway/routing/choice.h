@@ -19,11 +19,13 @@ namespace dynamod::gateway {
 // Otherwise retries would load a bad adapter on the whole fleet.
 inline constexpr std::uint32_t kFailingCopiesMax = 6;
 
-// The restrictions that a request's failed attempts put on its next one.
+// Restricts an attempt, mostly because of the request's earlier ones.
 struct Preferences {
   Standing worst = Standing::kSuspect;
   Caution caution = Caution::kNormal;
   bool prefers_files = false;  // a new copy goes to a worker that has had the adapter, if any has
+  // The caller can end the wait for a download that fails or is slow, and choose again without it.
+  bool takes_detours = false;
 };
 
 struct Choice {
@@ -31,6 +33,8 @@ struct Choice {
   bool adds_copy = false;
   // Another worker, which should load the version without a request waiting for it.
   std::optional<WorkerId> background_copy = std::nullopt;
+  // The request waits for a download, although another worker has loaded the version.
+  bool is_detour = false;
 
   friend bool operator==(const Choice&, const Choice&) = default;
 };
@@ -40,22 +44,20 @@ struct Choice {
 
 // Returns the cost of sending the request to this worker, in seconds:
 //   download, unless on its disk + queued work + 4 x work_of()
-//     + 0.03 x requests in flight - Affinity::bonus
-//     + 1 if it must wait for a batch slot, and 0.3 for each adapter that already does
+//     + 0.015 x requests in flight - Affinity::bonus
+//     + 3 x (1 / free batch slots - 1 / all batch slots), if its adapter must take one
+//     + 3 if none is free, and 0.3 for each adapter that lacks one, including its own
 [[nodiscard]] double cost_of(const Candidate& worker, const Demand& demand);
 
 // Returns the cheapest available worker that holds the version or may load it, except that:
 //   - A loaded copy whose breaker is half-open comes first, and then each standing in turn.
 //   - A request waits for a download only if no worker has loaded the version, and starts one only
-//     if none is loading it. So a burst causes one download.
+//     if none is loading it. So a burst causes one download. But if no loaded copy can get a batch
+//     slot, the cost decides whether the request takes a detour through a download.
 //   - A further copy also costs half of its load for each request that it would stall. On a full
 //     worker it also costs the load that brings the evicted adapter back.
-//   - Batch slots are scarce once half of the fleet's are in use. One then costs up to 4 s, which
-//     its requests share, and a worker's free slots count for more than its number of requests.
-//   - Each request beyond 6, and beyond 1.1 x the mean + 1, adds 0.1 to its worker's cost.
 //   - If a worker without the files would have been cheaper, that one gets a background copy. For
-//     this, the requests on a hot adapter's holder share the cost of the copy. Unless batch slots
-//     are scarce, a worker that is much less busy than all holders gets one too.
+//     this, the requests on a hot adapter's holder share the cost of the copy.
 //   - A leaving holder serves while its replacement loads, but not instead of starting one.
 // Returns nothing if no worker is eligible.
 [[nodiscard]] std::optional<Choice> choose(std::span<const Candidate> workers, const Demand& demand,

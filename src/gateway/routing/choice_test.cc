@@ -47,6 +47,10 @@ constexpr Choice add(std::size_t worker) {
   return {.worker = worker, .adds_copy = true};
 }
 
+constexpr Choice detour(std::size_t worker, bool adds_copy = true) {
+  return {.worker = worker, .adds_copy = adds_copy, .is_detour = true};
+}
+
 constexpr Choice use_and_copy(std::size_t worker, std::size_t copy) {
   return {.worker = worker, .background_copy = copy};
 }
@@ -78,13 +82,14 @@ TEST(CostOf, AddsItsTerms) {
       {"without its cached start", {}, {kLoaded, 0, 400}, 500, 0.4},
       {"a load", {}, {kOnDisk}, 0, 1},
       {"and a download", {}, {kAbsent}, 0, 2},
-      {"a load that has begun is queued work", {1, 1, 250ms}, {kLoading, 1}, 0, 0.28},
+      {"a load that has begun is queued work", {1, 1, 250ms}, {kLoading, 1}, 0, 0.265},
       {"a download that has begun", {}, {kDownloading}, 0, 1},
-      {"requests and queued work", {10, 1, 3s}, {kLoaded}, 0, 3.3},
+      {"requests and queued work", {10, 0, 3s}, {kLoaded}, 0, 3.15},
       {"no queue without requests", {0, 0, 3s}, {kLoaded}, 0, 0},
-      {"a full batch", {2, 2}, {kLoaded}, 0, 1.06},
-      {"with others waiting for it", {3, 3}, {kLoaded}, 0, 1.39},
-      {"unless the adapter is in it", {2, 2}, {kLoaded, 1}, 0, 0.06},
+      {"the last batch slot", {1, 1}, {kLoaded}, 0, 1.515},
+      {"a full batch", {2, 2}, {kLoaded}, 0, 3.33},
+      {"with others waiting for it", {3, 3}, {kLoaded}, 0, 3.645},
+      {"unless the adapter is in it", {2, 2}, {kLoaded, 1}, 0, 0.03},
       {"a bonus", {}, {.presence = kLoaded, .bonus = 100ms}, 0, -0.1},
   };
   for (const Case& one : cases) {
@@ -98,7 +103,7 @@ TEST(CostOf, AddsItsTerms) {
 
 TEST(ChooseWorker, AFurtherCopyPaysForWhatItEvicts) {
   Fleet fleet = idle_fleet(2);
-  set_load(fleet[0].load, {1, 1, 1500ms});
+  set_load(fleet[0].load, {1, 0, 1500ms});
   fleet[0].affinity = {kLoaded};
   fleet[1].affinity = {kOnDisk};
   EXPECT_EQ(choose(fleet, kOnDemand), add(1));
@@ -124,19 +129,6 @@ TEST(ChooseWorker, WhileBatchSlotsAreScarceFreeSlotsCountForMoreThanRequests) {
   EXPECT_EQ(choose(fleet, kOnDemand), add(1));
   set_load(fleet[1].load, {150, 5});
   EXPECT_EQ(choose(fleet, kOnDemand), add(0));
-  set_load(fleet[1].load, {20, 1});
-  EXPECT_EQ(choose(fleet, kOnDemand), add(0));
-}
-
-TEST(ChooseWorker, AnAdapterInTwoScarceSlotsLeavesOneUnlessItCrowdsTheOtherWorker) {
-  Fleet fleet = idle_fleet(2);
-  set_load(fleet[0].load, {2, 2});
-  set_load(fleet[1].load, {6, 2});
-  fleet[0].affinity = {kLoaded, 1};
-  fleet[1].affinity = {kLoaded, 5};
-  EXPECT_EQ(choose(fleet, kKeptOnly), use(1));
-  fleet[1].load.requests = 60;
-  EXPECT_EQ(choose(fleet, kKeptOnly), use(0));
 }
 
 TEST(ChooseWorker, FollowsItsRules) {
@@ -153,16 +145,16 @@ TEST(ChooseWorker, FollowsItsRules) {
   const std::vector<Case> cases = {
       {"a cold adapter goes to its first worker", {}, {}, kOnDemand, add(0)},
       {"or to a less busy one", {{1, 1}, {1, 1}}, {}, kOnDemand, add(2)},
-      {"or to one with its files", {{}, {9, 1}}, {{}, {kOnDisk}}, kOnDemand, add(1)},
+      {"or to one with its files", {{}, {9}}, {{}, {kOnDisk}}, kOnDemand, add(1)},
       {"a full fleet still loads", {{3, 2}, {2, 2}, {2, 2}, {2, 2}}, {}, kOnDemand, add(1)},
       {"a holder comes before the order", {}, {{}, {kLoaded}}, kOnDemand, use(1)},
       {"the least loaded holder", {{1, 1}}, {{kLoaded}, {kLoaded}}, kOnDemand, use(1)},
-      {"or the one with the prefix", {{5, 1}}, {{kLoaded, 0, 100}, {kLoaded}}, kLong, use(0)},
-      {"unless it is far behind", {{5, 1, 1s}}, {{kLoaded, 0, 100}, {kLoaded}}, kLong, use(1)},
-      {"or crowded", {{9, 1}}, {{kLoaded, 0, 100}, {kLoaded}}, kLong, use(1)},
-      {"a load beats a long queue", {{1, 1, 2s}}, {{kLoaded}, {kOnDisk}}, kOnDemand, add(1)},
+      {"or the one with the prefix", {{5}}, {{kLoaded, 0, 100}, {kLoaded}}, kLong, use(0)},
+      {"unless it is far behind", {{5, 0, 1s}}, {{kLoaded, 0, 100}, {kLoaded}}, kLong, use(1)},
+      {"or crowded", {{30}}, {{kLoaded, 0, 100}, {kLoaded}}, kLong, use(1)},
+      {"a load beats a long queue", {{1, 0, 2s}}, {{kLoaded}, {kOnDisk}}, kOnDemand, add(1)},
       {"unless it stalls many",
-       {{1, 1, 2s}, {8}, {8}, {8}},
+       {{1, 0, 2s}, {8}, {8}, {8}},
        {{kLoaded}, {kOnDisk}},
        kOnDemand,
        use(0)},
@@ -175,19 +167,14 @@ TEST(ChooseWorker, FollowsItsRules) {
       {"but not at maxReplicas", {{1, 1, 3s}}, {{kLoaded}, {kOnDisk}}, kOneCopy, use(0)},
       {"and no request waits for it", {{1, 1, 9s}}, {{kLoaded}, {kDownloading}}, kOnDemand, use(0)},
       {"until its files are there", {{1, 1, 9s}}, {{kLoaded}, {kLoading}}, kOnDemand, use(1)},
-      {"a hot adapter gains a copy", {{8, 1}}, {{kLoaded, 4}}, kOnDemand, use_and_copy(0, 1)},
-      {"a cool one does not", {{8, 1}}, {{kLoaded, 3}}, kOnDemand, use(0)},
-      {"nor in a busy fleet", {{9, 1}, {5}, {5}, {5}}, {{kLoaded, 9}}, kOnDemand, use(0)},
-      {"unless enough requests share its cost",
-       {{9, 1}, {1}, {1}, {1}},
-       {{kLoaded, 9}},
+      {"a hot adapter gains a copy", {{12, 1}}, {{kLoaded, 12}}, kOnDemand, use_and_copy(0, 1)},
+      {"a cool one does not", {{12, 1}}, {{kLoaded, 3}}, kOnDemand, use(0)},
+      {"nor in a busy fleet", {{16, 1}, {9}, {9}, {9}}, {{kLoaded, 16}}, kOnDemand, use(0)},
+      {"one copy is added at a time",
+       {{30, 1}},
+       {{kLoaded, 30}, {kDownloading}},
        kOnDemand,
-       use_and_copy(0, 1)},
-      {"two copies may become four",
-       {{8, 1}, {9, 1}},
-       {{kLoaded, 8}, {kLoaded, 9}, {kDownloading}},
-       kOnDemand,
-       use_and_copy(0, 3)},
+       use(0)},
       {"a burst waits for one download", {{1000, 1}}, {{kDownloading, 1000}}, kOnDemand, use(0)},
       {"kept copies share an overload",
        {{9}, {7}},
@@ -202,6 +189,48 @@ TEST(ChooseWorker, FollowsItsRules) {
     for (std::size_t i = 0; i < one.affinities.size(); ++i) fleet[i].affinity = one.affinities[i];
     EXPECT_EQ(choose(fleet, one.demand), one.expected) << one.rule;
   }
+}
+
+// The first worker has loaded the adapter, and both of its batch slots are in use.
+TEST(ChooseWorker, TakesADetourOnlyIfNoLoadedCopyCanGetASlotAndThatIsCheaper) {
+  struct Case {
+    const char* rule;
+    void (*change)(Fleet&);
+    Choice expected;
+  };
+
+  const std::vector<Case> cases = {
+      {"a download beats the wait for a slot", [](Fleet&) {}, detour(1)},
+      {"unless the store is slow",
+       [](Fleet& fleet) { fleet[1].load.speeds.download = fleet[2].load.speeds.download = 5s; },
+       use(0)},
+      {"or the adapter has a slot", [](Fleet& fleet) { fleet[0].affinity.requests = 1; }, use(0)},
+      {"or another copy can get one", [](Fleet& fleet) { fleet[2].affinity = {kLoaded}; }, use(2)},
+      {"a worker whose copy has failed is passed over",
+       [](Fleet& fleet) { fleet[1].load.copies_from = SteadyTime(1s); }, detour(2)},
+      {"and so is one whose loads fail", [](Fleet& fleet) { fleet[1].health.loading = kNoLoads; },
+       detour(2)},
+      {"a burst shares one download", [](Fleet& fleet) { fleet[2].affinity = {kDownloading, 9}; },
+       detour(2, false)},
+      {"files on a disk are no detour", [](Fleet& fleet) { fleet[2].affinity = {kOnDisk}; },
+       add(2)},
+      {"nor is the first copy", [](Fleet& fleet) { fleet[0].affinity = {}; }, add(1)},
+      {"a full batch elsewhere is no remedy",
+       [](Fleet& fleet) {
+         for (Candidate& worker : fleet) set_load(worker.load, {2, 2});
+       },
+       use(0)},
+  };
+  Fleet full = idle_fleet(3);
+  set_load(full[0].load, {2, 2});
+  full[0].affinity = {kLoaded};
+  for (const Case& one : cases) {
+    Fleet fleet = full;
+    one.change(fleet);
+    EXPECT_EQ(choose(fleet, kOnDemand, {.takes_detours = true}), one.expected) << one.rule;
+  }
+  EXPECT_EQ(choose(full, kOnDemand), use_and_copy(0, 1));
+  EXPECT_EQ(choose(full, {kAdapterKey, 1}, {.takes_detours = true}), use(0));
 }
 
 // Two workers, of which the first wins a tie.
@@ -303,13 +332,16 @@ TEST(ChooseWorker, KeepsItsPromisesForAnyFleet) {
       is_any_loaded = is_any_loaded || (worker.is_available() && presence == kLoaded);
     }
     const Demand demand{.key = kAdapterKey, .copies_max = below(4), .prompt_bytes = below(500)};
-    const auto choice = choose(fleet, demand);
+    const Preferences preferences{.takes_detours = below(2) == 0};
+    const auto choice = choose(fleet, demand, preferences);
     ASSERT_TRUE(choice || copies == 0) << round;
     if (!choice) continue;
     const Presence presence = fleet.at(choice->worker).affinity.presence;
     ASSERT_TRUE(fleet[choice->worker].load.is_available()) << round;
     ASSERT_EQ(choice->adds_copy, presence < kDownloading) << round;
-    ASSERT_FALSE(is_any_loaded && (presence == kAbsent || presence == kDownloading)) << round;
+    const bool needs_download = presence == kAbsent || presence == kDownloading;
+    ASSERT_EQ(choice->is_detour, is_any_loaded && needs_download) << round;
+    ASSERT_TRUE(preferences.takes_detours || !choice->is_detour) << round;
     ASSERT_FALSE(choice->adds_copy && choice->background_copy) << round;
     if (!choice->adds_copy && !choice->background_copy) continue;
     const std::size_t loader = choice->background_copy.value_or(choice->worker);

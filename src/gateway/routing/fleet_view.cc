@@ -16,7 +16,8 @@ using placement::EngineProgress;
 
 // The first update may have been on its way before the agent saw the request.
 constexpr std::uint8_t kUpdatesUntilReported = 2;
-// After a background copy has failed, its model and its worker get no other for these times.
+// After a background copy or a detour has failed, its model and its worker get neither for these
+// times.
 constexpr Duration kModelCopyPause = std::chrono::seconds(2);
 constexpr Duration kWorkerCopyPause = std::chrono::seconds(10);
 constexpr std::size_t kContentBytesMax = 71;  // "sha256:" and its digits
@@ -318,7 +319,7 @@ void FleetView::finish(const WorkerRoute& route, AttemptResult result, SteadyTim
                 ejected_max(), now);
   }
   if (route.held == nullptr) return;
-  if (route.is_background && !is_final(result)) {
+  if ((route.is_background || route.detour_limit) && !is_final(result)) {
     candidates_[route.worker].load.copies_from = now + kWorkerCopyPause;
     for (auto& [uid, held] : entries_of(versions_, route.held->version.uid))
       held.copies_from = now + kModelCopyPause;

@@ -56,6 +56,8 @@ struct WorkerRoute {
   // The caller should pass it to open_copy() at once, and have that worker load the version.
   std::optional<WorkerId> background_copy = std::nullopt;
   bool is_background = false;
+  // It is set for a detour (see Choice), which the caller must end if its load takes longer.
+  std::optional<Duration> detour_limit = std::nullopt;
   QueuedWork work = {};
   std::uint64_t ticket = 0;  // orders the movable requests of a worker; 0 for others
   bool is_backlog = false;   // Balancer::reconsider() may move it

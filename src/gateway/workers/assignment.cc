@@ -9,6 +9,7 @@ namespace dynamod::gateway {
 void Assignment::confirm() {
   DYN_ASSERT(!is_finished_);
   if (!std::exchange(route_.is_loading, false)) return;
+  route_.detour_limit.reset();
   const SteadyTime now = clock_->now();
   const std::scoped_lock lock(base_->mutex_);
   base_->pool_of(*worker_).fleet.confirm(route_, now);

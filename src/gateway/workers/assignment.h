@@ -60,6 +60,9 @@ class Assignment {
   // Returns true if BaseWorkers::reconsider() may move the request.
   [[nodiscard]] bool is_backlog() const { return route_.is_backlog; }
 
+  // Returns how long the request may wait for its load, if another worker has a loaded copy.
+  [[nodiscard]] std::optional<Duration> detour_limit() const { return route_.detour_limit; }
+
   // Call the next four only before finish().
   void set_result(AttemptResult result) { result_ = result; }
 

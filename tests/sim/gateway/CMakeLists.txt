@@ -12,7 +12,7 @@ dynamod_compile(gateway_sim)
 add_executable(gateway_sim_test
   canary_test.cc chaos_test.cc service_test.cc sick_engine_test.cc tenants_test.cc
   edits_test.cc excuses.cc guarantees.cc probes.cc random_actions_test.cc readiness_test.cc version_cluster.cc
-  full_slots_test.cc overload_test.cc scale_to_zero_test.cc status_test.cc
+  detours_test.cc full_slots_test.cc overload_test.cc scale_to_zero_test.cc status_test.cc
   shedding_test.cc tenant_load.cc trainer.cc)
 target_link_libraries(gateway_sim_test PRIVATE gateway_sim)
 dynamod_compile(gateway_sim_test)

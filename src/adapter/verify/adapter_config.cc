@@ -17,7 +17,7 @@ namespace dynamod::adapter {
 
 namespace {
 
-constexpr unsigned kRankMax = 65'536;  // no layer is wider; keeps sums far from overflow
+constexpr unsigned kRankMax = 65'536;      // no layer is wider; keeps sums far from overflow
 constexpr double kModelSizeMax = 1 << 30;  // the product of two sizes does not overflow
 
 std::unexpected<Error> invalid(std::string message) {
@@ -35,6 +35,19 @@ std::optional<double> number_in(const json::object& object, std::string_view nam
 std::uint64_t size_at(const json::object& object, std::string_view name) {
   const double value = number_in(object, name).value_or(0);
   return value >= 1 && value <= kModelSizeMax ? static_cast<std::uint64_t>(value) : 0;
+}
+
+// Engines stretch the context by the factor of the RoPE scaling, from the original length if the
+// config has one. In the types llama3 and longrope, the stated length is the stretched one.
+std::uint64_t stretched_context(const json::object& config) {
+  const json::object& rope = object_in(
+      config, object_in(config, "rope_scaling").empty() ? "rope_parameters" : "rope_scaling");
+  const std::string_view type = text_in(rope, rope.contains("rope_type") ? "rope_type" : "type");
+  std::uint64_t length = size_at(rope, "original_max_position_embeddings");
+  if (length == 0) length = size_at(config, "max_position_embeddings");
+  const double tokens = static_cast<double>(length) * number_in(rope, "factor").value_or(0);
+  if (type == "llama3" || type == "longrope" || !(tokens >= 1)) return 0;
+  return static_cast<std::uint64_t>(std::min(tokens, kModelSizeMax));
 }
 
 // Engines have no default for these.
@@ -66,7 +79,8 @@ unsigned weight_bits_of(const json::object& quantization) {
   std::uint64_t bits = std::max(size_at(quantization, "bits"), size_at(quantization, "w_bit"));
   const json::object& groups = object_in(quantization, "config_groups");
   for (const auto& group : groups)
-    bits = std::max(bits, size_at(object_in(object_in(groups, group.key()), "weights"), "num_bits"));
+    bits =
+        std::max(bits, size_at(object_in(object_in(groups, group.key()), "weights"), "num_bits"));
   if (bits != 0) return static_cast<unsigned>(std::min<std::uint64_t>(bits, 16));
   const std::string method = lower(fmt::format("{} {}", text_in(quantization, "quant_method"),
                                                text_in(quantization, "quant_algo")));
@@ -142,6 +156,7 @@ Result<BaseModel> parse_base_config(std::string_view text, std::string_view name
   for (const auto& member : object) {
     if (const std::uint64_t size = size_at(object, member.key())) base.sizes[member.key()] = size;
   }
+  if (const std::uint64_t tokens = stretched_context(object)) base.sizes["rope_context"] = tokens;
   // The type of the part may be left out, too.
   if (base.type.empty() && base.outer_type == "gemma3") base.type = "gemma3_text";
   if (base.type.empty() && base.hidden == 0) {

@@ -8,7 +8,9 @@ namespace dynamod::adapter {
 inline constexpr std::string_view kLlama8bConfig =
     R"({"model_type": "llama", "hidden_size": 4096, "intermediate_size": 14336,
         "num_hidden_layers": 32, "num_attention_heads": 32, "num_key_value_heads": 8,
-        "vocab_size": 128256})";
+        "vocab_size": 128256, "max_position_embeddings": 131072,
+        "rope_scaling": {"rope_type": "llama3", "factor": 8.0,
+                         "original_max_position_embeddings": 8192}})";
 
 // Qwen3-30B-A3B
 inline constexpr std::string_view kQwenExpertsConfig =

@@ -13,6 +13,7 @@
 #include "adapter/verify/adapter_config.h"
 #include "adapter/verify/architectures.h"
 #include "adapter/verify/tensor_names.h"
+#include "protocol/engines/kv_cache.h"
 #include "protocol/engines/slot_memory.h"
 #include "protocol/engines/slot_rules.h"
 
@@ -24,6 +25,8 @@ using engines::SlotModule;
 
 // A hybrid model usually has full attention in every fourth layer.
 constexpr std::uint64_t kUsualAttentionInterval = 4;
+// Where layers differ in other ways, published models have it in at least one of this many.
+constexpr std::uint64_t kRareAttentionInterval = 12;
 
 std::uint64_t config_size(const BaseModel& base, std::string_view key, std::uint64_t fallback = 0) {
   const auto found = base.sizes.find(key);
@@ -190,6 +193,28 @@ void add_vocabulary_modules(const Architecture& model, engines::SlotModel& slots
                            .is_declared = has_both});
 }
 
+engines::CacheShape cache_shape_of(const Architecture& model) {
+  const BaseModel& base = model.base;
+  const auto has = [&base](std::string_view key) { return base.sizes.contains(key); };
+  engines::CacheShape shape{.layers = layers_with("self_attn.o_proj", model),
+                            .heads = base.key_value_heads,
+                            .head_values = 2 * base.head_size,
+                            .context_tokens = std::max(config_size(base, "max_position_embeddings"),
+                                                       config_size(base, "rope_context"))};
+  if (has("kv_lora_rank")) {
+    shape.heads = 1;
+    shape.head_values = config_size(base, "kv_lora_rank") + config_size(base, "qk_rope_head_dim");
+  }
+  // These types have a window even if their config leaves it out.
+  const bool has_window = is_any_of(base.type, {"gemma2", "gemma3_text", "gpt_oss"}) ||
+                          config_size(base, "sliding_window", UINT64_MAX) < shape.context_tokens;
+  const bool is_mixed = has_window || has("attention_chunk_size") || has("conv_L_cache") ||
+                        has("mamba_d_state") || has("ssm_state_size");
+  shape.full_layers =
+      is_mixed ? std::max<std::uint64_t>(shape.layers / kRareAttentionInterval, 1) : shape.layers;
+  return shape;
+}
+
 }  // namespace
 
 std::optional<engines::SlotModel> slot_model_of(const BaseModel& base) {
@@ -197,7 +222,8 @@ std::optional<engines::SlotModel> slot_model_of(const BaseModel& base) {
   if (model.base.layers == 0 || !knows_widths(model)) return std::nullopt;
   engines::SlotModel slots{.type = model.base.type,
                            .bytes_per_weight = base.weight_bits / 8.0,
-                           .has_tied_head = base.sizes.contains("tie_word_embeddings")};
+                           .has_tied_head = base.sizes.contains("tie_word_embeddings"),
+                           .cache = cache_shape_of(model)};
   for (const auto& [path, widths] : model.modules) {
     SlotModule module = layer_module(path, widths, model);
     if (module.in != 0 && module.out != 0 && module.layers != 0)

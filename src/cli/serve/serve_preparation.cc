@@ -14,6 +14,7 @@
 #include "cli/adapters/check_command.h"
 #include "cli/serve/between_saves.h"
 #include "cli/serve/running_engine.h"
+#include "local/demo/capacity.h"
 #include "local/runtimes/catalog.h"
 #include "local/serve/slot_choice.h"
 #include "local/up/node_host.h"
@@ -140,11 +141,15 @@ Async<> ServePreparation::fit_slots(ServeSetup* setup) {
       .rank_limit_min = keeps_rank ? plan.rank_limit : serve::rank_limit_for(needed_rank_),
       .host_slots = flags.host_slots,
       .targets = needed_targets_,
-      .checkpoint_bytes = plan.base_path.empty() ? 0 : checkpoint_bytes(plan.base_path)};
+      .checkpoint_bytes = plan.base_path.empty() ? 0 : checkpoint_bytes(plan.base_path),
+      .cache = flags.cache,
+      .batch_size = flags.batch_size};
   if (options_.output.empty()) {  // a cluster has other GPUs than this machine
     CO_CHECK(co_await tools_.look_for_gpus());
     needs.runs_on_cpu = tools_.gpus().visible.empty();
     needs.gpu_bytes = smallest_used_gpu(tools_.gpus().visible, plan.workers * flags.gpus);
+    needs.ram_bytes = local::available_memory(*doors_.files).value_or(0) /
+                      static_cast<std::uint64_t>(std::max(plan.workers, 1));
     if (options_.dry_run && (!tools_.gpus().visible.empty() || !tools_.gpus().why_none.empty())) {
       const auto runtime = tools_.choose(local::kVllmRuntime, UnusableGpus::kRefuse);
       const auto count = runtime ? count_gpus(plan, *runtime) : std::unexpected(runtime.error());

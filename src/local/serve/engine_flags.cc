@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "protocol/engines/engine_options.h"
+#include "protocol/engines/kv_cache.h"
 #include "protocol/engines/startup_rules.h"
 
 namespace dynamod::serve {
@@ -64,12 +65,14 @@ Result<EngineFlags> read_engine_flags(std::vector<std::string> words) {
       .words = std::move(words),
       .rank_limit = static_cast<unsigned>(count_of(options, Option::kMaxLoraRank, 0)),
       .host_slots = static_cast<unsigned>(count_of(options, Option::kHostSlots, 0)),
+      .batch_size = static_cast<unsigned>(count_of(options, Option::kBatchSize, 0)),
       .gpus = std::min(engines::rank_counts(options).total().value_or(1), kCountMax),
       .names_the_model = options.has(Option::kServedName),
       .chooses_the_download = options.has(Option::kDownloadDir) || options.has(Option::kRevision) ||
                               options.has(Option::kConfig) || names_format,
       .has_config_file = options.has(Option::kConfig),
-      .slots = engines::read_slot_settings(options, engines::EngineKind::kVllm)};
+      .slots = engines::read_slot_settings(options, engines::EngineKind::kVllm),
+      .cache = engines::read_cache_settings(options)};
 }
 
 unsigned rank_limit_for(unsigned rank) {

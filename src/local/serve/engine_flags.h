@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "protocol/engines/kv_cache.h"
 #include "protocol/engines/lora_ranks.h"
 #include "protocol/engines/slot_settings.h"
 
@@ -18,11 +19,13 @@ struct EngineFlags {
   // Each is 0 if the words do not give it.
   unsigned rank_limit = 0;
   unsigned host_slots = 0;
-  std::int64_t gpus = 1;  // One worker needs this many.
+  unsigned batch_size = 0;  // how many requests run at a time
+  std::int64_t gpus = 1;    // One worker needs this many.
   bool names_the_model = false;
   bool chooses_the_download = false;  // another revision or directory than the hub's default
   bool has_config_file = false;       // Such a file may set any flag.
   engines::SlotSettings slots = {};
+  engines::CacheSettings cache = {};
 };
 
 // Error kInvalid for a flag that `serve` must set itself; it says what to use instead.

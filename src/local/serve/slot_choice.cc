@@ -1,4 +1,4 @@
-// Each step changes the settings only while the slots exceed their budget.
+// Each reduction applies only while the slots exceed their budget.
 #include "local/serve/slot_choice.h"
 
 #include <algorithm>
@@ -14,6 +14,8 @@
 #include "protocol/engines/slot_memory.h"
 #include "protocol/engines/slot_rules.h"
 #include "protocol/engines/slot_settings.h"
+#include "protocol/engines/slot_sizing.h"
+#include "protocol/placement/slots.h"
 
 namespace dynamod::serve {
 
@@ -68,13 +70,31 @@ std::uint32_t fitting_slots(const SlotCost& cost, std::uint64_t usable_bytes) {
       std::min(budget / std::max<std::uint64_t>(cost.batch_slot_bytes, 1), cost.batch_slots));
 }
 
+// `least` are the slots that the engine gets in any case.
+placement::Slots sized_slots(const SlotNeeds& needs, const SlotCost& cost,
+                             std::uint64_t usable_bytes, placement::Slots least) {
+  const std::uint64_t context =
+      needs.cache.context_tokens == 0 ? cost.context_tokens : needs.cache.context_tokens;
+  engines::SlotBounds bounds{.least = least};
+  if (needs.batch_size != 0) bounds.most.batch = std::min(bounds.most.batch, needs.batch_size);
+  if (needs.user.batch_slots != 0 || needs.cache.is_fixed || context == 0)
+    bounds.most.batch = least.batch;
+  if (needs.host_slots != 0) bounds.most.host = least.host;
+  return engines::size_slots(cost,
+                             {.gpu_bytes = engines::expected_gpu_room(cost, usable_bytes),
+                              .context_bytes = context * cost.token_bytes.most,
+                              .ram_bytes = needs.ram_bytes,
+                              .processes = needs.user.processes()},
+                             bounds);
+}
+
 std::string cost_line(const SlotChoice& choice, const SlotNeeds& needs) {
   const std::uint64_t gpu_bytes = needs.gpu_bytes;
-  return fmt::format("At rank {}, {}{}. Each loaded adapter takes up to {} of RAM.",
+  return fmt::format("At rank {}, {}{}. Each of {} host slots takes up to {} of RAM.",
                      choice.settings.rank,
                      needs.runs_on_cpu ? choice.cost.text("of RAM") : choice.cost.text(),
                      gpu_bytes == 0 ? "" : fmt::format(", of {} in all", size_text(gpu_bytes)),
-                     size_text(choice.cost.host_slot_bytes));
+                     choice.host_slots, size_text(choice.cost.host_slot_bytes));
 }
 
 }  // namespace
@@ -118,6 +138,18 @@ SlotChoice choose_slots(const SlotNeeds& needs, const engines::SlotRules& rules)
     changes.push_back(fmt::format("a batch holds {} adapter{}", fitting, fitting == 1 ? "" : "s"));
   }
 
+  // Injection gives the engine these host slots, unless a flag sets them.
+  const std::uint32_t usual_host = needs.host_slots != 0
+                                       ? needs.host_slots
+                                       : std::max(engines::kDefaultHostSlots, settings.batch_slots);
+  const placement::Slots sized =
+      sized_slots(needs, cost(), usable, {.host = usual_host, .batch = settings.batch_slots});
+  if (sized.batch != settings.batch_slots)
+    choice.flags.push_back(fmt::format("{}={}", rules.flags().batch, sized.batch));
+  if (sized.host != usual_host)
+    choice.flags.push_back(fmt::format("{}={}", rules.flags().host, sized.host));
+  settings.batch_slots = sized.batch;
+  choice.host_slots = sized.host;
   choice.cost = cost();
   choice.report.push_back(cost_line(choice, needs));
   if (!changes.empty()) {

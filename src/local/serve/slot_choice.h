@@ -1,5 +1,5 @@
-// Chooses the batch slots and target modules of the vLLM that `dynamod serve` starts, so that the
-// KV cache keeps its room. Pure.
+// Chooses the slots and target modules of the vLLM that `dynamod serve` starts, so that the KV
+// cache keeps its room. Pure.
 #pragma once
 
 #include <cstdint>
@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "protocol/engines/kv_cache.h"
 #include "protocol/engines/slot_memory.h"
 #include "protocol/engines/slot_rules.h"
 #include "protocol/engines/slot_settings.h"
@@ -23,10 +24,14 @@ struct SlotNeeds {
   std::uint64_t checkpoint_bytes = 0;  // the size of the model's weight files; 0 if not known
   std::uint64_t gpu_bytes = 0;         // The smallest GPU's memory; 0 if it is not known.
   bool runs_on_cpu = false;
+  engines::CacheSettings cache = {};  // the user's
+  std::uint32_t batch_size = 0;       // the user's, or 0
+  std::uint64_t ram_bytes = 0;        // One worker may use this much; 0 if it is not known.
 };
 
 struct SlotChoice {
   engines::SlotSettings settings = {};
+  std::uint32_t host_slots = 0;
   engines::SlotCost cost = {};
   // These are added to the user's flags, besides the rank limit. Empty if the defaults fit.
   std::vector<std::string> flags = {};
@@ -35,7 +40,8 @@ struct SlotChoice {
 
 // If the default slots crowd out the KV cache, it leaves out experts that no adapter uses, then
 // takes fewer slots, and lowers the rank limit rather than take only one. Without the size of
-// the GPU it takes only the first step.
+// the GPU it takes only the first step. If there is room for more than the default slots, it adds
+// those of engines::size_slots().
 [[nodiscard]] SlotChoice choose_slots(const SlotNeeds& needs, const engines::SlotRules& rules);
 
 }  // namespace dynamod::serve

@@ -5,6 +5,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -13,6 +14,7 @@
 #include "adapter/verify/adapter_config.h"
 #include "adapter/verify/slot_fixture.h"
 #include "adapter/verify/slot_model.h"
+#include "local/serve/engine_flags.h"
 #include "protocol/engines/engine_traits.h"
 #include "protocol/engines/slot_memory.h"
 #include "protocol/engines/slot_rules.h"
@@ -50,7 +52,7 @@ SlotChoice choice_for(const ChoiceRow& row) {
 TEST(ChooseSlots, LeavesRoomForTheKvCacheAndKeepsTheUsersFlags) {
   const std::string attention = "--lora-target-modules k_proj o_proj q_proj v_proj";
   const ChoiceRow rows[] = {
-      {kLlama8bConfig, 85, 64, {"q_proj"}, "", "64"},
+      {kLlama8bConfig, 85, 64, {"q_proj"}, "", "64 --max-loras=14"},
       {kLlama8bConfig, 24, 16, {"q_proj"}, "", "16"},
       {kLlama8bConfig, 24, 64, {"q_proj"}, "", "64 --max-loras=4"},
       {kLlama8bConfig, 85, 64, {}, "--gpu-memory-utilization 0.25", "64 --max-loras=3"},
@@ -82,11 +84,65 @@ TEST(ChooseSlots, LeavesRoomForTheKvCacheAndKeepsTheUsersFlags) {
   }
 }
 
+TEST(ChooseSlots, AddsSlotsWhereTheyFitAndKeepsTheUsersFlags) {
+  constexpr std::uint64_t kH100 = std::uint64_t{81'559} << 20;
+  constexpr std::uint64_t kL40 = std::uint64_t{46'068} << 20;
+  constexpr std::uint64_t kA100 = std::uint64_t{40'960} << 20;
+  constexpr std::uint64_t kL4 = std::uint64_t{23'034} << 20;
+
+  const struct {
+    std::uint64_t gpu_bytes;
+    std::uint64_t ram_gigabytes;
+    std::uint32_t rank;
+    std::vector<std::string> flags;
+    std::string_view expected;
+  } rows[] = {
+      {kH100, 200, 16, {}, "--max-loras=32 --max-cpu-loras=128"},
+      {kH100, 200, 64, {}, "--max-loras=15 --max-cpu-loras=60"},
+      {kH100, 24, 16, {}, "--max-loras=32 --max-cpu-loras=59"},
+      {kH100, 24, 16, {"-tp", "2"}, "--max-loras=32"},
+      {kL40, 200, 16, {}, "--max-loras=26 --max-cpu-loras=104"},
+      {kL4, 200, 16, {}, ""},
+      {kL4, 200, 16, {"--max-model-len=4096"}, ""},
+      {0, 200, 16, {}, ""},
+      // The model's context takes 17.2 GB, which is nearly all that this engine has.
+      {kA100, 200, 16, {"--gpu-memory-utilization=0.84"}, ""},
+      {kA100,
+       200,
+       16,
+       {"--gpu-memory-utilization=0.84", "--max-model-len=8k"},
+       "--max-loras=19 --max-cpu-loras=76"},
+      {kH100, 200, 16, {"--max-loras=3"}, ""},
+      {kH100, 200, 16, {"--max-loras=64"}, "--max-cpu-loras=256"},
+      {kH100, 200, 16, {"--max-cpu-loras=12"}, "--max-loras=12"},
+      {kH100, 200, 16, {"--max-cpu-loras=4"}, ""},
+      {kH100, 200, 16, {"--max-num-seqs=10"}, "--max-loras=10 --max-cpu-loras=40"},
+      {kH100, 200, 16, {"--kv-cache-memory-bytes=55G"}, ""},
+  };
+
+  const auto model = adapter::slot_model_of(adapter::parse_base_config(kLlama8bConfig).value());
+  for (const auto& row : rows) {
+    const EngineFlags flags = read_engine_flags(row.flags).value();
+    const SlotChoice choice = choose_slots({.model = model.value_or(engines::SlotModel()),
+                                            .user = flags.slots,
+                                            .rank_limit = row.rank,
+                                            .rank_limit_min = 16,
+                                            .host_slots = flags.host_slots,
+                                            .gpu_bytes = row.gpu_bytes,
+                                            .cache = flags.cache,
+                                            .batch_size = flags.batch_size,
+                                            .ram_bytes = row.ram_gigabytes * 1'000'000'000},
+                                           engines::SlotRules(engines::EngineKind::kVllm));
+    EXPECT_EQ(fmt::format("{}", fmt::join(choice.flags, " ")), row.expected)
+        << fmt::format("{} bytes, {}", row.gpu_bytes, fmt::join(row.flags, " "));
+  }
+}
+
 TEST(ChooseSlots, ReportsTheCostAndWhatItReduced) {
   EXPECT_THAT(
       choice_for({kQwenExpertsConfig, 85, 16, {"q_proj"}, "", ""}).report,
       ElementsAre("At rank 16, 8 batch slots take 213.9 MB on each GPU, beside about 61.1 GB of "
-                  "weights, of 85.0 GB in all. Each loaded adapter takes up to 26.7 MB of RAM.",
+                  "weights, of 85.0 GB in all. Each of 32 host slots takes up to 26.7 MB of RAM.",
                   "8 slots of rank 16 would take 13.6 GB from the KV cache, so the experts are "
                   "left out, and a later adapter for them is refused. To choose yourself, write "
                   "--max-loras, --max-lora-rank or --lora-target-modules after --."));

@@ -21,11 +21,15 @@ enum class Option : std::uint8_t {
   kApiKey,
   kApiServerCount,
   kAttentionDataParallelSize,
-  kBatchSize,    // how many sequences run at a time
-  kBatchSlots,   // how many adapters one batch may use
+  kBatchSize,   // how many sequences run at a time
+  kBatchSlots,  // how many adapters one batch may use
+  kCacheBytes,
+  kCacheLength,  // in blocks or in tokens
   kCacheReport,  // answers count their cached tokens
+  kCacheType,
   kCertificate,
   kConfig,
+  kContextLength,
   kDataParallelAddress,
   kDataParallelAttention,  // read_options() replaces it by kAttentionDataParallelSize
   kDataParallelBackend,

@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 
 #include "base/text/size.h"
+#include "protocol/engines/kv_cache.h"
 #include "protocol/engines/slot_rules.h"
 #include "protocol/engines/slot_settings.h"
 
@@ -160,7 +161,10 @@ SlotCost slot_cost(const SlotModel& model, const SlotSettings& settings, const S
       .batch_slots = settings.batch_slots == 0 ? rules.flags().batch_default : settings.batch_slots,
       .batch_slot_bytes = cost_bytes(batch * settings.bytes_per_weight),
       .host_slot_bytes = cost_bytes(host * settings.bytes_per_weight * real(settings.processes())),
-      .weight_bytes = cost_bytes(weight_bytes)};
+      .weight_bytes = cost_bytes(weight_bytes),
+      .token_bytes = token_bytes(model.cache, settings),
+      .context_tokens = model.cache.context_tokens,
+      .has_experts = std::ranges::any_of(model.modules, &SlotModule::experts)};
 }
 
 std::uint64_t slot_budget_bytes(std::uint64_t weight_bytes, std::uint64_t usable_bytes) {

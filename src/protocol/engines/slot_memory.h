@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "protocol/engines/kv_cache.h"
 #include "protocol/engines/slot_rules.h"
 #include "protocol/engines/slot_settings.h"
 
@@ -43,6 +44,7 @@ struct SlotModel {
   std::vector<SlotModule> modules = {};
   double bytes_per_weight = 2;  // It applies to the linear layers in the checkpoint.
   bool has_tied_head = false;
+  CacheShape cache = {};
 };
 
 struct SlotCost {
@@ -52,6 +54,9 @@ struct SlotCost {
   // processes of all ranks.
   std::uint64_t host_slot_bytes = 0;
   std::uint64_t weight_bytes = 0;  // Estimates the base model's size on each GPU.
+  TokenBytes token_bytes = {};
+  std::uint64_t context_tokens = 0;  // as in CacheShape
+  bool has_experts = false;
 
   [[nodiscard]] std::uint64_t batch_bytes() const { return batch_slots * batch_slot_bytes; }
 

@@ -1,6 +1,7 @@
 // The backend of bench/gateway: vLLM's routes in front of a model of its scheduler. With --instant
 // no work takes time, so that proxies are measured and not an engine.
 #include <algorithm>
+#include <cstring>
 #include <iostream>
 #include <map>
 #include <string>
@@ -29,6 +30,7 @@ struct EngineOptions {
   double request_us = 500;  // of the HTTP server's one thread
   bool is_instant = false;
   bool is_sparse = false;
+  bool has_free_lora = false;
 };
 
 Duration from_microseconds(double count) {
@@ -52,6 +54,18 @@ std::vector<std::uint64_t> blocks_of(std::string_view model, std::string_view pr
     blocks.push_back(chain);
   }
   return blocks;
+}
+
+// Each four bytes of the prompt are one token. The IDs are below the size of Llama's vocabulary.
+std::string rendered(std::string_view prompt) {
+  std::string text = R"({"token_ids":[1)";
+  for (; prompt.size() >= kBytesPerToken; prompt.remove_prefix(kBytesPerToken)) {
+    std::uint32_t bytes = 0;
+    std::memcpy(&bytes, prompt.data(), sizeof bytes);
+    text += ',';
+    text += std::to_string(bytes % 127'997);
+  }
+  return text + "]}";
 }
 
 std::string completion(std::string_view object, std::string_view model, std::string_view rest) {
@@ -118,6 +132,7 @@ class GpuEngine final : public http::Handler {
 
   Async<http::Response> handle(http::Request request) override {
     if (request.path() == "/v1/chat/completions") return chat(std::move(request.body));
+    if (request.path() == "/v1/chat/completions/render") return render(std::move(request.body));
     return control(std::move(request));
   }
 
@@ -148,9 +163,7 @@ class GpuEngine final : public http::Handler {
     if (!options_.is_instant) {
       if (model != options_.base) sequence->adapter = model;
       sequence->blocks = blocks_of(model, text_after(text, R"("content":")", "\""));
-      server_free_at_ =
-          std::max(server_free_at_, clock_.now()) + from_microseconds(options_.request_us);
-      co_await clock_.sleep_until(server_free_at_);
+      co_await clock_.sleep_until(occupy_server());
     }
     std::string().swap(text);
     if (is_stream || !options_.is_instant) {
@@ -170,6 +183,20 @@ class GpuEngine final : public http::Handler {
                         R"("message":{"role":"assistant","content":"Paris is the capital of )"
                         R"(France."},"logprobs":null,"finish_reason":"stop"}],)" +
                             usage_of(*sequence)));
+  }
+
+  // vllm-router's policy cache_aware matches prefixes only if the engines tokenize for it.
+  Async<http::Response> render(std::unique_ptr<http::Body> body) {
+    CO_TRY(const std::string text, co_await read_all(std::move(body), SIZE_MAX));
+    if (!options_.is_instant) co_await clock_.sleep_until(occupy_server());
+    co_return http::json_response(200, rendered(text_after(text, R"("content":")", "\"")));
+  }
+
+  // Returns the time at which the HTTP server has handled one more request.
+  [[nodiscard]] SteadyTime occupy_server() {
+    server_free_at_ =
+        std::max(server_free_at_, clock_.now()) + from_microseconds(options_.request_us);
+    return server_free_at_;
   }
 
   Async<http::Response> control(http::Request request) {
@@ -219,7 +246,8 @@ bench:adapter_loads_total {}
 )",
                        counters.running, counters.waiting, counters.waiting - counters.deferred,
                        counters.deferred, counters.prompt_tokens, counters.cached_tokens,
-                       counters.output_tokens, options_.gpu.cache_tokens / 16, counters.loads);
+                       counters.output_tokens, options_.gpu.usable_cache_tokens() / 16,
+                       counters.loads);
   }
 
   Clock& clock_;
@@ -258,9 +286,11 @@ int main(int argc, char** argv) {
   app.add_option("--cache-tokens", options.gpu.cache_tokens);
   app.add_option("--sequences", options.gpu.sequences);
   app.add_option("--batch-slots", options.gpu.batch_slots);
+  app.add_option("--host-slots", options.gpu.host_slots);
   app.add_option("--step-us", options.gpu.step_us, "the time of a step without tokens");
   app.add_option("--token-us", options.gpu.token_us, "for each token that a step computes");
   app.add_option("--context-us", options.gpu.context_us, "for each token that a step reads");
+  app.add_flag("--free-lora", options.has_free_lora, "batch slots and swaps cost nothing");
   app.add_flag("--sparse", options.is_sparse, "stream only the first and the last token");
   app.add_flag("--instant", options.is_instant, "answer at once, or stream a token every 10 ms");
   CLI11_PARSE(app, argc, argv);
@@ -271,6 +301,11 @@ int main(int argc, char** argv) {
                    .step_us = 10'000,
                    .token_us = 0,
                    .context_us = 0};
+  }
+  if (options.is_instant || options.has_free_lora) options.gpu.lora = bench::kFreeLora;
+  if (options.gpu.slot_tokens() >= options.gpu.cache_tokens) {
+    std::cerr << "--batch-slots leaves no KV cache; lower it, or raise --cache-tokens\n";
+    return 2;
   }
   cli::ProcessDoors doors(LogLevel::kInfo);
   const Result<> served = cli::run_to_end(doors, bench::serve(&doors, options));

@@ -8,21 +8,29 @@
 
 namespace dynamod::bench {
 
-double GpuScheduler::use_adapter(const std::string& name) {
-  if (in_memory_.find(name) != nullptr) return 0;
-  in_memory_.put(name, true);
-  ++counters_.loads;
-  return options_.load_us;
+double GpuScheduler::use_adapter(std::string_view name) {
+  double microseconds = 0;
+  if (in_memory_.find(name) == nullptr) {
+    in_memory_.put(std::string(name), true);
+    ++counters_.loads;
+    microseconds += options_.load_us;
+  }
+  if (on_gpu_.find(name) == nullptr) {
+    on_gpu_.put(std::string(name), true);
+    microseconds += options_.lora.swap_us;
+  }
+  return microseconds;
 }
 
 double GpuScheduler::begin_step() {
   step_ = {};
   std::erase_if(waiting_, [](const SequencePtr& one) { return one->is_aborted; });
   if (continue_running()) start_waiting();
-  double microseconds = options_.step_us + (options_.token_us * static_cast<double>(step_.tokens)) +
-                        (options_.context_us * static_cast<double>(step_.context));
-  for (const std::string_view name : step_.adapters) microseconds += use_adapter(std::string(name));
-  return microseconds;
+  return options_.step_us + (options_.token_us * static_cast<double>(step_.tokens)) +
+         (options_.context_us * static_cast<double>(step_.context)) +
+         (options_.lora.adapter_us * static_cast<double>(step_.adapters.size())) +
+         (options_.lora.slot_us * static_cast<double>(options_.batch_slots)) +
+         use_adapters_of_step();
 }
 
 void GpuScheduler::end_step() {
@@ -45,7 +53,7 @@ void GpuScheduler::end_step() {
 // The newest sequences give up their cache, and compute it again later.
 bool GpuScheduler::continue_running() {
   const std::size_t before = running_.size();
-  while (running_.size() > 1 && cache_used_ + running_.size() > options_.cache_tokens) {
+  while (running_.size() > 1 && cache_used_ + running_.size() > options_.usable_cache_tokens()) {
     release(*running_.back());
     waiting_.splice(waiting_.begin(), running_, std::prev(running_.end()));
   }
@@ -63,7 +71,7 @@ void GpuScheduler::start_waiting() {
       ++next;
       continue;
     }
-    if (cache_used_ + one.prompt + one.output > options_.cache_tokens) return;
+    if (cache_used_ + one.prompt + one.output > options_.usable_cache_tokens()) return;
     const auto is_cached = [this](std::uint64_t block) { return prefixes_.find(block) != nullptr; };
     const auto cached = std::ranges::find_if_not(one.blocks, is_cached) - one.blocks.begin();
     for (auto block = one.blocks.rbegin(); block != one.blocks.rend(); ++block)
@@ -77,6 +85,21 @@ void GpuScheduler::start_waiting() {
     compute(*next);
     running_.splice(running_.end(), waiting_, next++);
   }
+}
+
+// Adapters that have a batch slot go first, so that a swap evicts none that this step needs.
+double GpuScheduler::use_adapters_of_step() {
+  double microseconds = 0;
+  std::vector<std::string_view> missing;
+  for (const std::string_view name : step_.adapters) {
+    if (on_gpu_.peek(name) == nullptr) {
+      missing.push_back(name);
+    } else {
+      microseconds += use_adapter(name);
+    }
+  }
+  for (const std::string_view name : missing) microseconds += use_adapter(name);
+  return microseconds;
 }
 
 void GpuScheduler::compute(const SequencePtr& sequence) {

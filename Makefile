@@ -305,9 +305,9 @@ bench-fetch: release-for-tests ## Measure how adapters come, beside curl, s5cmd,
 	@$(RELEASE)/bench/assignment_bench
 	@bench/fetch/run --gigabytes $(or $(GIGABYTES),8)
 
-bench-gateway: release-for-tests ## Measure the gateway and the agent beside nginx and vllm-router (half an hour; BASELINE=PROGRAM, PARTS=faults)
+bench-gateway: release-for-tests ## Measure the gateway and the agent beside nginx and vllm-router (over an hour; BASELINE=PROGRAM, PARTS=capacity)
 	@tools/bootstrap proxies plot
-	@cmake --build $(RELEASE) --target gpu_engine inference_load workload model_load
+	@cmake --build $(RELEASE) --target gpu_engine inference_load workload model_load slow_clock
 	@bench/gateway/run --plot build/routers.svg $(if $(BASELINE),--baseline "$(BASELINE)") $(if $(PARTS),--parts $(PARTS))
 
 bench-placement: release-for-tests ## Measure the first token and misses on simulated workers, and 10,000 OnDemand models on kube-apiserver (micromamba or Go 1.26 in PATH; TRACES=DIR)

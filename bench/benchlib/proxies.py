@@ -27,7 +27,6 @@ NGINX = Path("/usr/sbin/nginx")
 BASE_MODEL = "bench/base"
 GATEWAY, AGENT, BOTH = "gateway", "agent", "gateway and agent"
 NGINX_PORT = 8001
-BATCH_SLOTS = ("--batch-slots=8",)
 START_LIMIT_SECONDS = 120
 READY_MODELS_PER_SECOND_MIN = 20
 
@@ -74,6 +73,16 @@ NGINX_WITHOUT_RETRIES = "proxy_request_buffering off;"
 # It repeats only a body that it has buffered, and a POST only with non_idempotent.
 NGINX_WITH_RETRIES = """proxy_next_upstream error timeout http_500 http_502 http_503 http_429 non_idempotent;
       proxy_next_upstream_tries 3;"""
+
+
+@dataclass(frozen=True)
+class Slots:
+    batch: int = 8
+    host: int = 32
+
+    def flags(self) -> tuple[str, ...]:
+        """The agent and gpu_engine take the same flags."""
+        return f"--batch-slots={self.batch}", f"--host-slots={self.host}"
 
 
 @dataclass
@@ -149,10 +158,21 @@ class Site(ExitStack):
         self.engine_ports = range(first + 10, first + 10 + engines)
         self.directory = directory
         self.kubeconfig = directory / "apiserver" / "kubeconfig"
+        self.number = number
+        self.processes: list[Process] = []
+        # A caller may change these before it starts processes.
+        self.variables = dict(NO_METADATA)
+        self.slots = Slots()
+        self.shares_cache = True  # An adapter that one agent has downloaded is then on disk for all.
+
+    def draw_engine_ports(self, seed: int) -> None:
+        """Gives each of 200 consecutive seeds other ports, so that a hash of the engines' addresses is a new draw."""
+        first = 10_000 + 100 * (seed % 200) + 10 * self.number
+        self.engine_ports = range(first, first + len(self.engine_ports))
 
     def start(self, name: str, *command: str | Path) -> Process:
-        variables = NO_METADATA
-        process = Process(name, list(command), self.directory / f"{name}.log", variables, self.directory)
+        process = Process(name, list(command), self.directory / f"{name}.log", self.variables, self.directory)
+        self.processes.append(process)
         self.callback(process.stop)
         return process
 
@@ -179,10 +199,10 @@ class Site(ExitStack):
         master.wait_until(lambda: len(children.read_text().split()) == count, START_LIMIT_SECONDS, "workers")
         return Proxy("nginx", NGINX_PORT, {"nginx": list(map(int, children.read_text().split()))})
 
-    def start_router(self, policy: str = "round_robin") -> Proxy:
+    def start_router(self, policy: str = "round_robin", options: Sequence[str] = ()) -> Proxy:
         flags = ["--worker-urls", *(f"http://127.0.0.1:{port}" for port in self.engine_ports), f"--policy={policy}"]
         flags += ["--host=127.0.0.1", f"--port={self.router_port}", "--prometheus-host=127.0.0.1"]
-        flags += [f"--prometheus-port={self.router_metrics_port}"]
+        flags += [f"--prometheus-port={self.router_metrics_port}", *options]
         health_url = f"http://127.0.0.1:{self.router_port}/health"
         router = self.serve("vllm-router", health_url, install_router(), *flags, "--log-level=warning")
         return Proxy("vllm-router", self.router_port, {"vllm-router": [router.pid]})
@@ -199,8 +219,8 @@ class Site(ExitStack):
         api.create("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", definition)
         return api
 
-    def start_agents(self, api: Kube, options: Sequence[str] = BATCH_SLOTS) -> list[Process]:
-        """One for each engine, each with a pod. They share a cache, so an evicted adapter is on disk for all."""
+    def start_agents(self, api: Kube, options: Sequence[str] = ()) -> list[Process]:
+        """One for each engine, each with a pod."""
         api.create("/api/v1/namespaces", {"metadata": {"name": BENCH}})
         accounts = f"/api/v1/namespaces/{BENCH}/serviceaccounts"
         for name in ("default", "operator", "gateway"):
@@ -213,8 +233,9 @@ class Site(ExitStack):
         for number, port in enumerate(self.engine_ports):
             address = self.workers.address(number)
             flags = ["--engine=vllm", f"--engine-url=http://127.0.0.1:{port}", f"--base-model={BASE_MODEL}"]
-            flags += [f"--host={address}", "--cache-dir=cache", "--no-base-search"]
-            flags += ["--host-slots=32", "--versioned-names", *options]
+            cache = "cache" if self.shares_cache else f"cache-{number}"
+            flags += [f"--host={address}", f"--cache-dir={cache}", "--no-base-search"]
+            flags += [*self.slots.flags(), "--versioned-names", *options]
             flags += ["--agent-auth", f"--operator-account={BENCH}/operator", "--gateway-account=gateway"]
             flags += [f"--kubeconfig={self.kubeconfig}", f"--namespace={BENCH}"]
             health_url = f"http://{address}:9090/health"
@@ -247,7 +268,7 @@ class Site(ExitStack):
         ]
         subprocess.run([TOOLS / "model_load", "create", *flags], check=True, stdout=subprocess.DEVNULL)
 
-    def start_dynamod(self, name: str, sources: str, models: int, agent_flags: Sequence[str] = BATCH_SLOTS) -> Proxy:
+    def start_dynamod(self, name: str, sources: str, models: int, agent_flags: Sequence[str] = ()) -> Proxy:
         """All of its processes, in front of engines that are running."""
         agents = self.start_agents(self.start_api_server(), agent_flags)
         gateway = self.start_gateway()

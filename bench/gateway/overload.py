@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from benchlib.arena import TOOLS
-from benchlib.proxies import BASE_MODEL, Site
+from benchlib.proxies import BASE_MODEL, Site, Slots
 from harness.paths import DYNAMOD
 
 ADAPTERS = 24
@@ -26,7 +26,10 @@ class Engine:
 
 # The first makes 32 answers a second, whatever its batch. The second is gpu_engine's model of an H100, with about 21.
 SMALL = Engine(
-    "--sequences=32 --step-us=20000 --token-us=0 --context-us=0", "--prompt=20 --output=50", 64, range(30, 90)
+    "--sequences=32 --step-us=20000 --token-us=0 --context-us=0 --free-lora",
+    "--prompt=20 --output=50",
+    64,
+    range(30, 90),
 )
 LARGE = Engine("", "--prompt=1000 --output=150", 600, range(80, 160))
 
@@ -86,17 +89,17 @@ def run_client(port: int, engine: Engine, flags: Sequence[str], models: Sequence
 
 def measure(directory: Path, sources: str, flood: Flood, seed: int, ways: dict[str, Arrangement]) -> list[str]:
     """Returns a cell for each arrangement. All run at once, beside an engine whose patient clients show the capacity."""
-    engine, slots = flood.engine, f"--batch-slots={flood.batch_slots}"
-    engine_flags = ("--sparse", slots, *engine.flags.split())
+    engine, slots = flood.engine, Slots(batch=flood.batch_slots)
+    engine_flags = ("--sparse", *slots.flags(), *engine.flags.split())
     models = [f"adapters/m-{number}" for number in range(flood.adapters)] or [BASE_MODEL]
     with ExitStack() as stack:
         direct = stack.enter_context(Site(directory / "capacity", 0, 1)).start_engines(engine_flags)
         ports = []
         for number, (name, way) in enumerate(ways.items(), 1):
             site = stack.enter_context(Site(directory / str(number), number, 1, way.gateway))
-            site.agent_program = way.agent
+            site.agent_program, site.slots = way.agent, slots
             site.start_engines(engine_flags)
-            ports.append(site.start_dynamod(name, sources, flood.adapters, (slots, *way.agent_flags)).port)
+            ports.append(site.start_dynamod(name, sources, flood.adapters, way.agent_flags).port)
         with ThreadPoolExecutor(len(ports) + 1) as pool:
             patient = [f"--clients={engine.clients}", "--ramp=20", "--even=1", "--spread=0.3"]
             full = pool.submit(run_client, direct.port, engine, patient, [BASE_MODEL])

@@ -32,6 +32,7 @@ struct Workload {
   std::size_t count = SIZE_MAX;     // of conversations
   double seconds = 60;
   double warm_up = 0;
+  double limit = 0.5;      // seconds within which a first token is in time
   std::size_t shared = 0;  // tokens that all prompts start with
   double prompt = 100;     // mean tokens
   double output = 100;
@@ -50,6 +51,12 @@ Duration from_seconds(double seconds) {
   return std::chrono::round<Duration>(std::chrono::duration<double>(seconds));
 }
 
+// Returns 0 if there are no values.
+double percentile(std::vector<double> values, std::size_t percent) {
+  std::ranges::sort(values);
+  return values.empty() ? 0 : values[(values.size() - 1) * percent / 100];
+}
+
 void add_text(std::string& text, std::size_t tokens, std::mt19937_64& random) {
   std::generate_n(std::back_inserter(text), tokens * kBytesPerToken,
                   [&random] { return static_cast<char>('a' + (random() % 26)); });
@@ -65,6 +72,7 @@ class Clients {
         load_(std::move(load)),
         began_at_(clock.now()),
         counted_from_(clock.now() + from_seconds(load_.warm_up)),
+        judged_until_(clock.now() + from_seconds(load_.seconds - load_.limit)),
         tasks_(executor) {
     std::vector<double> weights;
     while (weights.size() < load_.models.size())
@@ -83,17 +91,16 @@ class Clients {
   }
 
   // A request that is still without a token counts with its wait so far.
-  [[nodiscard]] json::object report() {
-    std::ranges::sort(first_tokens_);
-    if (first_tokens_.empty()) first_tokens_.push_back(0);
-    const auto percentile = [this](std::size_t percent) {
-      return first_tokens_[(first_tokens_.size() - 1) * percent / 100];
-    };
+  [[nodiscard]] json::object report() const {
     double sum = 0;
     for (const double one : first_tokens_) sum += one;
-    return {{"mean_ms", sum / static_cast<double>(first_tokens_.size())},
-            {"p90_ms", percentile(90)},
-            {"p99_ms", percentile(99)},
+    return {{"mean_ms", sum / static_cast<double>(std::max(first_tokens_.size(), 1UZ))},
+            {"p90_ms", percentile(first_tokens_, 90)},
+            {"p95_ms", percentile(first_tokens_, 95)},
+            {"p99_ms", percentile(first_tokens_, 99)},
+            {"judged", judged_},
+            {"in_time", in_time_},
+            {"lag_p99_ms", percentile(lags_, 99)},
             {"answered_tokens", json::value_from(answered_tokens_)},
             {"outcomes", json::value_from(outcomes_)}};
   }
@@ -128,6 +135,7 @@ class Clients {
     for (SteadyTime due = clock_.now(); begun_ < load_.count;) {
       due += from_seconds(std::exponential_distribution(load_.rate)(random));
       co_await clock_.sleep_until(due);
+      if (due >= counted_from_) lags_.push_back(1000 * to_seconds(clock_.now() - due));
       tasks_.spawn("conversation", converse(begun_++));
     }
     co_return Result<>();
@@ -190,10 +198,15 @@ class Clients {
   Async<int> ask(http::Request request) {
     http::SendOptions limits;
     if (load_.patience > 0) limits.deadline = from_seconds(load_.patience);
+    const SteadyTime began = clock_.now();
+    const bool is_judged = began >= counted_from_ && began < judged_until_;
+    if (is_judged) ++judged_;
     std::optional<Stopwatch> first_token(std::in_place, *this);
     CO_TRY(http::Response response, co_await transport_.send(url_, std::move(request), limits));
     CO_TRY(const std::optional<std::string> first, co_await response.body->next());
     first_token.reset();
+    const bool is_quick = clock_.now() - began <= from_seconds(load_.limit);
+    if (is_judged && is_quick && response.status == 200) ++in_time_;
     CO_TRY(const std::string rest, co_await read_all(std::move(response.body), SIZE_MAX));
     const bool is_complete =
         (first.value_or("") + rest).contains(load_.is_whole ? "usage" : "[DONE]");
@@ -207,10 +220,14 @@ class Clients {
   Workload load_;
   SteadyTime began_at_;
   SteadyTime counted_from_;
+  SteadyTime judged_until_;  // A later request has less than the limit before the run ends.
   std::discrete_distribution<std::size_t> popularity_;
   std::size_t begun_ = 0;
   bool is_over_ = false;
+  std::size_t judged_ = 0;
+  std::size_t in_time_ = 0;  // of the judged requests; a refusal is never in time
   std::vector<double> first_tokens_;
+  std::vector<double> lags_;  // by which a busy machine has delayed each arrival, in milliseconds
   std::map<std::string, std::size_t> outcomes_;
   std::vector<std::size_t> answered_tokens_;  // of the answers that have ended in each second
   TaskGroup tasks_;
@@ -242,6 +259,7 @@ int main(int argc, char** argv) {
   app.add_option("--count", load.count, "of conversations");
   app.add_option("--seconds", load.seconds);
   app.add_option("--warm-up", load.warm_up, "seconds that do not count");
+  app.add_option("--limit", load.limit, "seconds within which a first token is in time");
   app.add_option("--shared", load.shared, "tokens that all prompts start with");
   app.add_option("--prompt", load.prompt, "mean tokens");
   app.add_option("--output", load.output, "mean tokens");

@@ -13,8 +13,11 @@
 #include "adapter/verify/slot_use.h"
 #include "base/context.h"
 #include "base/text/size.h"
+#include "protocol/engines/engine_traits.h"
 #include "protocol/engines/engine_version.h"
 #include "protocol/engines/slot_memory.h"
+#include "protocol/telemetry/slot_facts.h"
+#include "protocol/worker/engine_signals.h"
 
 namespace dynamod::agent {
 
@@ -31,6 +34,24 @@ void SlotReport::set_base(std::optional<adapter::BaseModel> base) {
 void SlotReport::set_engine_version(engines::EngineVersion version) {
   engine_.version = version;
   update();
+}
+
+std::optional<telemetry::SlotFacts> SlotReport::facts(const worker::CacheSize& cache,
+                                                      std::uint64_t node_ram_bytes) const {
+  constexpr std::uint64_t kGigabyte = 1'000'000'000;
+  const std::uint64_t tokens =
+      cache.rank_tokens == 0 ? cache.all_tokens / engine_.slots.data_ranks : cache.rank_tokens;
+  if (tokens == 0 || cost_.batch_slot_bytes == 0 || cost_.token_bytes.least == 0)
+    return std::nullopt;
+  return telemetry::SlotFacts{.is_sglang = engine_.slots.engine == engines::EngineKind::kSglang,
+                              .has_experts = cost_.has_experts,
+                              .batch_slot_bytes = cost_.batch_slot_bytes,
+                              .host_slot_bytes = cost_.host_slot_bytes,
+                              .token_bytes = cost_.token_bytes.least,
+                              .cache_tokens = tokens,
+                              .engine_context_tokens = cache.context_tokens,
+                              .model_context_tokens = cost_.context_tokens,
+                              .node_ram_bytes = node_ram_bytes / kGigabyte * kGigabyte};
 }
 
 void SlotReport::update() {

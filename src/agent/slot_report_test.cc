@@ -12,6 +12,7 @@
 #include "adapter/verify/slot_fixture.h"
 #include "base/log.h"
 #include "base/metrics.h"
+#include "protocol/telemetry/slot_facts.h"
 #include "testing/sim_loop.h"
 
 namespace dynamod::agent {
@@ -39,6 +40,21 @@ TEST(SlotReport, LogsEachNewCostOnceAndWarnsIfItCrowdsOutTheKvCache) {
                                  HasSubstr("8 batch slots take 738.9 MB"),
                                  HasSubstr("8 batch slots take 671.1 MB")));
   EXPECT_THAT(metrics.text(), HasSubstr("engine_memory_bytes{part=\"batch_slot\"} 83886080\n"));
+}
+
+TEST(SlotReport, HasFactsOnlyWithTheConfigAndTheCacheOfOneRank) {
+  testing::SimLoop loop;
+  Log log{loop, LogLevel::kInfo, [](std::string_view /*line*/) {}};
+  Metrics metrics;
+  SlotReport report({loop.executor(), loop, loop.rng(), log, metrics},
+                    {.rank_max = 16, .slots = {.tensor_ranks = 2, .data_ranks = 4}});
+  EXPECT_FALSE(report.facts({.all_tokens = 4000}, 0));
+  report.set_base(adapter::parse_base_config(adapter::kLlama8bConfig).value());
+  EXPECT_FALSE(report.facts({}, 0));
+  const auto facts = report.facts({.all_tokens = 4000}, 0).value_or(telemetry::SlotFacts());
+  EXPECT_EQ(facts.cache_tokens, 1000);
+  EXPECT_EQ(facts.token_bytes, 65'536);
+  EXPECT_EQ(facts.model_context_tokens, 131'072);
 }
 
 }  // namespace

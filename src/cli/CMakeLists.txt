@@ -1,6 +1,6 @@
 dynamod_layer(cli
   USES
-    adapter agent agent/engine base controllers/operator http install kinds kube kube/client kube/runtime local/mock
+    adapter agent agent/engine base controllers/graph controllers/operator http install kinds kube kube/client kube/runtime local/mock
     local/node local/shim local/up protocol/engines protocol/inference protocol/lora protocol/placement protocol/telemetry ui gateway
     gateway/tenants
     agent/auth
@@ -15,7 +15,7 @@ dynamod_layer(cli
     machine/mock_frontend_command.cc machine/node_command.cc machine/runtime_command.cc machine/status_command.cc
     machine/log_sources.cc machine/logs_command.cc machine/instance_commands.cc machine/up_steps.cc machine/up_options.cc
     plugin/commands.cc plugin/plugin.cc plugin/session.cc
-    plugin/key_commands.cc plugin/rollout_commands.cc
+    plugin/key_commands.cc plugin/rollout_commands.cc plugin/slots_command.cc
     ask_client.cc plugin/ask_command.cc plugin/cluster_names.cc plugin/session_flags.cc
     plugin/add_command.cc plugin/apply_command.cc plugin/overview_commands.cc plugin/quit_key.cc
     plugin/diagnosis_commands.cc plugin/source_argument.cc

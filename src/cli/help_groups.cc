@@ -9,7 +9,7 @@ namespace dynamod::cli {
 void group_commands(Command& program) {
   constexpr auto kGroups = std::to_array<std::pair<std::string_view, std::string_view>>(
       {{"Start and stop", "demo serve up down"},
-       {"Models", "list ask add apply set delete rollout canary"},
+       {"Models", "list ask add apply set delete rollout canary slots"},
        {"See what happens", "status why top ui logs doctor"},
        {"Adapter files, keys and engines", "check push cache key runtime"},
        {"Clusters", "manifests inject uninstall kubectl operator agent gateway apiserver"}});

@@ -12,8 +12,8 @@ inline constexpr kube::ResourceType kGraphs{kinds::kGroup, "v1beta1", "dynamogra
                                             "DynamoGraphDeployment"};
 inline constexpr kube::ResourceType kComponents{
     kinds::kGroup, "v1beta1", "dynamocomponentdeployments", "DynamoComponentDeployment"};
-inline constexpr std::array kWorkloadTypes = {
-    kGraphs, kComponents, kube::kDeployments,
-    kube::ResourceType{"apps", "v1", "statefulsets", "StatefulSet"}};
+inline constexpr kube::ResourceType kStatefulSets{"apps", "v1", "statefulsets", "StatefulSet"};
+inline constexpr std::array kWorkloadTypes = {kGraphs, kComponents, kube::kDeployments,
+                                              kStatefulSets};
 
 }  // namespace dynamod::ui

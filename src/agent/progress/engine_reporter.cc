@@ -57,6 +57,9 @@ telemetry::EngineReport EngineReporter::report() const {
   report.moving_copies = static_cast<std::uint32_t>(table.moving_count());
   if (!adapters.has_frontend()) report.open_requests = table.copies().requests();
   if (services_.engine_metrics == nullptr) return report;
+  // The cache keeps its size, so a reading of any age has it.
+  if (const auto& last = services_.engine_metrics->latest(); last && services_.slot_facts)
+    report.slots = services_.slot_facts(last->signals.kv_cache);
   const auto reading = services_.engine_metrics->recent(kReportedReadingAgeMax);
   if (!reading) return report;
   add_signals(reading->signals, report);

@@ -3,6 +3,8 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -16,6 +18,8 @@ namespace dynamod::agent {
 // With kAtUrl, the engine does not start together with the agent.
 enum class EnginePlace : std::uint8_t { kInPod, kAtUrl };
 
+using FindSlotFacts = std::function<std::optional<telemetry::SlotFacts>(const worker::CacheSize&)>;
+
 class EngineReporter final : public http::Handler {
  public:
   // All outlive the reporter.
@@ -24,10 +28,11 @@ class EngineReporter final : public http::Handler {
     http::Handler& next;                    // it answers every request
     const Admission* admission;             // may be null
     engine::MetricsReader* engine_metrics;  // null for the mock engine
+    FindSlotFacts slot_facts = {};          // may be empty
   };
 
   EngineReporter(Services services, std::string address, EnginePlace place)
-      : services_(services), address_(std::move(address)), place_(place) {}
+      : services_(std::move(services)), address_(std::move(address)), place_(place) {}
 
   [[nodiscard]] Async<http::Response> handle(http::Request request) override;
 

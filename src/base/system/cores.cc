@@ -83,4 +83,16 @@ unsigned usable_cores(const Files& files) {
   return std::max(1U, std::min(allowed, cgroup_cores(files).value_or(allowed)));
 }
 
+Result<std::uint64_t> machine_memory_available(const Files& files) {
+  constexpr std::string_view kField = "MemAvailable:";
+  TRY(const std::string meminfo, files.read("/proc/meminfo"));
+  const std::size_t field = meminfo.find(kField);
+  std::istringstream number(field == std::string::npos ? ""
+                                                       : meminfo.substr(field + kField.size()));
+  std::uint64_t kibibytes = 0;
+  if (!(number >> kibibytes))
+    return fail(Error::Kind::kUnavailable, "/proc/meminfo has no MemAvailable");
+  return kibibytes * 1024;
+}
+
 }  // namespace dynamod::base

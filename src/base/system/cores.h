@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "base/result.h"
 #include "base/system/files.h"
 
 namespace dynamod::base {
@@ -17,5 +18,8 @@ namespace dynamod::base {
 
 // Returns the cgroup's memory limit in bytes, if there is one.
 [[nodiscard]] std::optional<std::uint64_t> cgroup_memory(const Files& files);
+
+// Returns the kernel's MemAvailable in bytes, which is the whole machine's also in a container.
+[[nodiscard]] Result<std::uint64_t> machine_memory_available(const Files& files);
 
 }  // namespace dynamod::base

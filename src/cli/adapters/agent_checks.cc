@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "agent/engine/cpu_lora_check.h"
+#include "base/system/cores.h"
 #include "cli/adapters/adapter_world.h"
 #include "cli/adapters/store_transport.h"
 #include "protocol/engines/engine_slots.h"
@@ -94,6 +95,11 @@ void BaseSearch::watch_for_cpu_fault(const Services& services, const AgentFlags&
 void BaseSearch::set_base(std::optional<adapter::BaseModel> base) {
   if (slots_) slots_->set_base(base);
   inspector_.set_base(std::move(base));
+}
+
+std::optional<telemetry::SlotFacts> BaseSearch::slot_facts(const worker::CacheSize& cache) const {
+  if (!slots_) return std::nullopt;
+  return slots_->facts(cache, base::machine_memory_available(*files_).value_or(0));
 }
 
 std::function<Task<>()> BaseSearch::before_fetch() {

@@ -36,6 +36,10 @@ class BaseSearch {
   // Sets the base model directly. Managed base weights need no search.
   void set_base(std::optional<adapter::BaseModel> base);
 
+  // Implements agent::FindSlotFacts.
+  [[nodiscard]] std::optional<telemetry::SlotFacts> slot_facts(
+      const worker::CacheSize& cache) const;
+
   // Returns the callback to pass to make_disk_storage().
   [[nodiscard]] std::function<Task<>()> before_fetch();
 

@@ -44,7 +44,8 @@ constexpr unsigned kThreads = 2;  // for the journal and the cache's folders
 constexpr Duration kServerGrace = std::chrono::seconds(2);
 
 struct AgentDoors : ProcessDoors {
-  AgentDoors(LogLevel level, const LogWriter& writer, const Env& process_env, engine::EngineKeys keys)
+  AgentDoors(LogLevel level, const LogWriter& writer, const Env& process_env,
+             engine::EngineKeys keys)
       : ProcessDoors(level, writer.sink()),
         env(process_env),
         limits(agent::carrier_limits(
@@ -185,11 +186,14 @@ struct LeaderParts {
 };
 
 // Null unless the pod's base weights are managed. All arguments outlive it.
-std::unique_ptr<AgentWeights> make_weights(AgentDoors& doors, const AgentFlags& flags, http::Handler& next,
+std::unique_ptr<AgentWeights> make_weights(AgentDoors& doors, const AgentFlags& flags,
+                                           http::Handler& next,
                                            std::function<void(adapter::BaseModel)> on_config) {
   if (flags.weights.references.empty()) return nullptr;
   return std::make_unique<AgentWeights>(
-      AgentWeights::Services{doors.context(), *doors.offload, doors.env, next, std::move(on_config)}, flags, agent_name(flags));
+      AgentWeights::Services{doors.context(), *doors.offload, doors.env, next,
+                             std::move(on_config)},
+      flags, agent_name(flags));
 }
 
 class AgentProcess {
@@ -206,9 +210,11 @@ class AgentProcess {
                {.cache = prepare_cache(flags.cache, doors.env, agent_name(flags)),
                 .expected = {.engine = engine_limits(flags), .base = std::move(base)},
                 .pool = source_pool_options(fetching_, flags.sources, secrets_),
-                .peers = peer_options(fetching_, flags.auth, "an adapter"), .other_cache = weights_cache_root(flags.weights)}),
-        base_search_({doors.context(), *doors.offload, doors.keyed, *doors.engine_metrics, doors.env},
-                     flags, engine_url(flags), store_.inspector()),
+                .peers = peer_options(fetching_, flags.auth, "an adapter"),
+                .other_cache = weights_cache_root(flags.weights)}),
+        base_search_(
+            {doors.context(), *doors.offload, doors.keyed, *doors.engine_metrics, doors.env}, flags,
+            engine_url(flags), store_.inspector()),
         group_(members.empty()
                    ? nullptr
                    : std::make_unique<LeaderParts>(doors, flags, store_, *engine_, members)),
@@ -218,14 +224,17 @@ class AgentProcess {
                agent_options(flags, base_search_)),
         tracer_(trace_settings_or_warn(doors.env, doors.log, "dynamod-agent")),
         handler_(
-            {doors.context(), agent_, *engine_, *doors.direct, doors.keyed, *doors.engine_metrics, tracer_},
+            {doors.context(), agent_, *engine_, *doors.direct, doors.keyed, *doors.engine_metrics,
+             tracer_, std::bind_front(&BaseSearch::slot_facts, &base_search_)},
             flags, parse_url(engine_url(flags)).value_or(Url()), doors.limits),
-        weights_(make_weights(doors, flags, handler_.get(), std::bind_front(&BaseSearch::set_base, &base_search_))),
+        weights_(make_weights(doors, flags, handler_.get(),
+                              std::bind_front(&BaseSearch::set_base, &base_search_))),
         auth_({doors.context(), *doors.files, *doors.offload, doors.env, store_,
                weights_ ? weights_->server() : handler_.get()},
               flags),
         server_(doors.executor, *doors.clock,
-                group_ ? static_cast<http::Handler&>(group_->leader) : auth_, server_options(doors.limits)) {}
+                group_ ? static_cast<http::Handler&>(group_->leader) : auth_,
+                server_options(doors.limits)) {}
 
   ~AgentProcess() { fetch_thread_.stop(); }  // before the members that it uses are destroyed
 
@@ -301,10 +310,12 @@ class AgentProcess {
 // the guard. All arguments outlive it.
 class FollowerWeights final : public http::Handler {
  public:
-  FollowerWeights(AgentDoors& doors, const AgentFlags& flags, adapter::Store& store, http::Handler& follower)
+  FollowerWeights(AgentDoors& doors, const AgentFlags& flags, adapter::Store& store,
+                  http::Handler& follower)
       : follower_(follower),
         weights_(make_weights(doors, flags, follower, {})),
-        auth_({doors.context(), *doors.files, *doors.offload, doors.env, store, weights_->server()}, flags),
+        auth_({doors.context(), *doors.files, *doors.offload, doors.env, store, weights_->server()},
+              flags),
         keys_path_(flags.weights.hub_dir + "/.token-keys.json") {}
 
   Async<> start() {
@@ -319,7 +330,8 @@ class FollowerWeights final : public http::Handler {
 
   Async<http::Response> handle(http::Request request) override {
     const std::string_view path = request.path();
-    const bool is_guarded = path == weights::kReadyPath || path == weights::kOrdersPath || adapter::is_files_path(path);
+    const bool is_guarded =
+        path == weights::kReadyPath || path == weights::kOrdersPath || adapter::is_files_path(path);
     return is_guarded ? auth_.handle(std::move(request)) : follower_.handle(std::move(request));
   }
 
@@ -342,7 +354,8 @@ Async<> serve_follower(AgentDoors& doors, const AgentFlags& flags, Url leader) {
   if (!flags.weights.references.empty()) {
     CO_CHECK(co_await weights.emplace(doors, flags, store, follower).start());
   }
-  http::Server server(doors.executor, *doors.clock, weights ? static_cast<http::Handler&>(*weights) : follower, {});
+  http::Server server(doors.executor, *doors.clock,
+                      weights ? static_cast<http::Handler&>(*weights) : follower, {});
   doors.log.info("Following",
                  {{"address", listener->address()}, {"leader", leader.origin()}, {"cache", root}});
   server.listen(std::move(listener));
@@ -383,7 +396,8 @@ Result<> run_agent_once(const AgentFlags& flags, const Env& env, const std::vect
 
 Result<> run_agent(const AgentFlags& flags, const Env& process_env) {
   const bool is_dynamo = engines::find_engine(flags.engine)->kind == engines::EngineKind::kDynamo;
-  const Env env(is_dynamo ? engines::with_worker_s3_settings(process_env.all()) : process_env.all());
+  const Env env(is_dynamo ? engines::with_worker_s3_settings(process_env.all())
+                          : process_env.all());
   TRY(const std::vector<Url> members, agent::group_members(flags.group, flags.port));
   const auto run = [&] { return run_agent_once(flags, env, members); };
   return flags.supervise ? supervise(run) : run();

@@ -30,9 +30,9 @@ AgentHandler::AgentHandler(const Services& services, const AgentFlags& flags, co
   first_ = &settings_.emplace(services.keys, engine_url, engines::find_engine(flags.engine)->kind,
                               stated_settings(flags), *first_);
   reporter_.emplace(
-      agent::EngineReporter::Services{services.agent.adapters(), *first_,
-                                      admission_ ? &*admission_ : nullptr,
-                                      mock_ ? nullptr : &services.engine_metrics},
+      agent::EngineReporter::Services{
+          services.agent.adapters(), *first_, admission_ ? &*admission_ : nullptr,
+          mock_ ? nullptr : &services.engine_metrics, services.slot_facts},
       mock_ ? "" : engine_url.origin(),
       flags.engine_url.empty() ? agent::EnginePlace::kInPod : agent::EnginePlace::kAtUrl);
 }

@@ -25,6 +25,7 @@ class AgentHandler {
     engine::KeyedTransport& keys;
     engine::MetricsReader& engine_metrics;
     telemetry::Tracer& tracer;
+    agent::FindSlotFacts slot_facts;
   };
 
   // The mock engine has no URL.

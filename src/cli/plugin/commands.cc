@@ -12,6 +12,8 @@ std::vector<SessionCommand> all_commands() {
       // Diagnosis.
       why_command(), doctor_command(),
 
+      slots_command(),
+
       // Rollouts and keys follow.
   };
   for (const std::vector<SessionCommand>& group :

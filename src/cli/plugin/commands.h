@@ -31,6 +31,7 @@ namespace dynamod::plugin {
 [[nodiscard]] std::vector<SessionCommand> rollout_commands();
 [[nodiscard]] std::vector<SessionCommand> canary_commands();
 
+[[nodiscard]] SessionCommand slots_command();
 [[nodiscard]] std::vector<SessionCommand> key_commands();
 
 }  // namespace dynamod::plugin

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "cli/plugin/session.h"
+#include "local/up/directories.h"
 #include "ui/diagnosis/cluster_reader.h"
 #include "ui/diagnosis/installation.h"
 #include "ui/view/observer.h"
@@ -12,7 +13,8 @@ namespace dynamod::plugin {
   const ui::ShellCommands commands = session.commands().in("");
   const std::string_view program = "kubectl";
   return {commands.plugin_name, commands.kubectl({}).substr(program.size()), commands.logs_command,
-          commands.plugin({}).substr(commands.plugin_name.size())};
+          commands.plugin({}).substr(commands.plugin_name.size()),
+          cli::is_serve_directory(session.directory())};
 }
 
 [[nodiscard]] inline view::ObserverServices observer_services(Session& session) {

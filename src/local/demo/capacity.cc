@@ -8,6 +8,8 @@
 
 #include <fmt/format.h>
 
+#include "base/system/cores.h"
+
 namespace dynamod::local {
 
 namespace {
@@ -66,15 +68,7 @@ Result<> check_disk(const DiskNeed& need) {
 }
 
 Result<std::uint64_t> available_memory(const Files& files) {
-  constexpr std::string_view kField = "MemAvailable:";
-  TRY(const std::string meminfo, files.read("/proc/meminfo"));
-  const std::size_t field = meminfo.find(kField);
-  const auto kibibytes =
-      field == std::string::npos
-          ? std::nullopt
-          : leading_number(std::string_view(meminfo).substr(field + kField.size()));
-  if (!kibibytes) return fail(Error::Kind::kUnavailable, "/proc/meminfo has no MemAvailable");
-  std::uint64_t available = *kibibytes * 1024;
+  TRY(std::uint64_t available, base::machine_memory_available(files));
   std::istringstream entries(files.read("/proc/self/cgroup").value_or(""));
   for (std::string entry; std::getline(entries, entry);)
     available = std::min(available, cgroup_limit(files, entry));

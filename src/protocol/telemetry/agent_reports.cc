@@ -23,6 +23,43 @@ std::uint32_t number_up_to(const json::object& object, std::string_view name, st
   return static_cast<std::uint32_t>(std::clamp<std::int64_t>(integer_in(object, name), 0, max));
 }
 
+// With these limits, bytes times tokens or slots fit 64 bits.
+constexpr std::int64_t kFactTokensMax = 1'000'000'000;
+constexpr std::int64_t kFactBytesMax = 10'000'000'000'000;
+
+struct SlotFactField {
+  std::string_view name;
+  std::uint64_t SlotFacts::* member;
+  std::int64_t max;
+};
+
+constexpr auto kSlotFactFields = std::to_array<SlotFactField>({
+    {"batchSlotBytes", &SlotFacts::batch_slot_bytes, kFactBytesMax},
+    {"hostSlotBytes", &SlotFacts::host_slot_bytes, kFactBytesMax},
+    {"tokenBytes", &SlotFacts::token_bytes, kFactTokensMax},
+    {"cacheTokens", &SlotFacts::cache_tokens, kFactTokensMax},
+    {"engineContext", &SlotFacts::engine_context_tokens, kFactTokensMax},
+    {"modelContext", &SlotFacts::model_context_tokens, kFactTokensMax},
+    {"nodeRamBytes", &SlotFacts::node_ram_bytes, kFactBytesMax},
+});
+
+json::object slot_facts_json(const SlotFacts& facts) {
+  json::object object{{"sglang", facts.is_sglang}, {"experts", facts.has_experts}};
+  for (const SlotFactField& field : kSlotFactFields)
+    object[field.name] = static_cast<std::int64_t>(facts.*field.member);
+  return object;
+}
+
+SlotFacts slot_facts_in(const json::object& object) {
+  SlotFacts facts{.is_sglang = true_in(object, "sglang"),
+                  .has_experts = true_in(object, "experts")};
+  for (const SlotFactField& field : kSlotFactFields) {
+    facts.*field.member = static_cast<std::uint64_t>(
+        std::clamp<std::int64_t>(integer_in(object, field.name), 0, field.max));
+  }
+  return facts;
+}
+
 }  // namespace
 
 std::string encode_waits(const WaitMicroseconds& waits) {
@@ -43,6 +80,7 @@ std::string encode_engine_report(const EngineReport& report) {
   if (report.running) object["running"] = *report.running;
   if (report.open_requests) object["openRequests"] = *report.open_requests;
   if (report.moving_copies > 0) object["movingCopies"] = report.moving_copies;
+  if (report.slots) object["slots"] = slot_facts_json(*report.slots);
   return encode_json(object);
 }
 
@@ -61,6 +99,8 @@ std::optional<EngineReport> parse_engine_report(std::string_view header) {
   if (object->contains("openRequests"))
     report.open_requests = number_up_to(*object, "openRequests", INT32_MAX);
   report.moving_copies = number_up_to(*object, "movingCopies", INT32_MAX);
+  if (const json::object& slots = object_in(*object, "slots"); !slots.empty())
+    report.slots = slot_facts_in(slots);
   return report;
 }
 

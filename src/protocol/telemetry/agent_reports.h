@@ -10,6 +10,7 @@
 
 #include "base/result.h"
 #include "protocol/telemetry/counts.h"
+#include "protocol/telemetry/slot_facts.h"
 
 namespace dynamod::telemetry {
 
@@ -41,6 +42,8 @@ struct EngineReport {
   // before report neither.
   std::optional<std::uint32_t> open_requests = {};
   std::uint32_t moving_copies = 0;
+  // Absent without the base model's config or the size of the KV cache, and up to 0.4.0.
+  std::optional<SlotFacts> slots = {};
 
   friend bool operator==(const EngineReport&, const EngineReport&) = default;
 };

@@ -71,12 +71,31 @@ bool is_label_true(std::string_view series, std::string_view name) {
   return series.contains(fmt::format(R"({}="True")", name));
 }
 
-std::uint64_t cache_tokens_in(const EngineSample& sample) {
+// vLLM reports how many of the longest requests fit, and not their length.
+CacheSize cache_size_in(const EngineSample& sample) {
   if (sample.rule->meaning == MetricMeaning::kCacheTokens)
-    return static_cast<std::uint64_t>(std::min<double>(sample.value, UINT32_MAX));
-  if (sample.series.contains(R"(enable_prefix_caching="False")")) return 1;
-  return std::uint64_t{number_in_label(sample.series, "num_gpu_blocks").value_or(0)} *
-         number_in_label(sample.series, "block_size").value_or(0);
+    return {.rank_tokens = static_cast<std::uint64_t>(std::min<double>(sample.value, UINT32_MAX))};
+  const std::string_view series = sample.series;
+  CacheSize size{
+      .rank_tokens = number_in_label(series, "kv_cache_size_tokens").value_or(0),
+      .all_tokens = std::uint64_t{number_in_label(series, "num_gpu_blocks").value_or(0)} *
+                    number_in_label(series, "block_size").value_or(0)};
+  constexpr std::string_view kRequests = R"(kv_cache_max_concurrency=")";
+  const std::size_t at = series.find(kRequests);
+  double requests = 0;
+  if (at != std::string_view::npos)
+    std::from_chars(series.begin() + at + kRequests.size(), series.end(), requests);
+  if (requests >= 1) {
+    size.context_tokens =
+        static_cast<std::uint64_t>(std::round(static_cast<double>(size.rank_tokens) / requests));
+  }
+  return size;
+}
+
+std::uint64_t cache_tokens_in(const EngineSample& sample) {
+  const CacheSize size = cache_size_in(sample);
+  if (sample.rule->meaning == MetricMeaning::kCacheTokens) return size.rank_tokens;
+  return sample.series.contains(R"(enable_prefix_caching="False")") ? 1 : size.all_tokens;
 }
 
 // SGLang repeats a rank's gauges for each pipeline stage, and adds a series for each priority. So
@@ -117,6 +136,7 @@ void EngineSignals::add_line(std::string_view line) {
   } else if (meaning == MetricMeaning::kCacheConfig || meaning == MetricMeaning::kCacheTokens) {
     // A prefix is cached by only one rank.
     cache_tokens = std::max(cache_tokens, cache_tokens_in(*sample));
+    kv_cache = cache_size_in(*sample);
     if (meaning == MetricMeaning::kCacheTokens) full_cache_usage = std::max(sample->value, 1.0);
   } else {
     const Rank rank =

@@ -33,11 +33,19 @@ struct RankSignals {
   std::optional<std::size_t> waiting_for_capacity = {};
 };
 
+// Each is 0 if the engine does not report it.
+struct CacheSize {
+  std::uint64_t rank_tokens = 0;     // in one data-parallel rank
+  std::uint64_t all_tokens = 0;      // in all of them, which is what older vLLM reports
+  std::uint64_t context_tokens = 0;  // the longest request
+};
+
 struct EngineSignals {
   std::map<Rank, RankSignals> ranks = {};
   std::optional<bool> is_awake = {};  // false if any rank sleeps
   std::uint64_t cache_tokens = 0;  // the size of its prefix cache: 0 if unknown, and 1 if it is off
   double full_cache_usage = 1;     // the engine counts a share, or else tokens
+  CacheSize kv_cache = {};         // It is known also if the prefix cache is off.
   CacheMetrics prefix_cache = {};
   std::uint64_t worker_id = 0;                // Dynamo workers report it from 1.0 on.
   std::optional<std::size_t> in_flight = {};  // Only Dynamo workers report it.

@@ -45,6 +45,21 @@ TEST(EngineSignals, HaveTheSizeOfThePrefixCache) {
     EXPECT_EQ(read_engine_signals(text).cache_tokens, expected) << text;
 }
 
+TEST(EngineSignals, HaveTheSizeOfTheKvCacheAlsoWithoutAPrefixCache) {
+  const auto size_with = [](const std::string& requests) {
+    return read_engine_signals(
+               R"(vllm:cache_config_info{block_size="16",enable_prefix_caching="False",)"
+               R"(num_gpu_blocks="200",kv_cache_size_tokens="1600",kv_cache_max_concurrency=")" +
+               requests + "\"} 1")
+        .kv_cache;
+  };
+  EXPECT_EQ(size_with("3.125").all_tokens, 3200);
+  EXPECT_EQ(size_with("3.125").rank_tokens, 1600);
+  EXPECT_EQ(size_with("3.125").context_tokens, 512);
+  for (const char* unknown : {"None", "nan", "0", "-2", "inf"})
+    EXPECT_EQ(size_with(unknown).context_tokens, 0) << unknown;
+}
+
 std::optional<placement::EngineQueue> read_engine_queue(std::string_view metrics) {
   return read_engine_signals(metrics).queue();
 }

@@ -67,7 +67,7 @@ json::object load_json(const view::Load& load) {
                       {"waiting", load.waiting},
                       {"wait", rounded(load.wait_seconds)},
                       {"shortage", to_string(load.shortage)},
-                      {"advice", shortage_text(load.shortage)}};
+                      {"advice", shortage_text(load)}};
   if (load.kv_cache) object["kvCache"] = rounded(*load.kv_cache);
   return object;
 }

@@ -157,9 +157,16 @@ std::string load_text(const view::View& view, const TextOptions& options) {
                      load.kv_cache ? fmt::format("{:.0f}%", 100 * *load.kv_cache) : "-"});
     if (load.shortage == view::Shortage::kNone) continue;
     const std::string start = loads.size() > 1 ? ui::terminal_line(name) + ": " : "";
-    sentences += wrapped(start + std::string(shortage_text(load.shortage)), options);
+    sentences += wrapped(start + std::string(shortage_text(load)), options);
   }
-  if (sentences.empty()) sentences.append(shortage_text(view::Shortage::kNone)) += '\n';
+  for (const view::Attention& item : view.attention) {
+    if (item.reason != view::kSlotsShort) continue;
+    const std::string start =
+        loads.size() > 1 ? ui::terminal_line(qualified_name(item, options)) + ": " : "";
+    sentences += wrapped(fmt::format("{}{} {}", start, item.summary, item.message), options);
+    sentences += "  run: " + item.command + "\n";
+  }
+  if (sentences.empty()) sentences.append(shortage_text(view::Load())) += '\n';
   return "\n" + ui::aligned_table(std::move(table)) + rest + sentences;
 }
 

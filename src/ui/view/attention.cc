@@ -333,8 +333,8 @@ void add_failing_loaders(const Observation& observation, std::vector<Attention>&
 }  // namespace
 
 std::vector<Attention> attention_of(const View& view, const Observation& observation,
-                                    const Readings& readings) {
-  std::vector<Attention> items;
+                                    const Readings& readings, std::vector<Attention> slot_items) {
+  std::vector<Attention> items = std::move(slot_items);
   add_models(view, observation.commands, items);
   add_weights_items(view, observation, items);
   add_symptom_items(view, observation.commands, items);

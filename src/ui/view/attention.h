@@ -11,7 +11,9 @@ namespace dynamod::view {
 // Errors come before warnings. Within each, what clients suffer comes first. Then causes come
 // before their effects: the operator, base models, graphs, gateways, workers, then models, the
 // busiest first. Models that only lack a ready worker are reported once, as their base model.
+// `slot_items` are those of advise_slots().
 [[nodiscard]] std::vector<Attention> attention_of(const View& view, const Observation& observation,
-                                                  const Readings& readings);
+                                                  const Readings& readings,
+                                                  std::vector<Attention> slot_items);
 
 }  // namespace dynamod::view

@@ -18,7 +18,7 @@ TEST(Attention, NamesAWorkerThatLacksAPublishedVersionWhichOthersHave) {
     model->status.endpoints.push_back({.pod_name = "w", .reason = reason, .since = WallTime()});
     const Observation seen{.time = WallTime() + std::chrono::seconds(seconds),
                            .models = {model, model}};
-    EXPECT_EQ(attention_of({}, seen, {}).size(), items) << reason << seconds;
+    EXPECT_EQ(attention_of({}, seen, {}, {}).size(), items) << reason << seconds;
   }
 }
 
@@ -33,7 +33,7 @@ TEST(Attention, NamesAWorkerWhoseDiskFailsWhileItsModelIsReady) {
     model->status.ready_endpoints = 1;
     model->status.endpoints.push_back({.pod_name = "w", .reason = reason, .since = WallTime()});
     const Observation seen{.time = WallTime() + std::chrono::hours(1), .models = {model}};
-    EXPECT_EQ(attention_of({}, seen, {}).size(), items) << reason;
+    EXPECT_EQ(attention_of({}, seen, {}, {}).size(), items) << reason;
   }
 }
 

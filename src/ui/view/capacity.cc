@@ -49,13 +49,23 @@ std::string_view to_string(Shortage shortage) {
   return kNames.at(std::to_underlying(shortage));
 }
 
-std::string_view shortage_text(Shortage shortage) {
+std::string_view shortage_text(const Load& load) {
+  if (load.shortage == Shortage::kBatchSlots && load.more_slots != MoreSlots::kUnknown) {
+    return load.more_slots == MoreSlots::kFit
+               ? "Batch slots are short, and more would fit."
+               : "Batch slots are short, and more would cost too much: add workers.";
+  }
+  if (load.shortage == Shortage::kHostSlots && load.more_slots != MoreSlots::kUnknown) {
+    return load.more_slots == MoreSlots::kFit ? "Host slots are short, and more would fit."
+                                              : "Host slots are short, and more would not fit: add "
+                                                "workers, or give them more RAM.";
+  }
   constexpr std::array kTexts = {
       "Nothing is short.", "Workers are short: add more.",
       "Batch slots are short: raise --max-loras (SGLang: --max-loras-per-batch).",
       "Host slots are short: raise --max-cpu-loras (SGLang: --max-loaded-loras).",
       "No worker is ready: start or repair one."};
-  return kTexts.at(std::to_underlying(shortage));
+  return kTexts.at(std::to_underlying(load.shortage));
 }
 
 Load load_of(const telemetry::RecentRequests& recent, const WorkerPressure& workers) {

@@ -13,8 +13,10 @@ enum class Shortage : std::uint8_t { kNone, kWorkers, kBatchSlots, kHostSlots, k
 
 // "None", "Workers", "BatchSlots", "HostSlots" or "ReadyWorker".
 [[nodiscard]] std::string_view to_string(Shortage shortage);
-// One sentence: what is short, and what to change.
-[[nodiscard]] std::string_view shortage_text(Shortage shortage);
+
+// Whether the workers have room for more of the slots that are short. Of several workloads, the one
+// with the highest value counts.
+enum class MoreSlots : std::uint8_t { kDoNotFit, kUnknown, kFit };
 
 // Summed over the ready workers.
 struct WorkerPressure {
@@ -35,9 +37,13 @@ struct Load {
   double wait_seconds = 0;
   std::optional<double> kv_cache = {};  // 0 to 1: the mean share that running requests use
   Shortage shortage = Shortage::kNone;
+  MoreSlots more_slots = MoreSlots::kUnknown;
 
   friend bool operator==(const Load&, const Load&) = default;
 };
+
+// One sentence: what is short, and what to change.
+[[nodiscard]] std::string_view shortage_text(const Load& load);
 
 // `recent` is of the base model and all its adapters.
 [[nodiscard]] Load load_of(const telemetry::RecentRequests& recent, const WorkerPressure& workers);

@@ -18,6 +18,7 @@
 #include "ui/view/model_health.h"
 #include "ui/view/model_row.h"
 #include "ui/view/pod_start.h"
+#include "ui/view/slot_advice.h"
 #include "ui/view/stops.h"
 
 namespace dynamod::view {
@@ -337,7 +338,8 @@ View build_view(const Observation& observation, const Readings& readings) {
   view.bases = bases_of(view);
   add_activity(readings, view);
   count_adapters(view);
-  view.attention = attention_of(view, observation, readings);
+  std::vector<Attention> slot_items = advise_slots(observation, readings, view);
+  view.attention = attention_of(view, observation, readings, std::move(slot_items));
   view.attention_total = view.attention.size();
   view.attention.resize(std::min(view.attention_total, kAttentionMax));
   view.attention.shrink_to_fit();

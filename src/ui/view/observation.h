@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "kinds/graph/graph_deployment.h"
@@ -38,6 +39,7 @@ struct Reading {
   std::optional<telemetry::Activity> activity = {};
   // Only a worker has one, also in state kRejected.
   std::optional<telemetry::EngineReport> engine = {};
+  std::optional<WallTime> lacked_batch_slot = {};  // when a report last had such a request
   std::optional<worker::ServedNames> served = {};  // Only a frontend has these.
 };
 
@@ -69,6 +71,8 @@ struct Observation {
   std::optional<Graphs> graphs = Graphs();
   Pods graph_parts = {};      // These are the graphs' other pods, such as frontends and planners.
   bool has_one_base = false;  // Only the graphs of `workers` matter then.
+  // The key is a worker's pod and one of its containers. The value is in bytes.
+  std::map<std::pair<kube::ObjectKey, std::string>, std::uint64_t> memory_limits = {};
 };
 
 // Takes time linear in the number of objects and copies, apart from sorting.

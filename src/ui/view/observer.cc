@@ -19,6 +19,7 @@
 #include "protocol/weights/pod_contract.h"
 #include "ui/view/model_health.h"
 #include "ui/view/poller.h"
+#include "ui/view/worker_pod.h"
 
 namespace dynamod::view {
 
@@ -240,7 +241,8 @@ class Observer::State {
   // While the API server is lost every request would fail, and erase what the view last knew.
   void update_polling() { poller_.set_active(subscribers_ > 0 && !is_lost(models_.contact())); }
 
-  void follow_pods(runtime::Informer<kube::Pod>& pods, PollTarget::Kind kind) {
+  template <class Pod>
+  void follow_pods(runtime::Informer<Pod>& pods, PollTarget::Kind kind) {
     const bool is_polled =
         kind == PollTarget::Kind::kWorker || options_.gateways == Gateways::kSample;
     pods.on_contact([this](const runtime::Contact& /*contact*/) { mark_stale(); });
@@ -337,7 +339,7 @@ class Observer::State {
     // Workers without the list of gateways would seem to have none.
     if (workers_.synced() && gateways_.synced() && (weights_pods_.synced() || !has_all_models()) &&
         workers_.contact().state != ContactState::kRefused) {
-      observation.workers = workers_.all();
+      add_workers(observation);
       observation.gateways = gateways_.all();
       observation.weights_pods = weights_pods_.all();
       observation.graph_parts = parts_.all();
@@ -353,6 +355,15 @@ class Observer::State {
     }
     observation.traffic = traffic_of(sampled, now());
     return observation;
+  }
+
+  void add_workers(Observation& observation) const {
+    Pods& workers = observation.workers.emplace();
+    for (const auto& pod : workers_.all()) {
+      workers.push_back(pod);
+      for (const auto& [container, bytes] : pod->memory_limits)
+        observation.memory_limits[{pod->metadata.key(), container}] = bytes;
+    }
   }
 
   void record_history(const View& view) {
@@ -373,7 +384,7 @@ class Observer::State {
   Clock& clock_;
   ObserverOptions options_;
   runtime::Informer<kinds::DynamoModel> models_;
-  runtime::Informer<kube::Pod> workers_;
+  runtime::Informer<WorkerPod> workers_;
   runtime::Informer<kube::Pod> gateways_;
   runtime::Informer<kube::Pod> weights_pods_;
   runtime::Informer<kube::Pod> parts_;

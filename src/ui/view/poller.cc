@@ -149,6 +149,8 @@ Async<> Poller::poll(kube::ObjectKey pod, PollTarget target) {
   const bool has_new_report = reading.engine != answer.engine;
   const bool has_changed = record(reading, target.kind, answer) || has_new_report;
   reading.engine = answer.engine;
+  if (answer.engine && answer.engine->without_batch_slot > 0)
+    reading.lacked_batch_slot = context_.clock.wall();
   schedule.due = context_.clock.now() + pause_after(schedule, reading);
   if (reading.state == Reading::State::kForbidden) forbid_namespace(pod.ns);
   if (has_changed) on_change_();

@@ -35,9 +35,9 @@ std::string top_command(const std::string& ns, const CommandStyle& style) {
 // `model` is null for the base model's own requests.
 void add_next_step(const Base& base, const Model* model, const CommandStyle& style,
                    Attention& item) {
-  const Shortage shortage = base.load ? base.load->shortage : Shortage::kNone;
-  const bool is_short = shortage != Shortage::kNone && shortage != Shortage::kReadyWorker;
-  if (is_short) item.message = fmt::format("{} {}", item.message, shortage_text(shortage));
+  const Load load = base.load.value_or(Load());
+  const bool is_short = load.shortage != Shortage::kNone && load.shortage != Shortage::kReadyWorker;
+  if (is_short) item.message = fmt::format("{} {}", item.message, shortage_text(load));
   item.command =
       is_short || model == nullptr ? top_command(base.ns, style) : why_command(*model, style);
 }

@@ -183,6 +183,7 @@ struct CommandStyle {
   std::string cluster_flags = {};            // such as " --context prod", quoted for a shell
   std::string logs_command = {};             // See ui::ShellCommands.
   std::string plugin_flags = cluster_flags;  // dynamod's own commands may need fewer.
+  bool is_serve = false;  // `dynamod serve` runs the cluster, and chooses its workers' flags.
 };
 
 // What no model's status shows, and `why` and `doctor` therefore take from a view.
@@ -192,6 +193,7 @@ inline constexpr std::string_view kMissingGateway = "GatewayNotRunning";
 inline constexpr std::string_view kFrontendTrouble = "FrontendNotServing";
 inline constexpr std::string_view kGraphTrouble = "GraphNotReady";
 inline constexpr std::string_view kRequestTrouble = "RequestTrouble";
+inline constexpr std::string_view kSlotsShort = "SlotsShort";  // Its command changes the slots.
 
 struct Attention {
   enum class Severity : std::uint8_t { kError, kWarning };

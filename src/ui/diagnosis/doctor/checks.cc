@@ -254,6 +254,7 @@ Report diagnose_installation(const InstallationFacts& facts, const ui::ShellComm
   }
   std::ranges::move(check_slot_costs(facts.workers.slot_costs, commands),
                     std::back_inserter(findings));
+  std::ranges::move(check_slot_counts(facts.attention), std::back_inserter(findings));
   std::ranges::move(check_platform(facts.platform, commands), std::back_inserter(findings));
   for (Finding& finding : findings) finding.message = redactor.text(finding.message);
   return report;

@@ -15,6 +15,7 @@
 #include "ui/diagnosis/report.h"
 #include "ui/shell_command.h"
 #include "ui/view/metrics_text.h"
+#include "ui/view/view.h"
 
 namespace dynamod::diagnosis {
 
@@ -79,6 +80,19 @@ std::vector<Finding> check_slot_costs(const SlotCosts& costs, const ui::ShellCom
   if (!unknown.empty()) {
     findings.push_back({kSlotCheck, Verdict::kUnknown, "NotChecked",
                         short_list(unknown) + ": the agent lacks the base model's config.json"});
+  }
+  return findings;
+}
+
+std::vector<Finding> check_slot_counts(const std::vector<view::Attention>& items) {
+  std::vector<Finding> findings;
+  for (const view::Attention& item : items) {
+    if (item.reason != view::kSlotsShort) continue;
+    findings.push_back({"slots",
+                        Verdict::kWarning,
+                        std::string(item.reason),
+                        fmt::format("{}/{}: {}", item.ns, item.name, item.summary),
+                        {.advice = item.message, .fix = {item.command}}});
   }
   return findings;
 }

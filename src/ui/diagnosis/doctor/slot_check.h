@@ -10,6 +10,7 @@
 #include "protocol/engines/slot_memory.h"
 #include "ui/diagnosis/report.h"
 #include "ui/shell_command.h"
+#include "ui/view/view.h"
 
 namespace dynamod::diagnosis {
 
@@ -23,5 +24,8 @@ using SlotCosts = std::map<kube::ObjectKey, engines::SlotCost>;
 // expensive slots; and one for all workloads whose cost is not known.
 [[nodiscard]] std::vector<Finding> check_slot_costs(const SlotCosts& costs,
                                                     const ui::ShellCommands& commands);
+
+// A warning for each workload that lacks slots which would fit.
+[[nodiscard]] std::vector<Finding> check_slot_counts(const std::vector<view::Attention>& items);
 
 }  // namespace dynamod::diagnosis

@@ -1,0 +1,307 @@
+// The pods of a workload share one template, so the one with the least room decides.
+#include "ui/view/slot_advice.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cmath>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "base/document/json.h"
+#include "base/document/json_fields.h"
+#include "base/system/clock.h"
+#include "base/text/ascii.h"
+#include "base/text/size.h"
+#include "kinds/group_pod.h"
+#include "kinds/names.h"
+#include "kinds/worker/dynamo_pod.h"
+#include "kube/container.h"
+#include "kube/metadata.h"
+#include "kube/pod.h"
+#include "protocol/engines/command_line.h"
+#include "protocol/engines/engine_options.h"
+#include "protocol/engines/engine_slots.h"
+#include "protocol/engines/engine_traits.h"
+#include "protocol/engines/kv_cache.h"
+#include "protocol/engines/slot_edit.h"
+#include "protocol/engines/slot_memory.h"
+#include "protocol/engines/slot_rules.h"
+#include "protocol/engines/slot_settings.h"
+#include "protocol/engines/slot_sizing.h"
+#include "protocol/placement/slots.h"
+#include "protocol/telemetry/slot_facts.h"
+#include "ui/view/capacity.h"
+#include "ui/view/observation.h"
+#include "ui/view/view.h"
+
+namespace dynamod::view {
+
+namespace {
+
+using engines::Option;
+using placement::Slots;
+using telemetry::SlotFacts;
+
+// Requests wait for slots in bursts, and the advice should not come and go with them.
+constexpr Duration kSlotWaitMemory = std::chrono::minutes(1);
+
+struct WorkerEngine {
+  json::object container;
+  engines::CommandLine line;
+};
+
+struct SlotFit {
+  Slots now = {};  // `host` is 0 if no flag states it
+  Slots sized = {};
+  std::uint64_t batch_slot_bytes = 0;
+  std::uint64_t host_slot_bytes = 0;
+  std::uint64_t cache_bytes = 0;
+};
+
+// The arguments of `kubectl dynamo slots` that name the pod's workload; "" if it has none. Names of
+// objects and values of labels need no quotes.
+std::string workload_words(const kube::ObjectMeta& pod) {
+  const std::string_view graph = pod.label(kinds::kGraphDeploymentLabel);
+  const std::string_view component = pod.label("nvidia.com/dynamo-component");
+  if (!graph.empty() && !component.empty())
+    return fmt::format("dgd/{} --component {}", graph, component);
+  if (const auto name = pod.label(kinds::kSelectorLabel); !name.empty())
+    return fmt::format("dcd/{}", name);
+  if (const auto name = pod.label("leaderworkerset.sigs.k8s.io/name"); !name.empty())
+    return fmt::format("lws/{}", name);
+  const kube::OwnerReference* owner = pod.controller_owner();
+  const auto is_plain = [](char c) { return is_alphanumeric(c) || c == '-' || c == '.'; };
+  if (owner == nullptr || !std::ranges::all_of(owner->name, is_plain)) return "";
+  if (owner->kind == "StatefulSet") return "statefulset/" + owner->name;
+  const std::string suffix = fmt::format("-{}", pod.label("pod-template-hash"));
+  if (owner->kind != "ReplicaSet" || !owner->name.ends_with(suffix)) return "";
+  return "deployment/" + owner->name.substr(0, owner->name.size() - suffix.size());
+}
+
+std::optional<WorkerEngine> engine_in(const kube::Pod& pod, engines::EngineKind kind) {
+  for (const kube::Container& container : pod.spec.containers) {
+    if (container.name == kinds::kAgentContainer) continue;
+    json::object fields = kinds::container_fields(container);
+    engines::CommandLine line = engines::read_command_line(fields, kind);
+    fields["name"] = container.name;
+    if (line.options.is_on(Option::kEnableLora))
+      return WorkerEngine{std::move(fields), std::move(line)};
+  }
+  return std::nullopt;
+}
+
+Slots current_slots(const engines::CommandLine& line) {
+  Slots slots = engines::stated_slots(line);
+  if (slots.batch == 0) {
+    slots.batch = engines::SlotRules(line.engine).flags().batch_default -
+                  engines::base_model_batch_slots(line.engine);
+  }
+  return slots;
+}
+
+engines::SlotBounds bounds_of(const engines::CommandLine& line) {
+  engines::SlotBounds bounds{.least = current_slots(line),
+                             .base_slots = engines::base_model_batch_slots(line.engine)};
+  if (const auto requests = line.options.number(Option::kBatchSize))
+    bounds.most.batch =
+        static_cast<std::uint32_t>(std::min<std::int64_t>(*requests, bounds.most.batch));
+  if (line.options.is_on(Option::kOverlapLoading)) bounds.host_per_batch_slot = 2;
+  if (bounds.least.host != 0) return bounds;
+  // Without the flag, vLLM has as many host slots as batch slots, and SGLang has no limit.
+  bounds.least.host = line.engine == engines::EngineKind::kSglang ? UINT32_MAX : bounds.least.batch;
+  return bounds;
+}
+
+// Empty if the flags cannot be changed, or if it is not known what more slots would take away.
+std::optional<SlotFit> fit_of(WorkerEngine engine, const SlotFacts& facts,
+                              std::uint64_t ram_bytes) {
+  const engines::CommandLine& line = engine.line;
+  const engines::CacheSettings cache = engines::read_cache_settings(line.options);
+  std::uint64_t context = facts.engine_context_tokens;
+  if (context == 0) context = cache.context_tokens;
+  if (context == 0) context = facts.model_context_tokens;
+  const Slots now = current_slots(line);
+  if (context == 0 || cache.is_fixed || engines::pins_adapters(line) ||
+      !engines::set_slot_flags(engine.container, line.engine, now))
+    return std::nullopt;
+  const auto token_bytes =
+      static_cast<std::uint64_t>(static_cast<double>(facts.token_bytes) * cache.token_scale);
+  const engines::SlotBounds bounds = bounds_of(line);
+  SlotFit fit{.now = now,
+              .batch_slot_bytes = facts.batch_slot_bytes,
+              .host_slot_bytes = facts.host_slot_bytes,
+              .cache_bytes = std::max<std::uint64_t>(facts.cache_tokens * token_bytes, 1)};
+  fit.sized = engines::size_slots(
+      {.batch_slot_bytes = facts.batch_slot_bytes,
+       .host_slot_bytes = facts.host_slot_bytes,
+       .has_experts = facts.has_experts},
+      {.gpu_bytes = fit.cache_bytes + ((now.batch + bounds.base_slots) * facts.batch_slot_bytes),
+       .context_bytes = context * token_bytes,
+       .ram_bytes = ram_bytes,
+       .processes = engines::read_slot_settings(line.options, line.engine).processes()},
+      bounds);
+  // The flag would limit the number of adapters, which so far has no limit.
+  if (now.host == 0) fit.sized.host = 0;
+  return fit;
+}
+
+// A restart is not worth a few slots.
+bool is_gain(std::uint32_t now, std::uint32_t sized) {
+  return sized > now && 4 * std::uint64_t{sized} >= 5 * std::uint64_t{now};
+}
+
+std::string cost_text(const SlotFit& fit) {
+  std::string text;
+  if (const std::uint64_t bytes = (fit.sized.batch - fit.now.batch) * fit.batch_slot_bytes) {
+    text = fmt::format(
+        "They take {} from each GPU's KV cache, at most {} % of it. ", base::size_text(bytes),
+        std::ceil(100 * static_cast<double>(bytes) / static_cast<double>(fit.cache_bytes)));
+  }
+  if (fit.sized.host != fit.now.host) {
+    text += fmt::format("{} host slots take up to {} of RAM. ", fit.sized.host,
+                        base::size_text(fit.sized.host * fit.host_slot_bytes));
+  }
+  return text + "The command restarts the workers.";
+}
+
+class SlotAdviser {
+ public:
+  SlotAdviser(const Observation& observation, const Readings& readings, const Pods& pods)
+      : observation_(observation), readings_(readings) {
+    for (const auto& pod : pods) {
+      if (!kube::terminating(*pod)) ++workers_on_node_[pod->spec.node_name];
+    }
+  }
+
+  [[nodiscard]] bool has_waited(const kube::Pod& pod) const {
+    const auto& time = reading_of(readings_, pod.metadata.key()).lacked_batch_slot;
+    return time && observation_.time - *time < kSlotWaitMemory;
+  }
+
+  // Empty unless every ready pod has a fit, and all pods have the same slots.
+  [[nodiscard]] std::optional<SlotFit> common_fit(const std::vector<const kube::Pod*>& pods) const {
+    std::optional<SlotFit> common;
+    engines::EngineKind kind = engines::EngineKind::kVllm;
+    for (const kube::Pod* pod : pods) {
+      if (!kube::is_ready(*pod)) continue;
+      const auto& report = reading_of(readings_, pod->metadata.key()).engine;
+      if (!report || !report->slots) return std::nullopt;
+      kind = report->slots->is_sglang ? engines::EngineKind::kSglang : engines::EngineKind::kVllm;
+      std::optional<WorkerEngine> engine = engine_in(*pod, kind);
+      if (!engine) return std::nullopt;
+      const std::uint64_t ram = ram_of(*pod, text_in(engine->container, "name"), *report->slots);
+      const std::optional<SlotFit> fit = fit_of(*std::move(engine), *report->slots, ram);
+      if (!fit) return std::nullopt;
+      if (!common) common = fit;
+      common->sized = {.host = std::min(common->sized.host, fit->sized.host),
+                       .batch = std::min(common->sized.batch, fit->sized.batch)};
+      common->cache_bytes = std::min(common->cache_bytes, fit->cache_bytes);
+    }
+    const auto has_same_slots = [&](const kube::Pod* pod) {
+      const std::optional<WorkerEngine> engine = engine_in(*pod, kind);
+      return common && engine && current_slots(engine->line) == common->now;
+    };
+    return std::ranges::all_of(pods, has_same_slots) ? common : std::nullopt;
+  }
+
+ private:
+  [[nodiscard]] std::uint64_t ram_of(const kube::Pod& pod, std::string_view container,
+                                     const SlotFacts& facts) const {
+    const auto limit =
+        observation_.memory_limits.find({pod.metadata.key(), std::string(container)});
+    if (limit != observation_.memory_limits.end()) return limit->second;
+    return facts.node_ram_bytes / workers_on_node_.at(pod.spec.node_name);
+  }
+
+  const Observation& observation_;
+  const Readings& readings_;
+  std::map<std::string_view, std::uint64_t> workers_on_node_;
+};
+
+// "" if the workload lacks no slots that would fit.
+std::string summary_of(const Base& base, const SlotFit& fit, bool has_waited) {
+  const Shortage shortage = base.load ? base.load->shortage : Shortage::kNone;
+  if (is_gain(fit.now.batch, fit.sized.batch) && base.adapters > fit.now.batch) {
+    if (fit.now.batch == 1) {
+      return fmt::format("Its {} adapters take turns in one batch slot, and {} would fit.",
+                         base.adapters, fit.sized.batch);
+    }
+    if (has_waited || shortage == Shortage::kBatchSlots) {
+      return fmt::format("Requests wait for a batch slot. Each worker has {}, and {} would fit.",
+                         fit.now.batch, fit.sized.batch);
+    }
+  }
+  if (shortage != Shortage::kHostSlots || !is_gain(fit.now.host, fit.sized.host)) return "";
+  return fmt::format("Requests wait for a host slot. Each worker has {}, and {} would fit.",
+                     fit.now.host, fit.sized.host);
+}
+
+MoreSlots more_slots_of(Shortage shortage, const std::optional<SlotFit>& fit) {
+  if (!fit) return MoreSlots::kUnknown;
+  const bool gains = shortage == Shortage::kHostSlots ? is_gain(fit->now.host, fit->sized.host)
+                                                      : is_gain(fit->now.batch, fit->sized.batch);
+  return gains ? MoreSlots::kUnknown : MoreSlots::kDoNotFit;
+}
+
+Attention slots_item(const Base& base, std::string summary, const SlotFit& fit,
+                     const std::string& workload, const CommandStyle& style) {
+  return {
+      .severity = Attention::Severity::kWarning,
+      .subject = Attention::Subject::kBase,
+      .ns = base.ns,
+      .name = base.name,
+      .summary = std::move(summary),
+      .message = cost_text(fit),
+      .command = fmt::format(
+          "{} slots {} --batch-slots {}{} -n {}{}", style.plugin_name, workload, fit.sized.batch,
+          fit.sized.host == 0 ? "" : fmt::format(" --host-slots {}", fit.sized.host), base.ns,
+          style.plugin_flags),
+      .reason = kSlotsShort};
+}
+
+}  // namespace
+
+std::vector<Attention> advise_slots(const Observation& observation, const Readings& readings,
+                                    View& view) {
+  if (!observation.workers) return {};
+  using BaseKey = std::pair<std::string_view, std::string_view>;
+  std::map<BaseKey, std::string_view> base_of_pod;
+  for (const Worker& worker : view.workers) base_of_pod[{worker.ns, worker.name}] = worker.base;
+  std::map<BaseKey, std::map<std::string, std::vector<const kube::Pod*>>> workloads;
+  for (const auto& pod : *observation.workers) {
+    const auto base = base_of_pod.find({pod->metadata.ns, pod->metadata.name});
+    if (base == base_of_pod.end() || kube::terminating(*pod) || kinds::is_group_follower(*pod))
+      continue;
+    workloads[{pod->metadata.ns, base->second}][workload_words(pod->metadata)].push_back(pod.get());
+  }
+  const SlotAdviser adviser(observation, readings, *observation.workers);
+  std::vector<Attention> items;
+  for (Base& base : view.bases) {
+    if (base.adapters < 2) continue;
+    std::optional<MoreSlots> outlook;
+    for (const auto& [workload, pods] : workloads[{base.ns, base.name}]) {
+      const std::optional<SlotFit> fit = adviser.common_fit(pods);
+      const bool has_waited =
+          std::ranges::any_of(pods, [&](const kube::Pod* pod) { return adviser.has_waited(*pod); });
+      const bool can_change = !workload.empty() && !observation.commands.is_serve;
+      std::string summary = fit && can_change ? summary_of(base, *fit, has_waited) : "";
+      MoreSlots more = more_slots_of(base.load ? base.load->shortage : Shortage::kNone, fit);
+      if (fit && !summary.empty()) {
+        items.push_back(slots_item(base, std::move(summary), *fit, workload, observation.commands));
+        if (more == MoreSlots::kUnknown) more = MoreSlots::kFit;
+      }
+      outlook = std::max(outlook.value_or(more), more);
+    }
+    if (base.load && outlook) base.load->more_slots = *outlook;
+  }
+  return items;
+}
+
+}  // namespace dynamod::view

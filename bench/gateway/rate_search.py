@@ -5,7 +5,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 LATE_SHARE_MAX = 0.05
-STEP = 1.4  # between rates, until one has passed and one has failed
+# Factors between rates, until one has passed and one has failed. Few fleets are far above the first rate.
+STEP_UP, STEP_DOWN = 1.25, 1.4
 # The interpolation is on a logit scale, which has no room for 0 and 1.
 SHARE_MARGIN = 0.002
 
@@ -31,10 +32,10 @@ def next_rate(probes: Sequence[Probe], first: float) -> float:
     if passed and failed:
         return math.sqrt(passed.rate * failed.rate)
     if passed:
-        return passed.rate * STEP
+        return passed.rate * STEP_UP
     if failed:
         # A fleet that has failed twice is far from its capacity, and there are few probes.
-        return failed.rate / (STEP if len(probes) < 2 else STEP**2)
+        return failed.rate / (STEP_DOWN if len(probes) < 2 else STEP_DOWN**2)
     return first
 
 

@@ -14,19 +14,42 @@ COLORS = {OURS: "tab:blue", BASELINE: "lightsteelblue"}
 PEER_COLOR = "silver"
 
 
-def draw_bars(axes: Any, values: Mapping[str, Sequence[float]], title: str, unit: str) -> None:
-    """Each bar is a geometric mean, and each dot is a seed."""
-    for row, (name, seeds) in enumerate(values.items()):
-        mean = geometric_mean(seeds)
-        axes.barh(row, mean, color=COLORS.get(name.partition(",")[0], PEER_COLOR))
+def color(name: str) -> str:
+    return COLORS.get(name.partition(",")[0], PEER_COLOR)
+
+
+def draw_rows(axes: Any, values: Mapping[str, Sequence[float]], title: str, unit: str) -> None:
+    """Draws a row for each way, with a small dot for each seed and the geometric mean as text."""
+    for row, seeds in enumerate(values.values()):
         if len(seeds) > 1:
             axes.plot(seeds, [row] * len(seeds), "k.", markersize=3)
-        axes.annotate(f"{mean:,.0f}", (max(seeds), row), xytext=(5, 0), textcoords="offset points", va="center")
+        text = f"{geometric_mean(seeds):,.0f}"
+        axes.annotate(text, (max(seeds), row), xytext=(8, 0), textcoords="offset points", va="center")
     axes.set_yticks(range(len(values)), list(values))
     axes.set(title=title, xlabel=unit)
-    axes.margins(x=0.2)
+    axes.margins(x=0.2, y=0.08)
     axes.invert_yaxis()
     axes.spines[["top", "right"]].set_visible(False)
+
+
+def draw_capacity(axes: Any, results: capacity.Results) -> None:
+    means = capacity.means(results)
+    axes.barh(range(len(means)), list(means.values()), color=list(map(color, means)))
+    title = f"Capacity of {capacity.FLEET.engines} modelled H100s with {capacity.FLEET.adapters} adapters"
+    unit = "requests a second, with 95 % of first tokens within 500 ms (more is better)"
+    draw_rows(axes, {name: list(filter(None, results[name])) for name in means}, title, unit)
+
+
+def draw_first_tokens(axes: Any, name: str, values: Mapping[str, Sequence[float]]) -> None:
+    """The scale is logarithmic, because the policies differ by up to a hundred times."""
+    axes.scatter(list(map(geometric_mean, values.values())), range(len(values)), s=80, color=list(map(color, values)))
+    axes.set_xscale("log")
+    axes.minorticks_off()
+    axes.xaxis.get_major_locator().set_params(subs=(1, 3))
+    axes.xaxis.set_major_formatter("{x:g}")
+    axes.grid(axis="y", alpha=0.2)
+    title, unit = scale.SCENARIOS[name].title.split(": ")
+    draw_rows(axes, values, title, f"{unit} (less is better)")
 
 
 def plot(path: Path, capacities: capacity.Results, workloads: scale.Results) -> None:
@@ -37,11 +60,6 @@ def plot(path: Path, capacities: capacity.Results, workloads: scale.Results) -> 
     with saved_figure(path, max(4.5 * len(names), 9), 3.2 * rows) as figure:
         panels = figure.subfigures(rows, 1, squeeze=False)[:, 0]
         if capacities:
-            found = {name: list(filter(None, capacities[name])) for name in capacity.means(capacities)}
-            title = f"Capacity of {capacity.FLEET.engines} modelled H100s with {capacity.FLEET.adapters} adapters"
-            unit = "requests a second, with 95 % of first tokens within 500 ms (more is better)"
-            draw_bars(panels[0].add_subplot(), found, title, unit)
+            draw_capacity(panels[0].add_subplot(), capacities)
         for number, name in enumerate(names, start=1):
-            axes = panels[-1].add_subplot(1, len(names), number)
-            title, unit = scale.SCENARIOS[name].title.split(": ")
-            draw_bars(axes, scale.figures(name, workloads[name]), title, f"{unit} (less is better)")
+            draw_first_tokens(panels[-1].add_subplot(1, len(names), number), name, scale.figures(name, workloads[name]))

@@ -120,8 +120,8 @@ engines::SlotBounds bounds_of(const engines::CommandLine& line) {
 }
 
 // Empty if the flags cannot be changed, or if it is not known what more slots would take away.
-std::optional<SlotFit> fit_of(WorkerEngine engine, const SlotFacts& facts,
-                              std::uint64_t ram_bytes) {
+std::optional<SlotFit> fit_of(WorkerEngine engine, const SlotFacts& facts, std::uint64_t ram_bytes,
+                              Shortage shortage) {
   const engines::CommandLine& line = engine.line;
   const engines::CacheSettings cache = engines::read_cache_settings(line.options);
   std::uint64_t context = facts.engine_context_tokens;
@@ -133,20 +133,25 @@ std::optional<SlotFit> fit_of(WorkerEngine engine, const SlotFacts& facts,
     return std::nullopt;
   const auto token_bytes =
       static_cast<std::uint64_t>(static_cast<double>(facts.token_bytes) * cache.token_scale);
-  const engines::SlotBounds bounds = bounds_of(line);
+  engines::SlotBounds bounds = bounds_of(line);
   SlotFit fit{.now = now,
               .batch_slot_bytes = facts.batch_slot_bytes,
               .host_slot_bytes = facts.host_slot_bytes,
               .cache_bytes = std::max<std::uint64_t>(facts.cache_tokens * token_bytes, 1)};
-  fit.sized = engines::size_slots(
-      {.batch_slot_bytes = facts.batch_slot_bytes,
-       .host_slot_bytes = facts.host_slot_bytes,
-       .has_experts = facts.has_experts},
-      {.gpu_bytes = fit.cache_bytes + ((now.batch + bounds.base_slots) * facts.batch_slot_bytes),
-       .context_bytes = context * token_bytes,
-       .ram_bytes = ram_bytes,
-       .processes = engines::read_slot_settings(line.options, line.engine).processes()},
-      bounds);
+  const engines::SlotCost cost{.batch_slot_bytes = facts.batch_slot_bytes,
+                               .host_slot_bytes = facts.host_slot_bytes,
+                               .has_experts = facts.has_experts};
+  const engines::SlotRoom room{
+      .gpu_bytes = fit.cache_bytes + ((now.batch + bounds.base_slots) * facts.batch_slot_bytes),
+      .context_bytes = context * token_bytes,
+      .ram_bytes = ram_bytes,
+      .processes = engines::read_slot_settings(line.options, line.engine).processes()};
+  fit.sized = engines::size_slots(cost, room, bounds);
+  // Host slots that are short may double, however few the batch slots are.
+  if (shortage == Shortage::kHostSlots && !line.options.is_on(Option::kOverlapLoading)) {
+    bounds.host_per_batch_slot = bounds.most.host = std::max(fit.sized.host, 2 * now.host);
+    fit.sized = engines::size_slots(cost, room, bounds);
+  }
   // The flag would limit the number of adapters, which so far has no limit.
   if (now.host == 0) fit.sized.host = 0;
   return fit;
@@ -158,17 +163,17 @@ bool is_gain(std::uint32_t now, std::uint32_t sized) {
 }
 
 std::string cost_text(const SlotFit& fit) {
-  std::string text;
+  std::string text = "The command restarts the workers.";
   if (const std::uint64_t bytes = (fit.sized.batch - fit.now.batch) * fit.batch_slot_bytes) {
-    text = fmt::format(
-        "They take {} from each GPU's KV cache, at most {} % of it. ", base::size_text(bytes),
+    text += fmt::format(
+        " The slots take {} from each GPU's KV cache, at most {} % of it.", base::size_text(bytes),
         std::ceil(100 * static_cast<double>(bytes) / static_cast<double>(fit.cache_bytes)));
   }
   if (fit.sized.host != fit.now.host) {
-    text += fmt::format("{} host slots take up to {} of RAM. ", fit.sized.host,
+    text += fmt::format(" {} host slots take up to {} of RAM.", fit.sized.host,
                         base::size_text(fit.sized.host * fit.host_slot_bytes));
   }
-  return text + "The command restarts the workers.";
+  return text;
 }
 
 class SlotAdviser {
@@ -186,7 +191,8 @@ class SlotAdviser {
   }
 
   // Empty unless every ready pod has a fit, and all pods have the same slots.
-  [[nodiscard]] std::optional<SlotFit> common_fit(const std::vector<const kube::Pod*>& pods) const {
+  [[nodiscard]] std::optional<SlotFit> common_fit(const std::vector<const kube::Pod*>& pods,
+                                                  Shortage shortage) const {
     std::optional<SlotFit> common;
     engines::EngineKind kind = engines::EngineKind::kVllm;
     for (const kube::Pod* pod : pods) {
@@ -197,7 +203,7 @@ class SlotAdviser {
       std::optional<WorkerEngine> engine = engine_in(*pod, kind);
       if (!engine) return std::nullopt;
       const std::uint64_t ram = ram_of(*pod, text_in(engine->container, "name"), *report->slots);
-      const std::optional<SlotFit> fit = fit_of(*std::move(engine), *report->slots, ram);
+      const std::optional<SlotFit> fit = fit_of(*std::move(engine), *report->slots, ram, shortage);
       if (!fit) return std::nullopt;
       if (!common) common = fit;
       common->sized = {.host = std::min(common->sized.host, fit->sized.host),
@@ -243,8 +249,9 @@ std::string summary_of(const Base& base, const SlotFit& fit, bool has_waited) {
                      fit.now.host, fit.sized.host);
 }
 
+// Slots that fit count as unknown here, because the user may have no command that applies them.
 MoreSlots more_slots_of(Shortage shortage, const std::optional<SlotFit>& fit) {
-  if (!fit) return MoreSlots::kUnknown;
+  if (!fit || (shortage == Shortage::kHostSlots && fit->now.host == 0)) return MoreSlots::kUnknown;
   const bool gains = shortage == Shortage::kHostSlots ? is_gain(fit->now.host, fit->sized.host)
                                                       : is_gain(fit->now.batch, fit->sized.batch);
   return gains ? MoreSlots::kUnknown : MoreSlots::kDoNotFit;
@@ -285,14 +292,15 @@ std::vector<Attention> advise_slots(const Observation& observation, const Readin
   std::vector<Attention> items;
   for (Base& base : view.bases) {
     if (base.adapters < 2) continue;
+    const Shortage shortage = base.load ? base.load->shortage : Shortage::kNone;
     std::optional<MoreSlots> outlook;
     for (const auto& [workload, pods] : workloads[{base.ns, base.name}]) {
-      const std::optional<SlotFit> fit = adviser.common_fit(pods);
+      const std::optional<SlotFit> fit = adviser.common_fit(pods, shortage);
       const bool has_waited =
           std::ranges::any_of(pods, [&](const kube::Pod* pod) { return adviser.has_waited(*pod); });
       const bool can_change = !workload.empty() && !observation.commands.is_serve;
       std::string summary = fit && can_change ? summary_of(base, *fit, has_waited) : "";
-      MoreSlots more = more_slots_of(base.load ? base.load->shortage : Shortage::kNone, fit);
+      MoreSlots more = more_slots_of(shortage, fit);
       if (fit && !summary.empty()) {
         items.push_back(slots_item(base, std::move(summary), *fit, workload, observation.commands));
         if (more == MoreSlots::kUnknown) more = MoreSlots::kFit;

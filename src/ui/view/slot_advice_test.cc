@@ -95,8 +95,8 @@ TEST_F(SlotAdvice, HasTheCostAndTheCommand) {
   const Attention item = advice();
   EXPECT_EQ(item.summary, "Requests wait for a batch slot. Each worker has 8, and 32 would fit.");
   EXPECT_EQ(item.message,
-            "They take 2.2 GB from each GPU's KV cache, at most 5 % of it. 128 host slots take up "
-            "to 10.8 GB of RAM. The command restarts the workers.");
+            "The command restarts the workers. The slots take 2.2 GB from each GPU's KV cache, at "
+            "most 5 % of it. 128 host slots take up to 10.8 GB of RAM.");
   EXPECT_EQ(item.command,
             "kubectl dynamo slots deployment/llm --batch-slots 32 --host-slots 128 -n ns");
   EXPECT_EQ(advice({.is_serve = true}).command, "");

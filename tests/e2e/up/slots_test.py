@@ -1,6 +1,8 @@
-"""The command that `status` and `doctor` print for short slots, pasted into a shell. Only the engine is a stand-in."""
+"""The slots that `serve` chooses, and the command that `status` prints for short slots. The engine is a stand-in."""
 
+import itertools
 import json
+import os
 import re
 import struct
 import sys
@@ -30,6 +32,13 @@ LLAMA = {
     "vocab_size": 128256,
     "max_position_embeddings": 131072,
 }
+NVIDIA_SMI = f"""#!{sys.executable}
+import sys
+facts = {{"index": 0, "uuid": "GPU-0", "name": "NVIDIA H100", "driver_version": "580.95.05", "compute_cap": "9.0",
+         "memory.total": 81559, "memory.used": 0, "memory.free": 81559}}
+for query in (word.partition("=")[2] for word in sys.argv if word.startswith("--query-gpu")):
+    print(", ".join(str(facts.get(name, "[N/A]")) for name in query.split(",")))
+"""
 H100_ROOM, TIGHT_ROOM = 56 * 10**9, 18 * 10**9  # The longest request takes 17.2 GB.
 
 
@@ -41,7 +50,9 @@ def write_adapter(directory: Path, number: int) -> str:
     }
     text = json.dumps(header).encode()
     directory.mkdir()
-    (directory / "adapter_model.safetensors").write_bytes(struct.pack("<Q", len(text)) + text + bytes([number, 60]) * size)
+    (directory / "adapter_model.safetensors").write_bytes(
+        struct.pack("<Q", len(text)) + text + bytes([number, 60]) * size
+    )
     config = {"peft_type": "LORA", "r": 8, "lora_alpha": 16, "target_modules": ["q_proj"]}
     (directory / "adapter_config.json").write_text(json.dumps(config))
     return directory.as_uri()
@@ -84,12 +95,13 @@ def deployment(container: Document) -> Document:
     return {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "vllm"}, "spec": spec}
 
 
-def start(machine: Machine, workload: str, adapters: int) -> list[str]:
+def start(machine: Machine, workload: str, adapters: int, policy: str = "All") -> list[str]:
     """Returns the adapters' names."""
     (machine.folder / "base").mkdir()
     (machine.folder / "base/config.json").write_text(json.dumps(LLAMA))
     names = [f"a{number}" for number in range(adapters)]
-    models = [lora(name, BASE, write_adapter(machine.folder / name, number)) for number, name in enumerate(names)]
+    uris = {name: write_adapter(machine.folder / name, number) for number, name in enumerate(names)}
+    models = [lora(name, BASE, uri, placement={"policy": policy}) for name, uri in uris.items()]
     (machine.folder / "objects.yaml").write_text("\n---\n".join([workload, *map(json.dumps, models)]))
     stand_in = {"pattern": "vllm/*", "entrypoint": [sys.executable, str(PLAIN_VLLM.with_name("slotted_vllm.py"))]}
     images = {"images": [stand_in, {"pattern": "dynamod*", "entrypoint": [str(DYNAMOD)]}]}
@@ -169,10 +181,12 @@ def test_a_graph_gets_the_slots_that_its_requests_wait_for(machine: Machine, fla
     pods = machine.pods().keys()
     with clients(gateway_address(machine), names * 2):
         eventually(lambda: advice(machine), "the advice")
-        eventually(lambda: "slots dgd/fleet --component Worker" in machine.dynamod("doctor").stdout, "the same of doctor")
+        eventually(
+            lambda: "slots dgd/fleet --component Worker" in machine.dynamod("doctor").stdout, "the same of doctor"
+        )
         eventually(lambda: "short, and more would fit" in machine.dynamod("top", "--once").stdout, "the same of top")
         text = machine.dynamod("status").stdout
-    assert re.search(r"They take 2\.\d GB from each GPU's KV cache.* restarts the workers", text), text
+    assert re.search(r"restarts the workers. The slots take 2\.\d GB from each GPU's KV cache", text), text
     assert machine.pods().keys() == pods
 
     assert "dgd/fleet changed" in paste(machine, re.findall(r"run: (.* slots .*)", text)[0])
@@ -189,6 +203,22 @@ def test_slots_that_would_stop_the_engine_are_not_advised(machine: Machine) -> N
         assert advice(machine) == []
 
 
+def test_short_host_slots_double_although_the_gpu_is_full(machine: Machine) -> None:
+    container = engine(machine, "--max-loras=6", "--max-cpu-loras=24", room=TIGHT_ROOM - 2 * 10**8)
+    names = start(machine, json.dumps(graph(container)), 48, "OnDemand")
+    address, turns = gateway_address(machine), itertools.cycle(names)
+
+    def advice_after_more_loads() -> list[Document]:
+        with ThreadPoolExecutor(6) as pool:
+            list(pool.map(lambda name: chat(address, name), itertools.islice(turns, 6)))
+        return advice(machine)
+
+    eventually(advice_after_more_loads, "the advice")
+    [item] = advice(machine)
+    assert item["summary"] == "Requests wait for a host slot. Each worker has 24, and 48 would fit."
+    assert "--batch-slots 6 --host-slots 48 " in item["command"]
+
+
 def test_an_injected_engine_with_one_slot_gets_the_advice_without_traffic(machine: Machine) -> None:
     names = start(machine, injected(machine, deployment(engine(machine))), 2)
     eventually(lambda: advice(machine), "the advice")
@@ -202,3 +232,16 @@ def test_an_injected_engine_with_one_slot_gets_the_advice_without_traffic(machin
     assert chat(pod["status"]["podIP"], names[0]) == "I have 32 batch slots."
     assert advice(machine) == []
     assert "deployment/vllm unchanged" in paste(machine, item["command"])
+
+
+def test_serve_sizes_the_slots_for_this_machine_and_not_for_a_cluster(machine: Machine, tmp_path: Path) -> None:
+    (tmp_path / "config.json").write_text(json.dumps(LLAMA))
+    (tmp_path / "nvidia-smi").write_text(NVIDIA_SMI)
+    (tmp_path / "nvidia-smi").chmod(0o755)
+    serve = [DYNAMOD, "serve", tmp_path, "--dry-run"]
+    variables = {"PATH": f"{tmp_path}:{os.environ['PATH']}", "CUDA_VISIBLE_DEVICES": "0"}
+    assert "At rank 16, 32 batch slots take 3.0 GB" in machine.execute(*serve, **variables).stderr
+    assert "At rank 64, 15 batch slots" in machine.execute(*serve, "--", "--max-lora-rank=64", **variables).stderr
+    manifests = machine.execute(*serve, "-o", "json", **variables).stdout
+    assert "--max-lora-rank" in manifests
+    assert "-loras" not in manifests

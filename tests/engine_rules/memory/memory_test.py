@@ -54,6 +54,7 @@ VLLM_FLAGS = {
     (0, 14): [
         Setup("llama", "--tensor-parallel-size 8 --fully-sharded-loras"),
         Setup("llama", "--dtype float32", "o_proj"),
+        Setup("llama", "--max-loras 32 --max-cpu-loras 128"),
         Setup("qwen3_moe", "--tensor-parallel-size 2 --data-parallel-size 2"),
     ],
     (0, 19): [
@@ -65,6 +66,7 @@ VLLM_FLAGS = {
     (0, 35): [Setup("llama", "--enable-lora-embedding-modules"), Setup("qwen3_moe", "--max-expert-lora-rank 4")],
 }
 SGLANG_FLAGS = [
+    Setup("llama", "--max-loras-per-batch 33 --max-loaded-loras 128"),
     Setup("llama", "--dtype float32"),
     Setup("qwen3_moe", "--tensor-parallel-size 4 --ep-size 4", "experts"),
     Setup("qwen3_moe", "--experts-shared-outer-loras"),

@@ -114,7 +114,8 @@ def replace_expert_kernels(network: torch.nn.Module) -> None:
             module.__class__ = type(kind.__name__, (kind,), members)
 
 
-def measure(model: Path, flags: list[str], adapter: Path | None) -> dict[str, Any]:
+def build(model: Path, flags: list[str]) -> tuple[Any, Any, dict[str, int]]:
+    """Returns the config, the worker's manager of adapters, and the parallel sizes."""
     arguments = EngineArgs.from_cli_args(PARSER.parse_args(["--model", str(model), *COMMON.split(), *flags]))
     sizes = {name: getattr(arguments, f"{name}_parallel_size") for name in ("tensor", "pipeline", "data")}
     for name in sizes:
@@ -128,6 +129,11 @@ def measure(model: Path, flags: list[str], adapter: Path | None) -> dict[str, An
         replace_expert_kernels(network)
         worker = LRUCacheWorkerLoRAManager(config, torch.device("meta"), network.embedding_modules)
         worker.create_lora_manager(network, config)
+    return config, worker, sizes
+
+
+def measure(model: Path, flags: list[str], adapter: Path | None) -> dict[str, Any]:
+    config, worker, sizes = build(model, flags)
     manager = worker._adapter_manager
     buffers = [
         value for layer in manager.modules.values() for key, value in vars(layer).items() if key.endswith("_stacked")

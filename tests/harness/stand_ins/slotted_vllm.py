@@ -34,7 +34,9 @@ class SlottedVllm(Engine):
             return 200, self.metrics()
         if path != "/v1/models":
             return super().get(path)
-        adapters = [{"id": name, "root": root, "parent": self.base_model} for name, root in self.adapters.copy().items()]
+        adapters = [
+            {"id": name, "root": root, "parent": self.base_model} for name, root in self.adapters.copy().items()
+        ]
         return 200, {"data": [{"id": self.base_model, "root": self.directory, "parent": None}, *adapters]}
 
     def metrics(self) -> str:

@@ -88,6 +88,24 @@ placement::Slots sized_slots(const SlotNeeds& needs, const SlotCost& cost,
                              bounds);
 }
 
+void add_fitting_slots(const SlotNeeds& needs, const engines::SlotRules& rules,
+                       std::uint64_t usable_bytes, SlotChoice& choice) {
+  SlotSettings& settings = choice.settings;
+  // Injection gives the engine these host slots, unless a flag sets them.
+  const std::uint32_t usual_host = needs.host_slots != 0
+                                       ? needs.host_slots
+                                       : std::max(engines::kDefaultHostSlots, settings.batch_slots);
+  const placement::Slots sized =
+      sized_slots(needs, measured_cost(needs, settings, rules), usable_bytes,
+                  {.host = usual_host, .batch = settings.batch_slots});
+  if (sized.batch != settings.batch_slots)
+    choice.flags.push_back(fmt::format("{}={}", rules.flags().batch, sized.batch));
+  if (sized.host != usual_host)
+    choice.flags.push_back(fmt::format("{}={}", rules.flags().host, sized.host));
+  settings.batch_slots = sized.batch;
+  choice.host_slots = sized.host;
+}
+
 std::string cost_line(const SlotChoice& choice, const SlotNeeds& needs) {
   const std::uint64_t gpu_bytes = needs.gpu_bytes;
   return fmt::format("At rank {}, {}{}. Each of {} host slots takes up to {} of RAM.",
@@ -138,18 +156,7 @@ SlotChoice choose_slots(const SlotNeeds& needs, const engines::SlotRules& rules)
     changes.push_back(fmt::format("a batch holds {} adapter{}", fitting, fitting == 1 ? "" : "s"));
   }
 
-  // Injection gives the engine these host slots, unless a flag sets them.
-  const std::uint32_t usual_host = needs.host_slots != 0
-                                       ? needs.host_slots
-                                       : std::max(engines::kDefaultHostSlots, settings.batch_slots);
-  const placement::Slots sized =
-      sized_slots(needs, cost(), usable, {.host = usual_host, .batch = settings.batch_slots});
-  if (sized.batch != settings.batch_slots)
-    choice.flags.push_back(fmt::format("{}={}", rules.flags().batch, sized.batch));
-  if (sized.host != usual_host)
-    choice.flags.push_back(fmt::format("{}={}", rules.flags().host, sized.host));
-  settings.batch_slots = sized.batch;
-  choice.host_slots = sized.host;
+  add_fitting_slots(needs, rules, usable, choice);
   choice.cost = cost();
   choice.report.push_back(cost_line(choice, needs));
   if (!changes.empty()) {

@@ -340,8 +340,9 @@ TEST_F(GraphOperatorTest, KeepsThePodsThatAnEarlierReleaseRendered) {
     make_object(change, "metadata")["annotations"] = annotations;
     make_object(change, "spec")["template"] =
         decode_json(text_in(annotations.as_object(), kTemplate)).value();
-    // A merge patch would keep the annotations that only this release gives a pod.
-    patch(deployment_path(name), R"({"spec":{"template":{"metadata":{"annotations":null}}}})");
+    // A merge patch would keep the fields that only this release gives a pod.
+    patch(deployment_path(name), R"({"spec":{"template":{"metadata":{"annotations":null},
+                                     "spec":{"enableServiceLinks":null}}}})");
     patch(deployment_path(name), encode_json(change));
     specs[name] = get(deployment_path(name)).at("spec");
   }

@@ -16,6 +16,7 @@
 #include "controllers/graph/picker/endpoint_picker.h"
 #include "controllers/graph/render/render_component.h"
 #include "controllers/graph/render/render_graph.h"
+#include "controllers/graph/render/volumes.h"
 #include "controllers/graph/weights/weights_choice.h"
 #include "controllers/graph/workload/workload.h"
 #include "kinds/conversion/conversion.h"
@@ -183,6 +184,8 @@ void review_workers(const kube::AdmissionRequest& request, const std::vector<Par
   const std::vector<kinds::Component> components = inherited_components(graph);
   for (std::size_t i = 0; i < components.size(); ++i) {
     if (auto gap = adapter_gap(graph, components[i])) findings.push_back({i, *std::move(gap)});
+    if (std::string replaced = shared_memory_warning(components[i]); !replaced.empty())
+      findings.push_back({i, std::move(replaced)});
   }
   for (auto& [component, message, is_refusal] : findings) {
     const std::string& path = parts.at(component).path;

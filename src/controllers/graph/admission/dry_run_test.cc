@@ -54,6 +54,20 @@ TEST_F(DryRunTest, AllowsAValidGraphAndCreatesNothing) {
   EXPECT_THAT(objects(), IsEmpty());
 }
 
+TEST_F(DryRunTest, WarnsIfTheUsersSharedMemoryIsReplaced) {
+  install_kinds();
+  const auto warnings = [this](const char* service, const char* volume) {
+    json::value graph = alpha_graph("volumeMounts: [{name: own, mountPath: /dev/shm}],", service);
+    graph.at_pointer("/spec/services/W/extraPodSpec").as_object()["volumes"] =
+        decode_yaml(fmt::format("[{{name: own, {}}}]", volume)).value();
+    return admit(graph).warnings;
+  };
+  EXPECT_THAT(warnings("", "emptyDir: {medium: Memory, sizeLimit: 32Gi}"),
+              ElementsAre(HasSubstr("the volume own at /dev/shm is replaced by 8Gi in memory")));
+  EXPECT_THAT(warnings("", "emptyDir: {medium: Memory, sizeLimit: 8Gi}"), IsEmpty());
+  EXPECT_THAT(warnings("sharedMemory: {disabled: true},", "hostPath: {path: /dev/shm}"), IsEmpty());
+}
+
 TEST_F(DryRunTest, NamesTheComponentTheObjectAndTheField) {
   EXPECT_THAT(refusal(alpha_graph(kTwoValues)),
               ::testing::EndsWith(

@@ -39,6 +39,12 @@ constexpr CompletionCase kCompletionCases[] = {
     {"sharedMemorySize: 0,", "volumeMounts: [{name: a.b, mountPath: /a}],", "Deployment",
      "spec.template.spec.volumes",
      "[{name: a-b-2e7336dc, persistentVolumeClaim: {claimName: a.b}}]"},
+    {"type: worker,", "command: [vllm, serve, m],", "Deployment",
+     "spec.template.spec.enableServiceLinks", "false"},
+    {"type: worker,", "command: [vllm, serve, m, $(STORE_SERVICE_HOST)],", "Deployment",
+     "spec.template.spec.enableServiceLinks", "absent"},
+    {"type: worker,", "command: [other],", "Deployment", "spec.template.spec.enableServiceLinks",
+     "absent"},
 };
 
 TEST(Completion, MakesTheClearIntentValid) {

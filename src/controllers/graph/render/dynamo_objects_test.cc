@@ -93,7 +93,8 @@ void enable_adapters(json::object& object) {
 void disable_allocation(json::object& object) {
   visit_main(object, [](json::object& main) {
     json::array& env = make_array(main, "env");
-    if (named(env, "DYN_LORA_ENABLED") != nullptr && literal_env(env, "DYN_COMPONENT") == "frontend")
+    if (named(env, "DYN_LORA_ENABLED") != nullptr &&
+        literal_env(env, "DYN_COMPONENT") == "frontend")
       env.push_back(json::object{{"name", "DYN_LORA_ALLOCATION_ENABLED"}, {"value", "false"}});
   });
 }
@@ -117,6 +118,14 @@ void wait_for_answers(json::object& object) {
   });
 }
 
+void drop_service_links(json::object& object) {
+  visit_main(object, [&object](const json::object& main) {
+    if (!encode_json(main).contains("dynamo.vllm")) return;
+    json::object& pod = make_object(make_object(make_object(object, "spec"), "template"), "spec");
+    pod["enableServiceLinks"] = false;
+  });
+}
+
 struct Difference {
   std::string_view what;
   void (*make_ours)(json::object&);
@@ -131,6 +140,7 @@ constexpr Difference kDifferences[] = {
     {"Such a frontend routes an adapter to the workers that hold it", disable_allocation},
     {"A frontend does not use the workers of a graph with a longer name", drop_namespace_prefix},
     {"A pod that stops has time for its running answers", wait_for_answers},
+    {"A Service named vllm does not set VLLM_PORT", drop_service_links},
 };
 
 // --- comparing ---

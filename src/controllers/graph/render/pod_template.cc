@@ -19,6 +19,7 @@
 #include "kinds/graph/pod_template.h"
 #include "kinds/settings/keys.h"
 #include "kube/encode.h"
+#include "protocol/engines/command_line.h"
 #include "protocol/engines/dynamo_namespace.h"
 
 namespace dynamod::controllers::graph {
@@ -119,6 +120,20 @@ void complete_pod(json::object& pod_spec, const kinds::Component& component, con
         .push_back(json::object{{"conditionType", kinds::kAdaptersLoadedCondition}});
 }
 
+// A Service named vllm would set VLLM_PORT to a URI, at which vLLM stops. A pod that refers to the
+// variables of another Service keeps them all.
+void disable_service_links(json::object& pod_spec, const kinds::Component& component) {
+  const engines::CommandLine line = engines::read_command_line(
+      kinds::main_container(component.pod_template), engines::EngineKind::kVllm);
+  const bool is_named = line.launcher != engines::Launcher::kUnnamed || line.version;
+  if (!is_named || line.engine != engines::EngineKind::kVllm) return;
+  const std::string written = encode_json(component.pod_template);
+  for (const std::string_view part : {"_SERVICE_HOST", "_SERVICE_PORT", "_TCP_ADDR", "_TCP_PORT"}) {
+    if (written.contains(part)) return;
+  }
+  pod_spec.emplace("enableServiceLinks", false);
+}
+
 Result<> authenticate_callers(json::object& pod_spec, const kinds::Component& component,
                               const kube::Labels& annotations, const AgentAuthOptions& auth) {
   if (auth.operator_account.empty() || !(auth.for_all_agents || needs_tokens(component))) return {};
@@ -190,6 +205,7 @@ Result<json::object> render_pod_template(const kinds::DynamoComponentDeployment&
   add_claimed_volumes(pod_spec);
   for_each_container(pod_spec, limit_devices);
   complete_pod(pod_spec, component, place, labels.annotations, group);
+  disable_service_links(pod_spec, component);
   if (!says(labels.annotations, kNoPullSecretSearch, "true"))
     add_pull_secrets(pod_spec, options.pull_secrets);
 

@@ -89,6 +89,31 @@ void mount_shared_memory(json::object& pod_spec, json::object& main,
                    {"emptyDir", json::object{{"medium", "Memory"}, {"sizeLimit", size}}}});
 }
 
+std::string shared_memory_warning(const kinds::Component& component) {
+  const auto mounted_volume = [](const json::object& pod_spec, const json::object& main) {
+    for (const json::value& mount : array_in(main, "volumeMounts")) {
+      if (text_in(fields_of(mount), "mountPath") != kSharedMemoryPath) continue;
+      const std::string_view name = text_in(fields_of(mount), "name");
+      for (const json::value& volume : array_in(pod_spec, "volumes")) {
+        if (text_in(fields_of(volume), "name") == name) return fields_of(volume);
+      }
+      return json::object{{"name", name}};
+    }
+    return json::object();
+  };
+  json::object pod_spec = kinds::template_spec(component.pod_template);
+  json::object main = kinds::main_container(component.pod_template);
+  const json::object written = mounted_volume(pod_spec, main);
+  if (written.empty()) return "";
+  mount_shared_memory(pod_spec, main, component.shared_memory_size);
+  const json::object rendered = mounted_volume(pod_spec, main);
+  if (object_in(written, "emptyDir") == object_in(rendered, "emptyDir")) return "";
+  return fmt::format(
+      "the volume {} at /dev/shm is replaced by {} in memory. To keep it, set sharedMemorySize to "
+      "\"0\" (in v1alpha1, sharedMemory.disabled)",
+      text_in(written, "name"), text_at(rendered, "emptyDir.sizeLimit"));
+}
+
 void drop_repeated_mounts(json::value& pod_template) {
   const json::array& written = array_in(kinds::main_container(pod_template), "volumeMounts");
   std::set<std::pair<std::string_view, std::string_view>> seen;

@@ -17,6 +17,9 @@ namespace dynamod::controllers::graph {
 void mount_shared_memory(json::object& pod_spec, json::object& main,
                          const json::value& shared_memory_size);
 
+// A warning if that replaces a mount of the user's; else "".
+[[nodiscard]] std::string shared_memory_warning(const kinds::Component& component);
+
 // v1alpha1 has two lists of mounts for `main`, and manifests often write a mount in both. The first
 // one stays.
 void drop_repeated_mounts(json::value& pod_template);

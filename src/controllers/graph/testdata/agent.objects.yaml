@@ -164,6 +164,7 @@ spec:
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: agent-k8s-service-discovery
+      enableServiceLinks: false
   replicas: 1
 ---
 apiVersion: v1

@@ -248,6 +248,7 @@ spec:
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: disagg-k8s-service-discovery
+      enableServiceLinks: false
   replicas: 1
 ---
 apiVersion: v1
@@ -373,6 +374,7 @@ spec:
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: disagg-k8s-service-discovery
+      enableServiceLinks: false
   replicas: 1
 ---
 apiVersion: v1

@@ -230,6 +230,7 @@ spec:
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: fleet-k8s-service-discovery
+      enableServiceLinks: false
   replicas: 2
 ---
 apiVersion: v1

@@ -315,6 +315,7 @@ spec:
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: fleet-k8s-service-discovery
+      enableServiceLinks: false
   replicas: 1
 ---
 apiVersion: v1

@@ -264,6 +264,7 @@ spec:
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: lora-k8s-service-discovery
+      enableServiceLinks: false
   replicas: 2
 ---
 apiVersion: v1

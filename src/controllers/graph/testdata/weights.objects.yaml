@@ -224,6 +224,7 @@ spec:
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: weights-k8s-service-discovery
+      enableServiceLinks: false
   progressDeadlineSeconds: 2147483647
   replicas: 1
 ---
@@ -429,6 +430,7 @@ spec:
       terminationGracePeriodSeconds: 1800
       restartPolicy: Always
       serviceAccountName: weights-k8s-service-discovery
+      enableServiceLinks: false
   progressDeadlineSeconds: 2147483647
   replicas: 1
 ---

@@ -281,6 +281,7 @@ spec:
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: eks-disagg-k8s-service-discovery
+      enableServiceLinks: false
   replicas: 1
 ---
 apiVersion: v1

@@ -264,6 +264,7 @@ spec:
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: vllm-agg-lora-hf-k8s-service-discovery
+      enableServiceLinks: false
   replicas: 1
 ---
 apiVersion: v1

@@ -254,6 +254,7 @@ spec:
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: vllm-agg-router-kv-approx-k8s-service-discovery
+      enableServiceLinks: false
   replicas: 2
 ---
 apiVersion: v1

@@ -251,6 +251,7 @@ spec:
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: vllm-agg-router-k8s-service-discovery
+      enableServiceLinks: false
   replicas: 2
 ---
 apiVersion: v1

@@ -244,6 +244,7 @@ spec:
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: vllm-disagg-kvbm-k8s-service-discovery
+      enableServiceLinks: false
   replicas: 2
 ---
 apiVersion: v1
@@ -368,6 +369,7 @@ spec:
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
       serviceAccountName: vllm-disagg-kvbm-k8s-service-discovery
+      enableServiceLinks: false
   replicas: 2
 ---
 apiVersion: v1

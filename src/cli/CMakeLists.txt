@@ -21,6 +21,7 @@ dynamod_layer(cli
     plugin/diagnosis_commands.cc plugin/source_argument.cc
     serve/adapter_checker.cc serve/base_model.cc serve/running_engine.cc serve/serve_command.cc serve/serve_directory.cc
     serve/between_saves.cc serve/checkpoint_follower.cc serve/serve_guide.cc serve/serve_narrator.cc serve/served_models.cc serve/serve_preparation.cc
+    serve/start_check.cc
   TESTS
     manifests_command_test.cc plugin/plugin_test.cc
     machine/apiserver_options_test.cc machine/envtest_command_test.cc

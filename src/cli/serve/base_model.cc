@@ -16,6 +16,7 @@
 #include "cli/adapters/adapter_world.h"
 #include "cli/adapters/store_transport.h"
 #include "local/demo/model_cache.h"
+#include "local/up/engine_facts.h"
 #include "protocol/lora/source_uri.h"
 
 namespace dynamod::cli {
@@ -119,6 +120,17 @@ Async<> ModelHub::download(RuntimeTools* tools, std::string model) {
       tools->runner(), tools->store().directory(local::kVllmRuntime), std::move(files));
   if (downloaded) co_return downloaded;
   co_return std::unexpected(std::move(downloaded).error().within("download " + model));
+}
+
+Task<std::optional<std::uint64_t>> ModelHub::weight_bytes(std::string model) {
+  const auto listed =
+      co_await with_timeout(*doors_.clock, kModelHubLimit, "the hub", list_engine_files(model));
+  std::uint64_t bytes = 0;
+  for (const adapter::SourceFile& file : listed.value_or(std::vector<adapter::SourceFile>())) {
+    if (file.name.ends_with(".safetensors")) bytes += file.size;
+  }
+  if (bytes == 0) bytes = checkpoint_bytes(cached_snapshot(model));
+  co_return bytes == 0 ? std::nullopt : std::optional(bytes);
 }
 
 Task<bool> ModelHub::is_only_cached(std::string model) {

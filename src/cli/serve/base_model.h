@@ -1,6 +1,7 @@
 // The base model of `dynamod serve`: a directory, or a repository on the hub.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -32,6 +33,9 @@ class ModelHub {
   // Downloads the model's missing files with the runtime vllm, showing progress. It leaves a model
   // without safetensors, or one that the hub does not list, to the engine.
   [[nodiscard]] Async<> download(RuntimeTools* tools, std::string model);
+
+  // The size of the model's safetensors on the hub, or else in the cache. Empty if neither has any.
+  [[nodiscard]] Task<std::optional<std::uint64_t>> weight_bytes(std::string model);
 
   // Whether the cache has weights of the model, and the hub cannot be reached.
   [[nodiscard]] Task<bool> is_only_cached(std::string model);

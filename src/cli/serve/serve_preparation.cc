@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <filesystem>
 #include <utility>
 
 #include <fmt/format.h>
@@ -14,10 +13,14 @@
 #include "cli/adapters/check_command.h"
 #include "cli/serve/between_saves.h"
 #include "cli/serve/running_engine.h"
+#include "cli/serve/start_check.h"
 #include "local/demo/capacity.h"
 #include "local/runtimes/catalog.h"
 #include "local/serve/slot_choice.h"
+#include "local/up/engine_facts.h"
+#include "local/up/engine_start.h"
 #include "local/up/node_host.h"
+#include "local/up/worker_starts.h"
 #include "ui/check_report.h"
 #include "ui/console.h"
 #include "ui/terminal_text.h"
@@ -31,22 +34,6 @@ constexpr std::size_t kListedAdaptersMax = 16;
 
 bool starts_vllm(const serve::ServePlan& plan) {
   return plan.engine == engines::EngineKind::kVllm && plan.engine_url.empty();
-}
-
-// Returns the size of the weights in a model's directory, or 0 if it has none. Mistral's models
-// store them twice.
-std::uint64_t checkpoint_bytes(const std::string& directory) {
-  std::uint64_t consolidated = 0;
-  std::uint64_t others = 0;
-  std::error_code error;
-  std::filesystem::directory_iterator file(directory, error);
-  for (; !error && file != std::filesystem::directory_iterator(); file.increment(error)) {
-    const std::string name = file->path().filename();
-    std::error_code unreadable;
-    const std::uint64_t size = name.ends_with(".safetensors") ? file->file_size(unreadable) : 0;
-    if (!unreadable) (name.starts_with("consolidated") ? consolidated : others) += size;
-  }
-  return std::max(consolidated, others);
 }
 
 std::vector<node::ImageMapping> serve_images(std::vector<node::ImageMapping> images, const Env& env,
@@ -64,13 +51,14 @@ std::vector<node::ImageMapping> serve_images(std::vector<node::ImageMapping> ima
   return images;
 }
 
-// Its memory; 0 if not known. Workers take the first GPUs, and vLLM cannot use one that is too old.
-std::uint64_t smallest_used_gpu(std::vector<Gpu> gpus, std::int64_t count) {
-  std::erase_if(gpus, [](const Gpu& gpu) {
-    return gpu.capability != 0 && gpu.capability < local::kCudaNeeds.capability;
+// All workers get the same slots, so those must fit the worker with the least memory.
+void give_engine_memory(const std::vector<EngineStart>& starts, serve::SlotNeeds& needs) {
+  const EngineStart tightest = std::ranges::min(starts, {}, [](const EngineStart& start) {
+    return start.gpu_share * static_cast<double>(start.gpu_bytes);
   });
-  gpus.resize(std::min(gpus.size(), static_cast<std::size_t>(std::max<std::int64_t>(count, 1))));
-  return gpus.empty() ? 0 : std::ranges::min(gpus, {}, &Gpu::memory_bytes).memory_bytes;
+  needs.gpu_bytes = tightest.gpu_bytes;
+  if (tightest.gpu_share > 0)
+    needs.user.gpu_share = std::min(needs.user.gpu_share, tightest.gpu_share);
 }
 
 }  // namespace
@@ -118,9 +106,32 @@ Async<> ServePreparation::plan(ServeSetup* setup) {
     plan.rank_limit =
         serve::rank_limit_for(std::max(needed_rank_, gets_more ? kWatchedRankLimit : 0));
   }
+  // A cluster has other GPUs than this machine.
+  if (starts_vllm(plan) && options_.output.empty()) CO_CHECK(co_await check_start(setup));
   // A flag of ours would override the same setting in the user's file.
-  if (starts_vllm(plan) && !plan.engine_flags.has_config_file) CO_CHECK(co_await fit_slots(setup));
+  if (starts_vllm(plan) && !plan.engine_flags.has_config_file && !engines_.refusal)
+    CO_CHECK(co_await fit_slots(setup));
   limits.rank_max = plan.rank_limit;
+  co_return Result<>();
+}
+
+// Only a dry run reports here. Otherwise equip() does, after it has named the device.
+Async<> ServePreparation::check_start(ServeSetup* setup) {
+  const serve::ServePlan& plan = setup->plan;
+  CO_CHECK(co_await tools_.look_for_gpus());
+  const auto installed = tools_.store().find(local::kVllmRuntime);
+  device_ = installed ? installed->device : tools_.hardware().device();
+  StartCheck check{&tools_, &hub_, &env_, &plan, setup->expected.base, device_};
+  engines_ = co_await check_engine_starts(std::move(check));
+  if (!options_.dry_run) co_return Result<>();
+  if (!tools_.gpus().visible.empty() || !tools_.gpus().why_none.empty()) {
+    const auto runtime = tools_.choose(local::kVllmRuntime, UnusableGpus::kRefuse);
+    const auto count = runtime ? count_gpus(plan, *runtime) : std::unexpected(runtime.error());
+    if (!count) say("warning: " + count.error().message);
+  }
+  if (engines_.refusal) say("warning: " + engines_.refusal->message);
+  std::set<std::string> printed;
+  for (const std::string& line : new_note_lines(engines_.starts, printed)) say(line);
   co_return Result<>();
 }
 
@@ -145,16 +156,10 @@ Async<> ServePreparation::fit_slots(ServeSetup* setup) {
       .cache = flags.cache,
       .batch_size = flags.batch_size};
   if (options_.output.empty()) {  // a cluster has other GPUs than this machine
-    CO_CHECK(co_await tools_.look_for_gpus());
-    needs.runs_on_cpu = tools_.gpus().visible.empty();
-    needs.gpu_bytes = smallest_used_gpu(tools_.gpus().visible, plan.workers * flags.gpus);
+    needs.runs_on_cpu = device_ == local::Device::kCpu;
+    give_engine_memory(engines_.starts, needs);
     needs.ram_bytes = local::available_memory(*doors_.files).value_or(0) /
                       static_cast<std::uint64_t>(std::max(plan.workers, 1));
-    if (options_.dry_run && (!tools_.gpus().visible.empty() || !tools_.gpus().why_none.empty())) {
-      const auto runtime = tools_.choose(local::kVllmRuntime, UnusableGpus::kRefuse);
-      const auto count = runtime ? count_gpus(plan, *runtime) : std::unexpected(runtime.error());
-      if (!count) say("warning: " + count.error().message);
-    }
   }
   adapter::EngineLimits& limits = setup->expected.engine;
   serve::SlotChoice choice = serve::choose_slots(needs, adapter::slot_rules_of(limits));
@@ -295,6 +300,9 @@ Async<> ServePreparation::equip(ServeSetup* setup, UpOptions* up) {
     CO_CHECK(check_system_libraries(runtime));
     CO_TRY(up->gpus, count_gpus(plan, runtime));
     plan.machine->requests_gpus = up->gpus > 0;
+    if (engines_.refusal) co_return std::unexpected(*engines_.refusal);
+    for (const std::string& line : new_note_lines(engines_.starts, up->printed_engine_notes))
+      say(line);
     if (!tools_.has(runtime)) {
       CO_CHECK(local::check_disk(disk_need(tools_.store().root(), tools_.missing_bytes(runtime))));
       say("Downloading, once: " + tools_.download_text(runtime));

@@ -14,6 +14,7 @@
 #include "cli/serve/serve_options.h"
 #include "local/serve/adapter_tracker.h"
 #include "local/serve/serve_manifests.h"
+#include "local/up/worker_starts.h"
 
 namespace dynamod::cli {
 
@@ -56,6 +57,7 @@ class ServePreparation {
   Async<> check_adapters(ServeSetup* setup);
   Async<std::optional<CheckedAdapter>> check_adapter(serve::FoundAdapter* adapter,
                                                      CheckDepth depth);
+  Async<> check_start(ServeSetup* setup);
   Async<> fit_slots(ServeSetup* setup);
   Result<int> count_gpus(const serve::ServePlan& plan, const local::RuntimeSpec& runtime);
   void say(const std::string& line) const;
@@ -68,6 +70,9 @@ class ServePreparation {
   ModelHub hub_;
   std::string engine_version_{serve::kVllmVersion};
   std::unique_ptr<AdapterChecker> checker_;
+  // check_start() sets these two.
+  local::Device device_ = local::Device::kCpu;
+  WorkerStarts engines_;
   // What the adapters that passed need.
   unsigned needed_rank_ = 0;
   std::set<std::string> needed_targets_;

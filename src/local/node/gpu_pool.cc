@@ -9,10 +9,12 @@
 #include <vector>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 namespace dynamod::node {
 
-Result<std::string> GpuPool::take(const std::string& owner, std::int64_t wanted) {
+Result<std::string> GpuPool::take(const std::string& owner, std::int64_t wanted,
+                                  std::vector<std::int64_t> preferred) {
   if (wanted <= 0) return std::string();
   if (const auto known = owners_.find(owner); known != owners_.end()) return known->second;
   std::set<std::int64_t> taken;
@@ -26,12 +28,12 @@ Result<std::string> GpuPool::take(const std::string& owner, std::int64_t wanted)
       taken.insert(number);
     }
   }
-  std::string devices;
-  for (std::int64_t i = 0; i < count_ && wanted > 0; ++i) {
-    if (taken.contains(i)) continue;
-    devices += fmt::format("{}{}", devices.empty() ? "" : ",", i);
-    --wanted;
+  for (std::int64_t i = 0; i < count_; ++i) preferred.push_back(i);
+  std::set<std::int64_t> chosen;
+  for (const std::int64_t i : preferred) {
+    if (wanted > 0 && i < count_ && !taken.contains(i) && chosen.insert(i).second) --wanted;
   }
+  std::string devices = fmt::format("{}", fmt::join(chosen, ","));
   if (wanted > 0) {
     return fail(
         Error::Kind::kUnavailable,
@@ -43,13 +45,15 @@ Result<std::string> GpuPool::take(const std::string& owner, std::int64_t wanted)
 
 std::string visible_devices(const std::string& assigned, const std::string& offered) {
   std::vector<std::string> devices;
-  for (const auto device : std::views::split(offered, ',')) devices.emplace_back(device.begin(), device.end());
+  for (const auto device : std::views::split(offered, ','))
+    devices.emplace_back(device.begin(), device.end());
   std::string visible;
   for (const auto part : std::views::split(assigned, ',')) {
     const std::string number(part.begin(), part.end());
     std::size_t position = devices.size();
     std::from_chars(number.data(), number.data() + number.size(), position);
-    visible += (visible.empty() ? "" : ",") + (position < devices.size() ? devices[position] : number);
+    visible +=
+        (visible.empty() ? "" : ",") + (position < devices.size() ? devices[position] : number);
   }
   return visible;
 }

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "base/result.h"
 
@@ -14,8 +15,9 @@ class GpuPool {
   explicit GpuPool(std::int64_t count) : count_(count) {}
 
   // The lowest free ones, as CUDA_VISIBLE_DEVICES names them: "0,1". The same owner gets the same
-  // again. kUnavailable: not so many are free.
-  [[nodiscard]] Result<std::string> take(const std::string& owner, std::int64_t wanted);
+  // again. kUnavailable: not so many are free. Free ones in `preferred` go first, in that order.
+  [[nodiscard]] Result<std::string> take(const std::string& owner, std::int64_t wanted,
+                                         std::vector<std::int64_t> preferred = {});
   // Those an owner had before the node was started again.
   void adopt(const std::string& owner, const std::string& devices);
   // All of owners that begin with `prefix`.

@@ -12,5 +12,13 @@ TEST(VisibleDevices, AreTakenFromTheImagesOwnList) {
   EXPECT_EQ(visible_devices("", "4,5"), "");
 }
 
+TEST(GpuPool, GivesThePreferredOnesFirstAndKeepsAnOwnersOwn) {
+  GpuPool pool(4);
+  EXPECT_EQ(pool.take("a", 1, {7, 2, 0}), "2");
+  EXPECT_EQ(pool.take("b", 2, {2, 3}), "0,3");
+  EXPECT_EQ(pool.take("a", 1, {1}), "2");
+  EXPECT_FALSE(pool.take("c", 2, {1}));
+}
+
 }  // namespace
 }  // namespace dynamod::node

@@ -9,6 +9,7 @@
 #include "base/document/json_fields.h"
 #include "base/text/url.h"
 #include "kube/quantity.h"
+#include "local/node/engine_hook.h"
 #include "local/node/gpu_pool.h"
 #include "local/node/shared_loopback.h"
 #include "local/node/shared_ports.h"
@@ -53,7 +54,8 @@ void unmount_gateway_token(std::vector<shim::Mount>& mounts, std::vector<std::st
 
 // And so does an agent with its token for peers.
 void unmount_peer_token(std::vector<shim::Mount>& mounts, Variables& variables) {
-  const auto mount = std::ranges::find(mounts, placement::kPeerTokenDirectory, &shim::Mount::target);
+  const auto mount =
+      std::ranges::find(mounts, placement::kPeerTokenDirectory, &shim::Mount::target);
   if (mount == mounts.end()) return;
   variables[std::string(placement::kPeerTokenVariable)] = mount->source + "/token";
   mounts.erase(mount);
@@ -143,7 +145,21 @@ Task<Launch> Launcher::prepare(LaunchInput input) {
         {last_words, std::string(text_in(container.json, "terminationMessagePath")), false});
   }
 
-  Launch launch;
+  Result<ContainerLaunch> fitted =
+      ContainerLaunch{.pod = input.pod->metadata.name,
+                      .virtualenv = mapping == nullptr ? "" : mapping->virtualenv,
+                      .words = *std::move(line),
+                      .variables = *std::move(variables),
+                      .mounts = *std::move(mounts),
+                      .directory = std::string(text_in(container.json, "workingDir"))};
+  if (fitted->directory.empty()) fitted->directory = folder_ + "/work";
+  if (const auto ours = given.find("CUDA_VISIBLE_DEVICES"); ours != given.end())
+    fitted->has_assigned_gpus =
+        !input.gpus.empty() && fitted->variables[ours->first] == ours->second;
+  if (options_.engines != nullptr) fitted = co_await options_.engines->fit(*std::move(fitted));
+  if (!fitted) co_return refused("CreateContainerError", fitted.error().message);
+
+  Launch launch{.notes = std::move(fitted->notes)};
   shim::StartRequest& request = launch.request;
   request.id = std::move(input.run_id);
   request.name = container.name;
@@ -151,12 +167,11 @@ Task<Launch> Launcher::prepare(LaunchInput input) {
   request.log_path = fmt::format("{}/logs/{}.{}", folder_, container.name, input.attempt);
   request.host_name = input.pod->metadata.name;
   request.stage = folder_ + "/stage";
-  request.mounts = *std::move(mounts);
-  request.process.arguments = *std::move(line);
-  for (const auto& [name, value] : *variables)
+  request.mounts = std::move(fitted->mounts);
+  request.process.arguments = std::move(fitted->words);
+  for (const auto& [name, value] : fitted->variables)
     request.process.environment.push_back(name + "=" + value);
-  request.process.folder = text_in(container.json, "workingDir");
-  if (request.process.folder.empty()) request.process.folder = folder_ + "/work";
+  request.process.folder = std::move(fitted->directory);
   request.process.stdin_open = true_in(container.json, "stdin");
   request.process.tty = true_in(container.json, "tty");
   const auto limit = text_at(container.json, "resources.limits.memory");

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "local/node/node_services.h"
 #include "local/node/pod_volumes.h"
@@ -26,7 +27,8 @@ struct LaunchInput {
 
 struct Launch {
   shim::StartRequest request = {};
-  LaunchProblem problem = {};  // a message: there is no request
+  LaunchProblem problem = {};           // a message: there is no request
+  std::vector<std::string> notes = {};  // what the EngineHook has chosen
 };
 
 class Launcher {

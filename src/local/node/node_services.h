@@ -21,6 +21,8 @@ class EventRecorder;
 
 namespace dynamod::node {
 
+class EngineHook;
+
 // All outlive the node.
 struct NodeServices : Context {
   client::KubeClient& client;
@@ -52,6 +54,7 @@ struct NodeOptions {
   bool virtual_gpus = false;  // more than the machine has: for mock engines
   MountSupport mounts = {};
   std::string memory_folder = {};  // "/dev/shm", or nothing
+  EngineHook* engines = nullptr;   // It may be null, and otherwise outlives the node.
 
   // How pods reach the API server.
   std::string api_host = "127.0.0.1";

@@ -9,6 +9,7 @@
 #include "base/system/clock_jumps.h"
 #include "base/text/utf8.h"
 #include "kube/quantity.h"
+#include "local/node/engine_hook.h"
 #include "local/node/leftover_pods.h"
 #include "local/node/log_reader.h"
 #include "local/node/pod_worker.h"
@@ -30,7 +31,7 @@ constexpr std::size_t kMessageMax = 4096;                     // as kubelet read
 constexpr std::int64_t kLastLines = 80;
 constexpr std::size_t kLastLinesMax = 2048;
 constexpr std::int64_t kCauseLines = 1000;  // vLLM prints several tracebacks after the cause
-constexpr std::int64_t kLogsKept = 2;  // of the latest run and one before
+constexpr std::int64_t kLogsKept = 2;       // of the latest run and one before
 
 std::int64_t wanted_gpus(const ContainerSpec& container) {
   const json::object& limits = object_at(container.json, "resources.limits");
@@ -65,7 +66,10 @@ Async<> PodWorker::try_start(std::size_t index) {
   state.retry_at.reset();
   CO_CHECK(co_await ensure_supervisor());
   const std::string owner = pod_->metadata.uid + "/" + spec.name;
-  CO_TRY(std::string gpus, shared_.gpus.take(owner, wanted_gpus(spec)));
+  std::vector<std::int64_t> preferred;
+  if (shared_.options.engines != nullptr && shared_.options.gpus > 1 && wanted_gpus(spec) > 0)
+    preferred = co_await shared_.options.engines->preferred_gpus();
+  CO_TRY(std::string gpus, shared_.gpus.take(owner, wanted_gpus(spec), std::move(preferred)));
   if (!gpus.empty()) CO_CHECK(services_.folders.fill(folder_ + "/gpus." + spec.name, gpus));
   if (!state.run && state.waiting_message.empty()) report_missing_runtime(spec);
   LaunchInput input{.pod = pod_,
@@ -80,6 +84,8 @@ Async<> PodWorker::try_start(std::size_t index) {
   }
   if (deleting()) co_return Result<>{};
   if (!state.run) tell_image(spec);
+  for (const std::string& note : launch.notes)
+    tell(note.starts_with("warning") ? Tone::kWarning : Tone::kNormal, "EngineSettings", note);
   const shim::StartRequest request = std::move(launch.request);
   const auto supervisor = supervisor_;
   if (!supervisor) co_return fail(Error::Kind::kUnavailable, "the pod's supervisor has gone");
@@ -258,7 +264,8 @@ void PodWorker::note_last_words(std::size_t index) {
   const auto last_lines = [&](std::int64_t count) {
     kube::LogQuery query;
     query.tail_lines = count;
-    PodLogReader::Source source{folder_ + "/logs", fmt::format("{}.{}", spec.name, run.attempt), {}};
+    PodLogReader::Source source{
+        folder_ + "/logs", fmt::format("{}.{}", spec.name, run.attempt), {}};
     return PodLogReader(services_.folders, services_.clock, std::move(source), query).rest();
   };
   std::string lines = last_lines(kLastLines);

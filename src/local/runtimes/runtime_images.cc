@@ -23,13 +23,17 @@ Variables engine_variables(const Env& env, Device device, unsigned cpus) {
       {"DYN_LORA_PATH", "adapters"}, {"VLLM_HOST_IP", "127.0.0.1"}, {"VLLM_NO_USAGE_STATS", "1"}};
   variables.merge(inherited_hub_variables(env));
   if (device == Device::kCuda) {
-    // Triton's compiler, and vLLM's way to run on an older driver.
+    // These are the compilers, vLLM's way to run on an older driver, and the switches that dynamod
+    // would otherwise set.
     for (const char* name :
-         {"CC", "VLLM_ENABLE_CUDA_COMPATIBILITY", "VLLM_CUDA_COMPATIBILITY_PATH"}) {
+         {"CC", "CUDA_HOME", "CUDA_PATH", "VLLM_ENABLE_CUDA_COMPATIBILITY",
+          "VLLM_CUDA_COMPATIBILITY_PATH", "VLLM_USE_FLASHINFER_SAMPLER", "VLLM_USE_DEEP_GEMM"}) {
       if (const auto value = env.find(name)) variables[name] = *value;
     }
     return variables;
   }
+  if (const auto value = env.find("VLLM_ENABLE_V1_MULTIPROCESSING"))
+    variables["VLLM_ENABLE_V1_MULTIPROCESSING"] = *value;
   // By default each vLLM takes most of the memory, binds to every core, and needs a C++ compiler.
   variables.merge(Variables{{"VLLM_CPU_KVCACHE_SPACE", "1"},
                             {"VLLM_CPU_OMP_THREADS_BIND", "nobind"},

@@ -8,7 +8,11 @@
 #include "adapter/sources/hub_config.h"
 #include "http/client/curl_transport.h"
 #include "local/demo/model_cache.h"
+#include "local/up/engine_command.h"
+#include "local/up/engine_start.h"
+#include "local/up/worker_starts.h"
 #include "ui/console.h"
+#include "ui/terminal_text.h"
 
 namespace dynamod::cli {
 
@@ -21,6 +25,7 @@ Async<> DemoDownload::run(local::DemoSetup* setup) {
   CO_CHECK(check_system_libraries(runtime_));
   if (scenario.weights == local::Weights::kReal) {
     CO_TRY(setup->workers, count_workers());
+    CO_CHECK(co_await check_start(setup));
   }
   co_return co_await download(scenario);
 }
@@ -50,19 +55,45 @@ Result<int> DemoDownload::count_workers() {
   return workers;
 }
 
+Async<> DemoDownload::check_start(local::DemoSetup* setup) {
+  const EngineMachine machine = co_await tools_.measure(runtime_.device);
+  const EngineCommand command = read_engine_command({"vllm", "serve"}, env_.all(), nullptr);
+  const EngineModel model{.weight_bytes = local::kDemoModelBytes, .is_size_certain = true};
+  const WorkerStarts planned = plan_worker_starts(
+      machine, command, model, {.workers = static_cast<std::size_t>(setup->workers)});
+  if (planned.starts.empty()) {
+    if (!tools_.has(runtime_) || needs_model(*setup->scenario))
+      co_return std::unexpected(*planned.refusal);
+    // The engines of a demo that was killed may still hold the GPUs, and the node adopts them.
+    print_line("warning: " + planned.refusal->message);
+    co_return Result<>();
+  }
+  if (planned.refusal) {
+    setup->workers = static_cast<int>(planned.starts.size());
+    print_line("Running one worker instead of two. For the second, " + planned.refusal->message);
+  }
+  for (const std::string& line : new_note_lines(planned.starts, printed_notes_))
+    print_line(ui::terminal_line(line));
+  co_return Result<>();
+}
+
+bool DemoDownload::needs_model(const local::Scenario& scenario) const {
+  return scenario.weights == local::Weights::kReal &&
+         !local::is_model_cached(*doors_.files, hub_cache(), std::string(scenario.base_model));
+}
+
 Async<> DemoDownload::download(local::Scenario scenario) {
   const local::RuntimeSpec runtime = runtime_;
   const std::string model(scenario.base_model);
   const std::string cache = hub_cache();
   const bool needs_runtime = !tools_.has(runtime);
-  const bool needs_model = scenario.weights == local::Weights::kReal &&
-                           !local::is_model_cached(*doors_.files, cache, model);
-  if (!needs_runtime && !needs_model) co_return Result<>();
+  const bool lacks_model = needs_model(scenario);
+  if (!needs_runtime && !lacks_model) co_return Result<>();
 
   CO_CHECK(local::check_disk(disk_need(tools_.store().root(), tools_.missing_bytes(runtime))));
   std::string plan = "Downloading, once:";
   if (needs_runtime) plan += "\n  " + tools_.download_text(runtime);
-  if (needs_model) {
+  if (lacks_model) {
     CO_CHECK(local::check_disk(disk_need(cache, local::kDemoModelBytes)));
     const auto hub = http::make_curl_transport(doors_.executor, *doors_.clock, {});
     const adapter::HubAccess access = local::demo_hub(env_, *doors_.files);
@@ -77,7 +108,7 @@ Async<> DemoDownload::download(local::Scenario scenario) {
   }
   print_line(plan + "\nCtrl-C stops; `dynamod demo --engine mock` downloads nothing.");
   if (needs_runtime) CO_CHECK(co_await tools_.install(runtime));
-  if (!needs_model) co_return Result<>();
+  if (!lacks_model) co_return Result<>();
   const std::string environment = tools_.store().directory(runtime.name);
   auto downloaded = co_await local::download_model(tools_.runner(), environment,
                                                    local::demo_model_files(model, cache));

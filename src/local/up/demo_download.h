@@ -2,6 +2,7 @@
 // needs little of the rest of dynamod, so `make run` can use it while the rest is being built.
 #pragma once
 
+#include <set>
 #include <string>
 
 #include "local/demo/scenario.h"
@@ -24,14 +25,20 @@ class DemoDownload {
 
   [[nodiscard]] std::string hub_cache() const;
 
+  // The notes about the engine's settings that run() has printed; see EngineLaunches.
+  [[nodiscard]] const std::set<std::string>& printed_notes() const { return printed_notes_; }
+
  private:
+  [[nodiscard]] bool needs_model(const local::Scenario& scenario) const;
   Result<int> count_workers();
+  Async<> check_start(local::DemoSetup* setup);
   Async<> download(local::Scenario scenario);
 
   ProcessDoors& doors_;
   const Env& env_;
   RuntimeTools& tools_;
   local::RuntimeSpec runtime_;
+  std::set<std::string> printed_notes_;
 };
 
 }  // namespace dynamod::cli

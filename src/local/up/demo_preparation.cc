@@ -76,6 +76,7 @@ Async<local::DemoSetup> DemoPreparation::prepare(const local::Scenario& scenario
 void DemoPreparation::equip(const local::DemoSetup& setup, UpOptions& up) {
   const local::Hardware hardware = tools_.hardware();
   up.found_gpus = tools_.gpus();
+  up.printed_engine_notes = download_.printed_notes();
   if (up.gpus < 0)
     up.gpus =
         download_.runtime().device == local::Device::kCpu ? local::kVirtualGpus : hardware.gpus;

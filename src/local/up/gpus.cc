@@ -108,7 +108,7 @@ Async<Exited> run_nvidia_smi(Processes* processes, Env env, std::string words) {
 Async<std::vector<ListedGpu>> ask_driver(Processes* processes, Env env) {
   Result<Exited> answer;
   // Drivers before 510 refuse the further fields.
-  for (const char* further : {",compute_cap,mig.mode.current", ""}) {
+  for (const char* further : {",compute_cap,mig.mode.current,memory.free", ""}) {
     const std::string words =
         fmt::format("{}{} --format=csv,noheader,nounits", kGpuFields, further);
     answer = co_await run_nvidia_smi(processes, env, words);
@@ -186,6 +186,8 @@ Task<Gpus> find_gpus(Processes* processes, const Folders* folders, Env env) {
     co_return gpus;
   }
   gpus.driver_version = listed.front().driver_version;
+  gpus.are_mixed = std::ranges::any_of(
+      listed, [&](const ListedGpu& other) { return other.gpu.name != listed.front().gpu.name; });
   if (gpus.visible.empty()) {
     gpus.why_none = fmt::format("CUDA_VISIBLE_DEVICES=\"{}\" hides every GPU of this machine",
                                 driver_text(variable.value_or("")));
@@ -208,8 +210,9 @@ std::vector<ListedGpu> parse_gpu_table(std::string_view csv) {
     std::vector<std::string_view> fields = trimmed_parts(line, ',');
     const auto index = number_at_start(line);
     if (fields.size() < 5 || !index || gpus.size() == kListedGpusMax) continue;
-    fields.resize(7);
+    fields.resize(8);
     const std::uint64_t mebibytes = number_at_start(fields[3]).value_or(0);
+    const auto free = mebibytes == 0 ? std::nullopt : number_at_start(fields[7]);
     gpus.push_back({.gpu = {.id = std::to_string(*index),
                             .name = driver_text(fields[4]),
                             .memory_bytes = mebibytes << 20U,
@@ -217,6 +220,7 @@ std::vector<ListedGpu> parse_gpu_table(std::string_view csv) {
                     .uuid = fields[1].starts_with("GPU-") ? driver_text(fields[1]) : "",
                     .driver_version = number_at_start(fields[2]) ? driver_text(fields[2]) : "",
                     .has_mig = fields[6] == "Enabled"});
+    if (free && !gpus.back().has_mig) gpus.back().gpu.free_bytes = std::uint64_t{*free} << 20U;
   }
   return gpus;
 }

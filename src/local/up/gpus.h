@@ -21,6 +21,7 @@ struct Gpu {
   std::string name = "NVIDIA GPU";
   std::uint64_t memory_bytes = 0;  // total; 0 if unknown, as with memory that the CPU shares
   int capability = 0;              // 86 for compute capability 8.6; 0 if unknown
+  std::optional<std::uint64_t> free_bytes = {};  // The driver reports none for a MIG instance.
 
   friend bool operator==(const Gpu&, const Gpu&) = default;
 };
@@ -33,6 +34,7 @@ struct Gpus {
   // If none is visible: a clause that says why, such as "CUDA_VISIBLE_DEVICES=-1 hides every GPU".
   // Empty on a machine that shows no sign of a GPU.
   std::string why_none = {};
+  bool are_mixed = false;  // The installed GPUs are of several models.
 };
 
 // Runs nvidia-smi, from PATH or from WSL 2's directory, with a time limit. Without its answer, the
@@ -52,8 +54,8 @@ struct ListedGpu {
   std::vector<Gpu> instances = {};
 };
 
-// Reads lines of "index, uuid, driver_version, memory.total, name[, compute_cap, mig.mode.current]"
-// and skips all others.
+// Reads lines of "index, uuid, driver_version, memory.total, name", which may go on with
+// "compute_cap, mig.mode.current, memory.free". It skips all other lines.
 [[nodiscard]] std::vector<ListedGpu> parse_gpu_table(std::string_view csv);
 // Adds the MIG instances in the output of `nvidia-smi -L` to their GPUs.
 void add_mig_instances(std::string_view listing, std::vector<ListedGpu>& gpus);

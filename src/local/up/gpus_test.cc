@@ -1,6 +1,7 @@
 // What nvidia-smi and CUDA_VISIBLE_DEVICES can say, and machines without an answer.
 #include "local/up/gpus.h"
 
+#include <cstdint>
 #include <deque>
 #include <map>
 #include <optional>
@@ -67,6 +68,16 @@ TEST(SelectGpus, ReadsTheVariableAsCudaDoes) {
     EXPECT_EQ(offered_devices(gpus, gpus.visible.size()), ids) << variable;
   }
   EXPECT_EQ(selected_of_four("2").front().memory_bytes, 20'000'000'000) << "its first instance";
+}
+
+TEST(ParseGpuTable, KnowsFreeMemoryOnlyOfWholeGpusThatReportIt) {
+  std::vector<std::optional<std::uint64_t>> free;
+  for (const ListedGpu& listed : parse_gpu_table("0, GPU-a, 580, 23034, L4, 8.9, [N/A], 9\n"
+                                                 "1, GPU-b, 580, 23034, L4, 8.9, [N/A], 0\n"
+                                                 "2, GPU-c, 580, 40960, A100, 8.0, Enabled, 9\n"
+                                                 "3, GPU-d, 580, [N/A], GB10, 12.1, [N/A], [N/A]"))
+    free.push_back(listed.gpu.free_bytes);
+  EXPECT_THAT(free, ElementsAre(9U << 20U, 0U, std::nullopt, std::nullopt));
 }
 
 TEST(OfferedDevices, NeverNameAHiddenGpu) {

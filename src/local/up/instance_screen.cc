@@ -47,10 +47,19 @@ std::string own_kube_config(const Env& env) {
 }  // namespace
 
 UpView& InstanceScreen::view() {
-  if (!view_)
-    view_ = std::make_unique<UpView>(*instance_.doors.clock, instance_.watch(),
-                                     std::string(kDefaultNamespace));
+  if (view_) return *view_;
+  view_ = std::make_unique<UpView>(*instance_.doors.clock, instance_.watch(),
+                                   std::string(kDefaultNamespace));
+  spawn("print the engines' settings", print_engine_notes());
   return *view_;
+}
+
+// The pod's status changes soon after each note.
+Async<> InstanceScreen::print_engine_notes() {
+  for (;;) {
+    for (const std::string& line : std::exchange(instance_.doors.engine_notes, {})) say(line);
+    co_await instance_.changed.wait();
+  }
 }
 
 ui::ShellCommands InstanceScreen::commands() const {

@@ -62,6 +62,7 @@ class InstanceScreen {
  private:
   Result<> greet();
   Async<> follow_objects();
+  Async<> print_engine_notes();
   Task<> report_crash(ObjectWatch::Key key, NamePart name_part);
 
   Instance& instance_;

@@ -48,8 +48,9 @@ struct UpOptions {
   std::vector<node::ImageMapping> images;  // They follow those of the file. No flag sets them.
   int gpus = -1;                           // -1: those found
   std::optional<Gpus> found_gpus;          // A command that has already asked the driver sets it.
-  std::string source_policy;               // file; "" for none
-  std::string metrics_bind_address = "0";  // The operator serves metrics here; "0" serves none.
+  std::set<std::string> printed_engine_notes;  // See EngineLaunches.
+  std::string source_policy;                   // file; "" for none
+  std::string metrics_bind_address = "0";      // The operator serves metrics here; "0" serves none.
   bool merge_kubeconfig = false;
   bool detach = false;
   bool exit_when_ready = false;

@@ -195,6 +195,7 @@ Async<node::NodeOptions> NodeHost::look_at_machine(NodeFlags flags, ApiPlace api
         offered_devices(found, static_cast<std::size_t>(options.gpus));
   }
   if (folders_->status(std::string(kMemoryFolder))) options.memory_folder = kMemoryFolder;
+  options.engines = flags.engines;
   options.api_host = std::move(api.host);
   options.api_port = api.port;
   options.api_authorities_pem = std::move(api.authorities_pem);

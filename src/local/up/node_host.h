@@ -26,7 +26,8 @@ struct NodeFlags {
   std::vector<node::ImageMapping> images = {};  // after those of the file
   int gpus = -1;                                // those found
   Gpus found_gpus = {};
-  std::string pod_network = {};  // "10.1": of pods' addresses; empty: a part of 127.0.0.0/8
+  node::EngineHook* engines = nullptr;  // See NodeOptions.
+  std::string pod_network = {};         // "10.1": of pods' addresses; empty: a part of 127.0.0.0/8
 };
 
 // How pods reach the API server.

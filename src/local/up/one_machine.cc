@@ -10,6 +10,7 @@
 #include "kube/documents.h"
 #include "kube/runtime/leader_election.h"
 #include "local/controllers/caches.h"
+#include "local/up/engine_launches.h"
 #include "local/up/operator_mirror.h"
 #include "local/up/served_kinds.h"
 
@@ -54,8 +55,8 @@ ControlPlaneExtensions extensions(kube::PodStreams& streams,
 // Stored pods start before the controllers do, and would otherwise mount the CA of an earlier run.
 Async<> publish_authority(client::KubeClient* client, std::string pem) {
   using controllers::builtin::ConfigMap;
-  const client::ListQuery query{
-      .field_selector = std::string("metadata.name=") + controllers::builtin::kAuthorityMap};
+  const client::ListQuery query{.field_selector = std::string("metadata.name=") +
+                                                  controllers::builtin::kAuthorityMap};
   CO_TRY(const auto maps, co_await client->list<ConfigMap>(query));
   const json::value patch = json::object{{"data", json::object{{"ca.crt", pem}}}};
   const client::PatchOptions options;
@@ -130,12 +131,16 @@ Result<> OneMachine::serve_metrics() {
 }
 
 Async<> OneMachine::start_node(const client::ClusterAccess* access) {
+  engines_ = std::make_unique<EngineLaunches>(
+      doors_, doors_.env, options_.printed_engine_notes,
+      [this](std::string line) { doors_.engine_notes.push_back(std::move(line)); });
   node_ = std::make_unique<NodeHost>(doors_, *doors_.offload, *client_, doors_.env);
   NodeFlags node_flags{.folder = options_.data_dir + "/node",
                        .image_map = options_.image_map,
                        .images = options_.images,
                        .gpus = options_.gpus,
-                       .found_gpus = options_.found_gpus.value_or(Gpus())};
+                       .found_gpus = options_.found_gpus.value_or(Gpus()),
+                       .engines = engines_.get()};
   ApiPlace api{access->server.host, access->server.port, access->certificate_authority_pem};
   CO_CHECK(co_await node_->start(std::move(node_flags), std::move(api)));
   streams_.use(&node_->streams());

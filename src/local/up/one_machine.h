@@ -13,6 +13,7 @@
 #include "http/server/observability.h"
 #include "http/server/server.h"
 #include "local/controllers/controllers.h"
+#include "local/node/engine_hook.h"
 #include "local/up/control_plane.h"
 #include "local/up/graph_answers.h"
 #include "local/up/late_streams.h"
@@ -27,6 +28,7 @@ struct MachineDoors : ProcessDoors {
   const Env& env;
   std::unique_ptr<Offload> offload;
   Faults faults;
+  std::vector<std::string> engine_notes;  // These lines wait for the screen.
 };
 
 class OneMachine {
@@ -74,6 +76,7 @@ class OneMachine {
   std::unique_ptr<client::KubeClient> client_;
   std::unique_ptr<GraphAnswers> answers_;
   std::unique_ptr<controllers::builtin::Controllers> controllers_;
+  std::unique_ptr<node::EngineHook> engines_;
   std::unique_ptr<NodeHost> node_;
   std::unique_ptr<http::CurlTransport> workers_;
   std::unique_ptr<http::Transport> tokens_;

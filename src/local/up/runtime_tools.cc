@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "base/text/ascii.h"
+#include "local/up/engine_facts.h"
 #include "ui/console.h"
 
 namespace dynamod::cli {
@@ -97,6 +98,7 @@ void ProgressPrinter::end_line() {
 
 RuntimeTools::RuntimeTools(ProcessDoors& doors, const Env& env, std::optional<Gpus> gpus)
     : env_(env),
+      files_(*doors.files),
       gpus_(std::move(gpus)),
       folders_(make_real_folders()),
       processes_(make_real_processes(doors.executor, *doors.clock)),
@@ -113,6 +115,12 @@ Async<> RuntimeTools::look_for_gpus() {
 local::Hardware RuntimeTools::hardware() const {
   return {.cpus = std::thread::hardware_concurrency(),
           .gpus = static_cast<int>(gpus().visible.size())};
+}
+
+Task<EngineMachine> RuntimeTools::measure(local::Device device) {
+  const MachineProbes probes{processes_.get(), &files_, folders_.get()};
+  EnginePlace place{.device = device, .gpus = gpus(), .variables = env_.all()};
+  co_return co_await measure_engine_machine(probes, std::move(place));
 }
 
 Result<local::RuntimeSpec> RuntimeTools::choose(std::string_view name,

@@ -11,6 +11,7 @@
 #include "local/demo/capacity.h"
 #include "local/runtimes/runtime_images.h"
 #include "local/up/device_choice.h"
+#include "local/up/engine_start.h"
 
 namespace dynamod::cli {
 
@@ -54,6 +55,8 @@ class RuntimeTools {
   [[nodiscard]] const Gpus& gpus() const { return gpus_.value(); }
 
   [[nodiscard]] local::Hardware hardware() const;
+  // The machine as an engine with this process's variables would find it.
+  [[nodiscard]] Task<EngineMachine> measure(local::Device device);
   // The variant of the runtime `name` for this machine. It prints the device, the reason and any
   // warning; see choose_device().
   [[nodiscard]] Result<local::RuntimeSpec> choose(std::string_view name,
@@ -78,6 +81,7 @@ class RuntimeTools {
   Result<UniqueFd> lock();
 
   const Env& env_;
+  const Files& files_;
   std::optional<Gpus> gpus_;
   std::unique_ptr<Folders> folders_;
   std::unique_ptr<Processes> processes_;

@@ -80,7 +80,8 @@ def test_pods_name_the_command_and_use_the_runtime_once_it_is_installed(machine)
     assert "Downloading" not in machine.dynamod("runtime", "install", "vllm", "--device=cpu").stdout
     machine.kubectl("wait", "--for=condition=Ready", "--timeout=120s", "pod/cpu")
     address = machine.get("pod", "cpu")["status"]["podIP"]
-    eventually(lambda: machine.kubectl("logs", "cpu") == f"vllm serve --model base --host {address}\n", "the engine")
+    command = f"vllm serve --model base --max-model-len=auto --host {address}\n"
+    eventually(lambda: machine.kubectl("logs", "cpu") == command, "the engine")
 
     machine.stop()
     machine.start("--gpus=-1")  # drops the remembered 0

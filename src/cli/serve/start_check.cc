@@ -1,0 +1,58 @@
+// Asks the hub for the size of the weights only if their estimate does not fit.
+#include "cli/serve/start_check.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/async.h"
+#include "base/result.h"
+#include "base/system/folders.h"
+#include "local/serve/serve_manifests.h"
+#include "local/up/engine_command.h"
+#include "local/up/engine_facts.h"
+#include "local/up/engine_start.h"
+#include "local/up/worker_starts.h"
+
+namespace dynamod::cli {
+
+namespace {
+
+WorkerStarts plan_starts(const StartCheck& check, const EngineMachine& machine,
+                         std::optional<std::uint64_t> file_bytes) {
+  const serve::ServePlan& plan = *check.plan;
+  std::vector<std::string> words{"vllm", "serve", plan.base_name};
+  words.insert(words.end(), plan.engine_flags.words.begin(), plan.engine_flags.words.end());
+  const EngineCommand command = read_engine_command(
+      words, serve::inherited_variables(*check.env),
+      [&check](const std::string& path) { return read_config_file(check.tools->folders(), path); });
+  const EngineModel model =
+      check.base ? describe_engine_model(*check.base, file_bytes) : EngineModel();
+  if (plan.workers > 1) {
+    return plan_worker_starts(machine, command, model,
+                              {.workers = static_cast<std::size_t>(plan.workers),
+                               .gpus = static_cast<std::size_t>(plan.engine_flags.gpus)});
+  }
+  Result<EngineStart> start = plan_engine_start(machine, command, model);
+  if (!start) return {.refusal = std::move(start).error()};
+  return {.starts = {*std::move(start)}};
+}
+
+}  // namespace
+
+Task<WorkerStarts> check_engine_starts(StartCheck check) {
+  const EngineMachine machine = co_await check.tools->measure(check.device);
+  const std::string& directory = check.plan->base_path;
+  if (!directory.empty()) co_return plan_starts(check, machine, checkpoint_bytes(directory));
+  WorkerStarts planned = plan_starts(check, machine, std::nullopt);
+  if (!std::ranges::any_of(planned.starts, &EngineStart::may_lack_memory)) co_return planned;
+  const std::optional<std::uint64_t> file_bytes =
+      co_await check.hub->weight_bytes(check.plan->base_name);
+  co_return plan_starts(check, machine, file_bytes);
+}
+
+}  // namespace dynamod::cli

@@ -22,6 +22,9 @@ VLLM_PACKAGES = {NEWEST_VLLM: [], OLD_VLLM: [f"ai-dynamo=={OLD_DYNAMO}", f"ai-dy
 GPU_VLLM = "0.36.0"
 GPU_VLLM_PACKAGES = ["meteorjson==3.13.0", "orjson==3.13.0"]
 
+# The GPU runtime's own vLLM and FlashInfer, whose start-up checks run on faked hardware.
+GPU_RUNTIME_PACKAGES = ("vllm", "flashinfer-python", "apache-tvm-ffi", "nvidia-ml-py")
+
 # Versions before this one need transformers 4. Their Python code runs on the newer torch; their kernels do not.
 FIRST_VLLM_WITH_TRANSFORMERS_5 = "0.24.0"
 TRANSFORMERS_4_PACKAGES = ["transformers==4.57.6", "huggingface-hub==0.36.0", "tokenizers==0.22.2"]
@@ -123,6 +126,12 @@ def ensure_peft() -> Path:
 def ensure_trl() -> Path:
     """The bin folder of an environment with PEFT and TRL's client."""
     return _ensure_beside_vllm(f"trl-{TRL}", TRL_PACKAGES)
+
+
+def ensure_gpu_runtime() -> Path:
+    """The bin directory of an environment with GPU_RUNTIME_PACKAGES, in the versions that dynamod installs."""
+    pins = (REPOSITORY / "src/local/runtimes/pins/vllm-cuda.txt").read_text().split()
+    return _ensure_beside_vllm("gpu-runtime", [pin for pin in pins if pin.partition("==")[0] in GPU_RUNTIME_PACKAGES])
 
 
 def _ensure_beside_vllm(name: str, packages: list[str]) -> Path:

@@ -79,7 +79,7 @@ Async<> DemoDownload::check_start(local::DemoSetup* setup) {
 
 bool DemoDownload::needs_model(const local::Scenario& scenario) const {
   return scenario.weights == local::Weights::kReal &&
-         !local::is_model_cached(*doors_.files, hub_cache(), std::string(scenario.base_model));
+         !local::is_model_cached(*doors_.files, hub_cache(), scenario.base_model);
 }
 
 Async<> DemoDownload::download(local::Scenario scenario) {

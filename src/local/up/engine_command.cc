@@ -83,6 +83,12 @@ std::string long_flag_name(const std::string& word) {
   return name;
 }
 
+std::string unquoted_word(std::string_view text) {
+  std::string word(text.substr(0, text.find_first_of(" ;\n")));
+  std::erase_if(word, [](char c) { return c == '"' || c == '\''; });
+  return word;
+}
+
 // A variable that the shell computes counts as written, with a value that means nothing.
 void apply_assignments(const engines::CommandLine& line, const std::vector<std::string>& words,
                        EngineVariables& variables) {
@@ -97,8 +103,7 @@ void apply_assignments(const engines::CommandLine& line, const std::vector<std::
       if (value != nullptr && variables[name] != value->text) {
         variables[name] = value->is_known ? value->text : "?";
       } else {  // This is `env NAME=VALUE` or `NAME=VALUE PROGRAM`.
-        variables[name] = word.substr(end + 1, word.find_first_of(" ;\n", end) - end - 1);
-        std::erase_if(variables[name], [](char c) { return c == '"' || c == '\''; });
+        variables[name] = unquoted_word(std::string_view(word).substr(end + 1));
       }
     }
   }

@@ -137,7 +137,9 @@ def test_up_fits_each_pod_and_lets_one_wait_for_memory(machine: Machine, monkeyp
     machine.start()
     script = "export CUDA_HOME=/none; python3 -m dynamo.vllm --model org/model --max_model_len 9"
     apply_pod(machine, "dynamo", {"image": "ai-dynamo/vllm-runtime", "command": ["sh", "-c", script]})
-    assert starts(machine, 1) == ["GPU=1 SAMPLER=0 -m dynamo.vllm --gpu-memory-utilization=0.83 --model org/model --max_model_len 9"]
+    assert starts(machine, 1) == [
+        "GPU=1 SAMPLER=0 -m dynamo.vllm --gpu-memory-utilization=0.83 --model org/model --max_model_len 9"
+    ]
     eventually(lambda: "pod/dynamo: vLLM gets --gpu-memory-utilization=0.83" in machine.printed(), "the line")
     eventually(lambda: "EngineSettings" in machine.kubectl("get", "events"), "the event")
     assert machine.get("pod", "dynamo")["spec"]["containers"][0]["command"][2] == script

@@ -80,7 +80,7 @@ def test_pods_name_the_command_and_use_the_runtime_once_it_is_installed(machine)
     assert "Downloading" not in machine.dynamod("runtime", "install", "vllm", "--device=cpu").stdout
     machine.kubectl("wait", "--for=condition=Ready", "--timeout=120s", "pod/cpu")
     address = machine.get("pod", "cpu")["status"]["podIP"]
-    command = f"vllm serve --model base --max-model-len=auto --host {address}\n"
+    command = f"vllm serve --max-model-len=auto --model base --host {address}\n"
     eventually(lambda: machine.kubectl("logs", "cpu") == command, "the engine")
 
     machine.stop()

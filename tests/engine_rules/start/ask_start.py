@@ -70,7 +70,9 @@ def hide_toolkit() -> None:
 
 def check_memory(config: Any) -> None:
     free = (TRIAL["free"] - CONTEXT_MIB) * MIB
-    request_memory(SimpleNamespace(total_memory=TRIAL["cuda_total"] * MIB, free_memory=free, device_="cuda"), config.cache_config)
+    request_memory(
+        SimpleNamespace(total_memory=TRIAL["cuda_total"] * MIB, free_memory=free, device_="cuda"), config.cache_config
+    )
 
 
 def check_context(config: Any) -> None:
@@ -107,7 +109,14 @@ def check_shm(config: Any) -> None:
             shm_broadcast.MessageQueue(1, 1, connect_ip="127.0.0.1")
 
 
-CHECKS: list[Callable[[Any], None]] = [check_memory, check_context, check_sampler, check_attention, check_deep_gemm, check_shm]
+CHECKS: list[Callable[[Any], None]] = [
+    check_memory,
+    check_context,
+    check_sampler,
+    check_attention,
+    check_deep_gemm,
+    check_shm,
+]
 
 
 def start(trial: dict[str, Any]) -> dict[str, Any]:

@@ -23,6 +23,7 @@ STORE_URL = f"http://127.0.0.1:{STORE_PORT}"
 WEIGHTS = "adapter_model.safetensors"
 RANK, WIDTH, LAYERS, MODULES = 64, 4096, 48, ("q_proj", "v_proj")  # 101 MB of 16-bit weights
 STREAMS = 16
+SCRATCH_BYTES = 400_000_000
 ENGINE_LOAD_MS = 106.4  # gpu_scheduler.h's load and swap
 STORE_VARIABLES = {
     "AWS_ENDPOINT_URL": STORE_URL,
@@ -84,7 +85,20 @@ def download(key: str, size: int) -> None:
         list(pool.map(read_range, range(STREAMS)))
 
 
+def write_and_remove(path: Path, size: int) -> None:
+    with path.open("wb", buffering=0) as file:
+        chunk = bytes(paced_store.CHUNK_BYTES)
+        for _ in range(size // len(chunk)):
+            file.write(chunk)
+    path.unlink()
+
+
 def measure(port: int, bucket: Path, model: str) -> dict[str, float]:
+    """A host that takes a virtual machine's free memory away can need 2 ms for each MB that it gives back.
+
+    The limit stores nothing and so pays none of that. Writing and removing a file first gets the memory back.
+    """
+    write_and_remove(bucket / "scratch", SCRATCH_BYTES)
     miss, hit = (milliseconds(partial(ask_for_one_token, port, model)) for _ in range(2))
     weights = (bucket / model / WEIGHTS).read_bytes()
     fetch = milliseconds(partial(download, f"{model}/{WEIGHTS}", len(weights)))

@@ -11,7 +11,7 @@ dynamod_layer(adapter
     revision.cc store.cc cache/cache.cc cache/cache_room.cc cache/digest.cc cache/disk.cc cache/disk_space.cc
     download/archive.cc download/archive_layout.cc download/block_buffer.cc download/download.cc
     download/archive_signs.cc download/file_limits.cc download/layers.cc
-    download/outline.cc download/range_reader.cc download/small_file.cc download/stream_count.cc
+    download/outline.cc download/range_reader.cc download/small_file.cc download/part_layout.cc download/stream_count.cc
     sources/aws/aws_config.cc sources/aws/aws_credentials.cc sources/aws/aws_endpoints.cc sources/aws/config_file.cc
     sources/aws/credential_fetcher.cc sources/aws/credential_plan.cc sources/aws/s3_digest.cc
     sources/aws/s3_source.cc sources/aws/s3_xml.cc sources/aws/sigv4.cc sources/expand_path.cc
@@ -39,7 +39,7 @@ dynamod_layer(adapter
     sources/address_range_test.cc sources/confined_tree_test.cc sources/source_guard_test.cc secrets/source_setup_test.cc
     cache/sharing_test.cc download/archive_signs_test.cc download/layers_test.cc
     revision_test.cc store_test.cc cache/cache_test.cc cache/disk_space_test.cc download/archive_layout_test.cc
-    download/archive_test.cc download/block_buffer_test.cc download/stream_count_test.cc
+    download/archive_test.cc download/block_buffer_test.cc download/part_layout_test.cc download/stream_count_test.cc
     sources/oci/oci_parsers_test.cc sources/oci/oci_source_test.cc
     sources/aws/aws_credentials_test.cc sources/aws/aws_endpoints_test.cc sources/aws/config_file_test.cc
     sources/aws/credential_plan_test.cc sources/aws/s3_digest_test.cc sources/aws/s3_source_test.cc

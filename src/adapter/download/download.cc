@@ -13,6 +13,7 @@
 #include "adapter/cache/digest.h"
 #include "adapter/cache/disk.h"
 #include "adapter/download/block_buffer.h"
+#include "adapter/download/part_layout.h"
 #include "adapter/download/stream_count.h"
 #include "base/broadcast.h"
 
@@ -49,22 +50,21 @@ struct Transfer {
         file(std::move(into)),
         options(how),
         has_room_ahead(file.reads_beside_writes()),
-        count(how.streams) {
-    const std::uint64_t size = remote.file.size;
-    part_bytes = remote.has_ranges() ? options.part_bytes : size;
-    for (std::size_t i = 0; i * part_bytes < size; ++i) parts.push_back({{range(i), kBlockBytes}});
+        count(how.streams) {}
+
+  void divide(std::vector<ByteRange> layout) {
+    ranges = std::move(layout);
+    for (const ByteRange range : ranges) parts.push_back({{range, kBlockBytes}});
   }
 
-  [[nodiscard]] ByteRange range(std::size_t part) const {
-    const std::uint64_t begin = part * part_bytes;
-    return {begin, std::min(begin + part_bytes, remote.file.size)};
-  }
+  [[nodiscard]] ByteRange range(std::size_t part) const { return ranges[part]; }
 
   // Where the first gap behind `at` is, as far as one looks at once.
   [[nodiscard]] std::uint64_t there_from(std::uint64_t at) const {
     const std::uint64_t most = std::min(at + kFollowMost, remote.file.size);
     while (at < most) {
-      const Part& part = parts[static_cast<std::size_t>(at / part_bytes)];
+      const auto found = std::ranges::upper_bound(ranges, at, {}, &ByteRange::end);
+      const Part& part = parts[static_cast<std::size_t>(found - ranges.begin())];
       // Without ranges a broken part begins anew.
       const bool stays = part.state == Part::State::kThere || remote.has_ranges();
       if (!stays || part.buffer.written_end() <= at) break;
@@ -87,9 +87,9 @@ struct Transfer {
   RemoteFile remote;
   DiskFile file;
   DownloadOptions options;
-  bool has_room_ahead;  // see make_room
-  std::uint64_t part_bytes = 0;
+  bool has_room_ahead;            // see make_room
   std::optional<DiskFile> notes;  // one letter for each part; none for a file of one
+  std::vector<ByteRange> ranges;
   std::vector<Part> parts;
   StreamCount count;
   std::size_t streams = 0;  // that run
@@ -123,13 +123,17 @@ class Guard {
 
 // What an earlier try has left is used; else the file is made anew, at its full length.
 Result<> find_parts(Transfer& transfer) {
-  const std::size_t count = transfer.parts.size();
   const std::uint64_t size_bytes = transfer.remote.file.size;
-  if (count <= 1) {
+  if (!transfer.remote.has_ranges() || size_bytes <= transfer.options.part_bytes) {
+    transfer.divide({{0, size_bytes}});
     CHECK_OK(transfer.file.resize(0));
     return transfer.file.resize(size_bytes);
   }
   TRY(transfer.notes, DiskFile::create(transfer.file.path() + ".parts"));
+  TRY(const std::uint64_t noted, transfer.notes->size());
+  transfer.divide(lay_out_parts({size_bytes, transfer.options.part_bytes, transfer.streams_wanted(),
+                                 static_cast<std::size_t>(noted)}));
+  const std::size_t count = transfer.parts.size();
   TRY(const std::string known, transfer.notes->read(0, count + 1));
   TRY(const std::uint64_t size, transfer.file.size());
   if (known.size() == count && size == size_bytes) {

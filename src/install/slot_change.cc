@@ -16,7 +16,9 @@
 #include "base/document/json.h"
 #include "base/document/json_fields.h"
 #include "base/result.h"
+#include "controllers/graph/names.h"
 #include "controllers/graph/render/agent_sidecar.h"
+#include "controllers/graph/workload/workload.h"
 #include "install/injection_record.h"
 #include "install/workload_layout.h"
 #include "protocol/engines/command_line.h"
@@ -179,7 +181,75 @@ Result<> change_injected(json::object& workload, placement::Slots slots) {
   return {};
 }
 
+SlotRollout pending_rollout(std::string_view step) {
+  return {.note = fmt::format(
+              "If no GPU is free, a new worker may stay Pending. To let an old one stop first, {}.",
+              step)};
+}
+
+// `graph_annotations` apply to every component of a graph.
+SlotRollout component_rollout(const json::object& component,
+                              const json::object& graph_annotations) {
+  namespace names = controllers::graph;
+  const auto annotation = [&](std::string_view key) {
+    const json::object& own = object_at(component, "podTemplate.metadata.annotations");
+    return text_in(own.contains(key) ? own : graph_annotations, key);
+  };
+  const std::string_view unavailable = annotation(names::kMaxUnavailable);
+  if (annotation(names::kStrategy) == "Recreate" ||
+      (!unavailable.empty() &&
+       names::unavailable_pods_max(integer_in(component, "replicas", 1),
+                                   annotation(names::kMaxSurge), unavailable) > 0))
+    return {};
+  return pending_rollout(
+      fmt::format(R"(annotate the component's podTemplate with {}: "1" and {}: "0")",
+                  names::kMaxUnavailable, names::kMaxSurge));
+}
+
+// `path` leads to the limits of a rolling update, and `usual_unavailable` is their default.
+SlotRollout rolling_rollout(const json::object& spec, std::string_view path,
+                            const char* usual_unavailable) {
+  const json::object& limits = object_at(spec, path);
+  if (integer_in(limits, "partition") > 0) {
+    return {
+        false,
+        fmt::format("The workers below the partition keep their slots: set spec.{}.partition to 0.",
+                    path)};
+  }
+  const auto limit = [&limits](std::string_view name, const char* usual) {
+    const json::value* value = value_in(limits, name);
+    if (value == nullptr) return std::string(usual);
+    return value->is_string() ? std::string(value->get_string()) : encode_json(*value);
+  };
+  const std::int64_t replicas = std::max<std::int64_t>(integer_in(spec, "replicas", 1), 1);
+  if (controllers::graph::unavailable_pods_max(replicas, limit("maxSurge", ""),
+                                               limit("maxUnavailable", usual_unavailable)) > 0)
+    return {};
+  return pending_rollout(fmt::format("set spec.{}.maxUnavailable to 1", path));
+}
+
 }  // namespace
+
+SlotRollout slot_rollout(const json::object& before, const json::object& after) {
+  const json::object& spec = object_in(after, "spec");
+  const json::array& old_components = array_at(before, "spec.components");
+  for (const json::value& component : array_in(spec, "components")) {
+    if (component.is_object() && std::ranges::count(old_components, component) == 0)
+      return component_rollout(component.get_object(), object_in(spec, "annotations"));
+  }
+  if (spec.contains("podTemplate")) return component_rollout(spec, {});
+  if (spec.contains("leaderWorkerTemplate"))
+    return rolling_rollout(spec, "rolloutStrategy.rollingUpdateConfiguration", "1");
+  if (text_at(spec, "updateStrategy.type") == "OnDelete")
+    return {false,
+            "Its update strategy is OnDelete: delete each pod to restart it with the new slots."};
+  if (text_in(after, "kind") == "StatefulSet")
+    return rolling_rollout(spec, "updateStrategy.rollingUpdate", "100%");  // It never adds a pod.
+  if (true_in(spec, "paused"))
+    return {false, "Its rollout is paused: `kubectl rollout resume` restarts the workers."};
+  if (text_at(spec, "strategy.type") == "Recreate") return {};
+  return rolling_rollout(spec, "strategy.rollingUpdate", "");
+}
 
 Result<json::object> with_slots(json::object workload, std::string_view component,
                                 placement::Slots slots) {

@@ -42,6 +42,40 @@ std::string changed_text(const json::object& workload, placement::Slots slots,
   return changed ? encode_json(*changed) : changed.error().message;
 }
 
+TEST(SlotRollout, SaysWhatMayHoldUpTheRestart) {
+  const struct {
+    std::string_view kind;
+    std::string_view spec;
+    bool restarts;
+    std::string_view note;
+  } rows[] = {
+      {"Deployment", "replicas: 3", true, "set spec.strategy.rollingUpdate.maxUnavailable to 1"},
+      {"Deployment", "replicas: 4", true, ""},
+      {"Deployment", "replicas: 4, strategy: {rollingUpdate: {maxUnavailable: 0}}", true,
+       "Pending"},
+      {"Deployment", "strategy: {rollingUpdate: {maxUnavailable: 1}}", true, ""},
+      {"Deployment", "strategy: {type: Recreate}", true, ""},
+      {"Deployment", "paused: true", false, "rollout resume"},
+      {"StatefulSet", "replicas: 1", true, ""},
+      {"StatefulSet", "updateStrategy: {type: OnDelete}", false, "delete each pod"},
+      {"StatefulSet", "updateStrategy: {rollingUpdate: {partition: 1}}", false, "partition to 0"},
+      {"LeaderWorkerSet", "leaderWorkerTemplate: {}", true, ""},
+      {"DynamoComponentDeployment", "podTemplate: {}", true, "annotate the component"},
+      {"DynamoGraphDeployment", "components: [{name: a}]", true, "annotate the component"},
+      {"DynamoGraphDeployment",
+       "components: [{name: a}], annotations: {nvidia.com/deployment-strategy: Recreate}", true,
+       ""},
+  };
+
+  for (const auto& row : rows) {
+    const SlotRollout rollout = slot_rollout(
+        {}, document_of(fmt::format("{{kind: {}, spec: {{{}}}}}", row.kind, row.spec)));
+    EXPECT_EQ(rollout.restarts, row.restarts) << row.spec;
+    EXPECT_EQ(rollout.note.empty(), row.note.empty()) << row.spec;
+    EXPECT_THAT(rollout.note, HasSubstr(row.note)) << row.spec;
+  }
+}
+
 TEST(WithSlots, ChangesTheEngineAndItsAgentAsInjectionWould) {
   const struct {
     std::string_view container;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -69,14 +70,16 @@ Result<> check_unowned(const json::object& workload) {
   return {};
 }
 
-// Returns whether the workload had other slots.
-Async<bool> write_slots(Session* session, SlotChange change) {
+// Returns nothing if the workload already has the slots.
+Async<std::optional<install::SlotRollout>> write_slots(Session* session, SlotChange change) {
   CO_TRY(const json::value read, co_await session->client().get(change.kind.type, change.key));
   const json::object workload = read.is_object() ? read.get_object() : json::object();
   CO_CHECK(check_unowned(workload));
   CO_TRY(const json::object changed, install::with_slots(workload, change.component, change.slots));
-  const bool differs = object_in(changed, "spec") != object_in(workload, "spec");
-  if (!differs || change.is_dry_run) co_return differs;
+  std::optional<install::SlotRollout> rollout;
+  if (object_in(changed, "spec") != object_in(workload, "spec"))
+    rollout = install::slot_rollout(workload, changed);
+  if (!rollout || change.is_dry_run) co_return rollout;
   json::object patch;
   for (const auto& [name, value] : object_in(changed, "spec")) {
     const json::value* before = value_in(object_in(workload, "spec"), name);
@@ -89,7 +92,7 @@ Async<bool> write_slots(Session* session, SlotChange change) {
   const client::PatchOptions options{
       .resource_version = std::string(text_at(workload, "metadata.resourceVersion"))};
   CO_CHECK(co_await session->client().merge_patch(change.kind.type, change.key, patch, options));
-  co_return true;
+  co_return rollout;
 }
 
 Async<> run_slots(Session& session, Arguments arguments) {
@@ -116,16 +119,20 @@ Async<> run_slots(Session& session, Arguments arguments) {
       .component = arguments.has("--component") ? arguments.text("--component") : "",
       .slots = {.host = count("--host-slots"), .batch = count("--batch-slots")},
       .is_dry_run = arguments.is_on("--dry-run")};
-  Result<bool> changed = co_await write_slots(&session, change);
+  auto changed = co_await write_slots(&session, change);
   for (int writes = 1; writes < kSlotWritesMax; ++writes) {
     if (changed || changed.error().kind != Error::Kind::kConflict) break;
     changed = co_await write_slots(&session, change);
   }
   if (!changed) co_return std::unexpected(std::move(changed).error().within(change.name()));
-  if (!*changed) co_return Session::print(change.name() + " unchanged\n");
-  if (change.is_dry_run) co_return Session::print(change.name() + " changed (dry run)\n");
-  CO_CHECK(Session::print(change.name() + " changed, and its workers restart\n"));
-  Session::note("Put the same numbers into your manifest, or its next apply may undo them.");
+  const std::optional<install::SlotRollout> rollout = *std::move(changed);
+  if (!rollout) co_return Session::print(change.name() + " unchanged\n");
+  std::string result = rollout->restarts ? " changed, and its workers restart\n" : " changed\n";
+  if (change.is_dry_run) result = " changed (dry run)\n";
+  CO_CHECK(Session::print(change.name() + result));
+  if (!rollout->note.empty()) Session::note(rollout->note);
+  if (!change.is_dry_run)
+    Session::note("Put the same numbers into your manifest, or its next apply may undo them.");
   co_return Result<>();
 }
 

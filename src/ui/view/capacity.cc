@@ -51,6 +51,12 @@ std::string_view to_string(Shortage shortage) {
 
 std::string_view shortage_text(const Load& load) {
   if (load.shortage == Shortage::kBatchSlots && load.more_slots != MoreSlots::kUnknown) {
+    if (load.more_slots == MoreSlots::kAtLimit)
+      return "Batch slots are short, and the workers are at or near the most that dynamod advises: "
+             "add workers.";
+    if (load.more_slots == MoreSlots::kNeedShorterContext)
+      return "Batch slots are short, and more need a shorter context: lower --max-model-len "
+             "(SGLang: --context-length), or add workers.";
     return load.more_slots == MoreSlots::kFit
                ? "Batch slots are short, and more would fit."
                : "Batch slots are short, and more would cost too much: add workers.";

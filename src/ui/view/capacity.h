@@ -16,7 +16,7 @@ enum class Shortage : std::uint8_t { kNone, kWorkers, kBatchSlots, kHostSlots, k
 
 // Whether the workers have room for more of the slots that are short. Of several workloads, the one
 // with the highest value counts.
-enum class MoreSlots : std::uint8_t { kDoNotFit, kUnknown, kFit };
+enum class MoreSlots : std::uint8_t { kDoNotFit, kAtLimit, kNeedShorterContext, kUnknown, kFit };
 
 // Summed over the ready workers.
 struct WorkerPressure {

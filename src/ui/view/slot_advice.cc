@@ -51,6 +51,7 @@ using telemetry::SlotFacts;
 
 // Requests wait for slots in bursts, and the advice should not come and go with them.
 constexpr Duration kSlotWaitMemory = std::chrono::minutes(1);
+constexpr std::uint64_t kContextStep = 1024;  // An advised context is a multiple of this.
 
 struct WorkerEngine {
   json::object container;
@@ -63,6 +64,13 @@ struct SlotFit {
   std::uint64_t batch_slot_bytes = 0;
   std::uint64_t host_slot_bytes = 0;
   std::uint64_t cache_bytes = 0;
+  bool is_at_limit = false;  // No amount of memory would give it more batch slots than `sized`.
+  // The context that the engine will choose with `sized`; 0 if it keeps its context.
+  std::uint64_t shortened_context = 0;
+  // This many batch slots would fit if the user set the context to `short_context` tokens.
+  std::uint32_t batch_with_short_context = 0;
+  std::uint64_t short_context = 0;
+  std::string_view context_flag = {};
 };
 
 // The arguments of `kubectl dynamo slots` that name the pod's workload; "" if it has none. Names of
@@ -119,6 +127,24 @@ engines::SlotBounds bounds_of(const engines::CommandLine& line) {
   return bounds;
 }
 
+// `dynamod up` adds --max-model-len=auto without changing the pod. That shows only when the engine
+// has shortened its context to the whole cache.
+bool chooses_context(const engines::CommandLine& line, const SlotFacts& facts) {
+  if (line.engine != engines::EngineKind::kVllm) return false;
+  if (const engines::OptionValue* length = line.options.find(Option::kContextLength))
+    return length->is_final && (length->word.is("auto") || length->word.is("-1"));
+  return facts.engine_context_tokens < facts.model_context_tokens &&
+         facts.engine_context_tokens >= facts.cache_tokens - (facts.cache_tokens / 200);
+}
+
+// Returns how many tokens the cache still holds with `batch` slots. A slot may take a tenth more
+// than its estimate.
+std::uint64_t tokens_left(const SlotFit& fit, const SlotFacts& facts, std::uint32_t batch) {
+  const double taken = 1.1 * static_cast<double>((batch - fit.now.batch) * fit.batch_slot_bytes);
+  const double share = std::max(0.0, 1 - (taken / static_cast<double>(fit.cache_bytes)));
+  return static_cast<std::uint64_t>(share * static_cast<double>(facts.cache_tokens));
+}
+
 // Empty if the flags cannot be changed, or if it is not known what more slots would take away.
 std::optional<SlotFit> fit_of(WorkerEngine engine, const SlotFacts& facts, std::uint64_t ram_bytes,
                               Shortage shortage) {
@@ -141,12 +167,27 @@ std::optional<SlotFit> fit_of(WorkerEngine engine, const SlotFacts& facts, std::
   const engines::SlotCost cost{.batch_slot_bytes = facts.batch_slot_bytes,
                                .host_slot_bytes = facts.host_slot_bytes,
                                .has_experts = facts.has_experts};
-  const engines::SlotRoom room{
+  engines::SlotRoom room{
       .gpu_bytes = fit.cache_bytes + ((now.batch + bounds.base_slots) * facts.batch_slot_bytes),
       .context_bytes = context * token_bytes,
       .ram_bytes = ram_bytes,
       .processes = engines::read_slot_settings(line.options, line.engine).processes()};
+  engines::SlotRoom without_context = room;
+  without_context.context_bytes = 0;
+  fit.batch_with_short_context = engines::size_slots(cost, without_context, bounds).batch;
+  fit.short_context =
+      tokens_left(fit, facts, fit.batch_with_short_context) / kContextStep * kContextStep;
+  fit.context_flag = facts.is_sglang ? "--context-length" : "--max-model-len";
   fit.sized = engines::size_slots(cost, room, bounds);
+  fit.is_at_limit = fit.sized.batch >= bounds.most.batch;
+  // Only the default slots may shorten a context that the engine chooses itself.
+  const std::uint32_t usual = std::min(fit.batch_with_short_context, engines::kDefaultBatchSlots);
+  if (fit.sized.batch < usual && chooses_context(line, facts)) {
+    room = without_context;
+    bounds.most.batch = usual;
+    fit.sized = engines::size_slots(cost, room, bounds);
+    fit.shortened_context = std::min(context, tokens_left(fit, facts, fit.sized.batch));
+  }
   // Host slots that are short may double, however few the batch slots are.
   if (shortage == Shortage::kHostSlots && !line.options.is_on(Option::kOverlapLoading)) {
     bounds.host_per_batch_slot = bounds.most.host = std::max(fit.sized.host, 2 * now.host);
@@ -166,9 +207,11 @@ std::string cost_text(const SlotFit& fit) {
   std::string text = "The command restarts the workers.";
   if (const std::uint64_t bytes = (fit.sized.batch - fit.now.batch) * fit.batch_slot_bytes) {
     text += fmt::format(
-        " The slots take {} from each GPU's KV cache, at most {} % of it.", base::size_text(bytes),
+        " The slots take {} on each device, at most {} % of the KV cache.", base::size_text(bytes),
         std::ceil(100 * static_cast<double>(bytes) / static_cast<double>(fit.cache_bytes)));
   }
+  if (fit.shortened_context != 0 && fit.sized.batch != fit.now.batch)
+    text += fmt::format(" The context may shrink to about {} tokens.", fit.shortened_context);
   if (fit.sized.host != fit.now.host) {
     text += fmt::format(" {} host slots take up to {} of RAM.", fit.sized.host,
                         base::size_text(fit.sized.host * fit.host_slot_bytes));
@@ -209,6 +252,13 @@ class SlotAdviser {
       common->sized = {.host = std::min(common->sized.host, fit->sized.host),
                        .batch = std::min(common->sized.batch, fit->sized.batch)};
       common->cache_bytes = std::min(common->cache_bytes, fit->cache_bytes);
+      common->is_at_limit = common->is_at_limit && fit->is_at_limit;
+      common->batch_with_short_context =
+          std::min(common->batch_with_short_context, fit->batch_with_short_context);
+      common->short_context = std::min(common->short_context, fit->short_context);
+      if (fit->shortened_context != 0 &&
+          (common->shortened_context == 0 || fit->shortened_context < common->shortened_context))
+        common->shortened_context = fit->shortened_context;
     }
     const auto has_same_slots = [&](const kube::Pod* pod) {
       const std::optional<WorkerEngine> engine = engine_in(*pod, kind);
@@ -249,12 +299,20 @@ std::string summary_of(const Base& base, const SlotFit& fit, bool has_waited) {
                      fit.now.host, fit.sized.host);
 }
 
+bool needs_short_context(const SlotFit& fit) {
+  return !is_gain(fit.now.batch, fit.sized.batch) && fit.short_context != 0 &&
+         is_gain(fit.now.batch, fit.batch_with_short_context);
+}
+
 // Slots that fit count as unknown here, because the user may have no command that applies them.
 MoreSlots more_slots_of(Shortage shortage, const std::optional<SlotFit>& fit) {
   if (!fit || (shortage == Shortage::kHostSlots && fit->now.host == 0)) return MoreSlots::kUnknown;
   const bool gains = shortage == Shortage::kHostSlots ? is_gain(fit->now.host, fit->sized.host)
                                                       : is_gain(fit->now.batch, fit->sized.batch);
-  return gains ? MoreSlots::kUnknown : MoreSlots::kDoNotFit;
+  if (gains) return MoreSlots::kUnknown;
+  if (shortage == Shortage::kHostSlots) return MoreSlots::kDoNotFit;
+  if (needs_short_context(*fit)) return MoreSlots::kNeedShorterContext;
+  return fit->is_at_limit ? MoreSlots::kAtLimit : MoreSlots::kDoNotFit;
 }
 
 Attention slots_item(const Base& base, std::string summary, const SlotFit& fit,
@@ -271,6 +329,22 @@ Attention slots_item(const Base& base, std::string summary, const SlotFit& fit,
           fit.sized.host == 0 ? "" : fmt::format(" --host-slots {}", fit.sized.host), base.ns,
           style.plugin_flags),
       .reason = kSlotsShort};
+}
+
+// `dynamod slots` would stop this engine, so the user first has to choose a shorter context.
+Attention short_context_item(const Base& base, const SlotFit& fit, const std::string& workload,
+                             const CommandStyle& style) {
+  Attention item = slots_item(
+      base,
+      fmt::format("Its {} adapters take turns in one batch slot, and more need a shorter context.",
+                  base.adapters),
+      fit, workload, style);
+  item.message = fmt::format(
+      "With {}={}, {} batch slots would fit. Changing the engine's flags restarts the workers.",
+      fit.context_flag, fit.short_context, fit.batch_with_short_context);
+  item.command = fmt::format("kubectl edit {} -n {}{}", workload.substr(0, workload.find(' ')),
+                             base.ns, style.cluster_flags);
+  return item;
 }
 
 }  // namespace
@@ -304,6 +378,8 @@ std::vector<Attention> advise_slots(const Observation& observation, const Readin
       if (fit && !summary.empty()) {
         items.push_back(slots_item(base, std::move(summary), *fit, workload, observation.commands));
         if (more == MoreSlots::kUnknown) more = MoreSlots::kFit;
+      } else if (fit && can_change && fit->now.batch == 1 && needs_short_context(*fit)) {
+        items.push_back(short_context_item(base, *fit, workload, observation.commands));
       }
       outlook = std::max(outlook.value_or(more), more);
     }

@@ -45,6 +45,12 @@ telemetry::SlotFacts with_cache(std::uint64_t tokens) {
   return facts;
 }
 
+telemetry::SlotFacts with_context(std::uint64_t cache_tokens, std::uint64_t context_tokens) {
+  telemetry::SlotFacts facts = with_cache(cache_tokens);
+  facts.engine_context_tokens = context_tokens;
+  return facts;
+}
+
 class SlotAdvice : public ObservedCluster {
  protected:
   SlotAdvice() {
@@ -95,8 +101,8 @@ TEST_F(SlotAdvice, HasTheCostAndTheCommand) {
   const Attention item = advice();
   EXPECT_EQ(item.summary, "Requests wait for a batch slot. Each worker has 8, and 32 would fit.");
   EXPECT_EQ(item.message,
-            "The command restarts the workers. The slots take 2.2 GB from each GPU's KV cache, at "
-            "most 5 % of it. 128 host slots take up to 10.8 GB of RAM.");
+            "The command restarts the workers. The slots take 2.2 GB on each device, at "
+            "most 5 % of the KV cache. 128 host slots take up to 10.8 GB of RAM.");
   EXPECT_EQ(item.command,
             "kubectl dynamo slots deployment/llm --batch-slots 32 --host-slots 128 -n ns");
   EXPECT_EQ(advice({.is_serve = true}).command, "");
@@ -105,8 +111,6 @@ TEST_F(SlotAdvice, HasTheCostAndTheCommand) {
 TEST_F(SlotAdvice, NamesOnlySlotsThatAreMissedAndFit) {
   telemetry::SlotFacts sglang = kOnH100;
   sglang.is_sglang = true;
-  telemetry::SlotFacts shortened = with_cache(40'000);
-  shortened.engine_context_tokens = 40'000;
 
   const struct {
     std::string_view rule;
@@ -123,7 +127,19 @@ TEST_F(SlotAdvice, NamesOnlySlotsThatAreMissedAndFit) {
       {"a short context",
        {.flags = "--max-loras=8, --max-model-len=8192", .facts = with_cache(132'000)},
        "--batch-slots 19 -n"},
-      {"the engine has shortened its context", {.flags = "--dtype=auto", .facts = shortened}, ""},
+      {"`up` has shortened the context",
+       {.flags = "--dtype=auto", .facts = with_context(40'000, 40'000)},
+       "--batch-slots 8 -n"},
+      {"only the default slots shorten it", {.facts = with_context(40'000, 40'000)}, ""},
+      {"the user lets the engine shorten it",
+       {.flags = "--max-model-len=auto", .facts = with_cache(131'100)},
+       "--batch-slots 8 -n"},
+      {"the user has fixed it",
+       {.flags = "--max-model-len=40000", .facts = with_context(40'000, 40'000)},
+       "kubectl edit deployment/llm -n ns"},
+      {"the engine derives a shorter one",
+       {.flags = "--dtype=auto", .facts = with_context(40'000, 39'500)},
+       "kubectl edit"},
       {"a quantized cache",
        {.flags = "--max-loras=8, --kv-cache-dtype=fp8"},
        "--batch-slots 30 -n"},
@@ -143,6 +159,15 @@ TEST_F(SlotAdvice, NamesOnlySlotsThatAreMissedAndFit) {
     EXPECT_EQ(command.empty(), row.expected.empty()) << row.rule << ": " << command;
     EXPECT_THAT(command, ::testing::HasSubstr(row.expected)) << row.rule;
   }
+}
+
+TEST_F(SlotAdvice, SaysWhatMoreSlotsMeanForTheContext) {
+  put("w0", {.flags = "--max-model-len=auto", .facts = with_context(40'000, 40'000)});
+  EXPECT_THAT(advice().message, ::testing::HasSubstr("may shrink to about 34595 tokens"));
+  put("w0", {.flags = "--max-model-len=40000", .facts = with_context(40'000, 40'000)});
+  EXPECT_THAT(advice().message, ::testing::HasSubstr("--max-model-len=33792, 8 batch slots"));
+  put("w0", {.flags = "--max-model-len=auto"});
+  EXPECT_THAT(advice().message, ::testing::Not(::testing::HasSubstr("context")));
 }
 
 TEST_F(SlotAdvice, FitsEveryPodOfTheWorkloadAndWaitsForARollout) {

@@ -186,7 +186,7 @@ def test_a_graph_gets_the_slots_that_its_requests_wait_for(machine: Machine, fla
         )
         eventually(lambda: "short, and more would fit" in machine.dynamod("top", "--once").stdout, "the same of top")
         text = machine.dynamod("status").stdout
-    assert re.search(r"restarts the workers. The slots take 2\.\d GB from each GPU's KV cache", text), text
+    assert re.search(r"restarts the workers. The slots take 2\.\d GB on each device", text), text
     assert machine.pods().keys() == pods
 
     assert "dgd/fleet changed" in paste(machine, re.findall(r"run: (.* slots .*)", text)[0])
@@ -196,10 +196,16 @@ def test_a_graph_gets_the_slots_that_its_requests_wait_for(machine: Machine, fla
     assert advice(machine) == []
 
 
-def test_slots_that_would_stop_the_engine_are_not_advised(machine: Machine) -> None:
-    names = start(machine, json.dumps(graph(engine(machine, room=TIGHT_ROOM))), 16)
+@pytest.mark.parametrize(
+    ("slots", "room", "sentence"),
+    [(8, TIGHT_ROOM, "more need a shorter context"), (26, H100_ROOM, "near the most")],
+    ids=["context", "limit"],
+)
+def test_top_says_why_no_slots_are_advised(machine: Machine, slots: int, room: int, sentence: str) -> None:
+    container = engine(machine, f"--max-loras={slots}", f"--max-cpu-loras={4 * slots}", room=room)
+    names = start(machine, json.dumps(graph(container)), 2 * slots)
     with clients(gateway_address(machine), names * 2):
-        eventually(lambda: "more would cost too much" in machine.dynamod("top", "--once").stdout, "the sentence")
+        eventually(lambda: sentence in machine.dynamod("top", "--once").stdout, "the sentence")
         assert advice(machine) == []
 
 

@@ -23,7 +23,7 @@ dynamod_layer(adapter
     verify/inspector.cc verify/judge.cc verify/lora_options.cc verify/module_match.cc verify/module_rules.cc
     chat_template.cc verify/python_json.cc verify/safetensors.cc verify/tensor_names.cc verify/weight_scan.cc
     verify/base_name.cc verify/module_support.cc
-    verify/slot_model.cc verify/slot_use.cc
+    verify/quantized_cache.cc verify/slot_model.cc verify/slot_use.cc
     sources/oci/challenge.cc sources/oci/docker_config.cc sources/oci/manifest.cc sources/oci/oci_source.cc
     sources/oci/push.cc sources/oci/registry_client.cc sources/oci/registry_host.cc sources/oci/registry_logins.cc
     signature/bundle.cc signature/fetch_signature.cc signature/signer.cc verify/integrity.cc

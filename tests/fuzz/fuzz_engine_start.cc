@@ -1,5 +1,6 @@
 // Any bytes as an engine's config file (after the first NUL) and as its words (the lines before):
 // a plan never sets a variable of the user's, and its flags are the only change to the command.
+// The same bytes are also read as the engine's log and as a quantization config.
 #include <cstddef>
 #include <cstdint>
 #include <ranges>
@@ -7,15 +8,19 @@
 #include <string_view>
 #include <vector>
 
+#include "adapter/verify/quantized_cache.h"
 #include "base/result.h"
 #include "local/runtimes/catalog.h"
 #include "local/up/engine_command.h"
+#include "local/up/engine_outcome.h"
 #include "local/up/engine_start.h"
 #include "local/up/gpus.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace dynamod;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
+  DYN_ASSERT(!cli::short_context_line(text).contains('\n'));
+  DYN_ASSERT(adapter::cache_bits_in_file(text) <= 8);
   std::vector<std::string> words;
   for (const auto line : std::views::split(text.substr(0, text.find('\0')), '\n'))
     words.emplace_back(line.begin(), line.end());

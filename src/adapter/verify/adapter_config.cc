@@ -10,6 +10,7 @@
 #include "adapter/verify/findings.h"
 #include "adapter/verify/lora_options.h"
 #include "adapter/verify/python_json.h"
+#include "adapter/verify/quantized_cache.h"
 #include "base/document/json_fields.h"
 #include "base/text/ascii.h"
 
@@ -157,6 +158,15 @@ Result<BaseModel> parse_base_config(std::string_view text, std::string_view name
     if (const std::uint64_t size = size_at(object, member.key())) base.sizes[member.key()] = size;
   }
   if (const std::uint64_t tokens = stretched_context(object)) base.sizes["rope_context"] = tokens;
+  for (const char* path :
+       {"quantization_config", "compression_config", "text_config.quantization_config"}) {
+    if (const std::uint64_t bits = cache_bits_of(object_at(whole, path)))
+      base.sizes["kv_cache_bits"] = bits;
+  }
+  // Qwen2.5-VL and Phi-4 keep the decoder's sizes at the top, beside their encoders.
+  for (const char* key : {"vision_config", "audio_config", "audio_processor", "img_processor"}) {
+    if (!object_in(whole, key).empty()) ++base.sizes["encoders"];
+  }
   // The type of the part may be left out, too.
   if (base.type.empty() && base.outer_type == "gemma3") base.type = "gemma3_text";
   if (base.type.empty() && base.hidden == 0) {

@@ -74,10 +74,12 @@ Async<> demo_steps(local::DemoSetup setup, Instance& instance, InstanceScreen& s
     return fmt::format("{}: container {}", pod, container);
   }));
   const WaitEnd end = co_await instance.until_ready(OnCrashLoop::kFail);
-  if (end == WaitEnd::kCrashLoop || (end != WaitEnd::kReady && instance.is_unattended()))
+  if (end == WaitEnd::kCrashLoop || end == WaitEnd::kEngineRefused ||
+      (end != WaitEnd::kReady && instance.is_unattended()))
     co_return co_await screen.explain(end, screen.logs_advice());
   screen.view().update();
   screen.view().continue_in_lines();  // A picture would push the answers off the screen.
+  co_await screen.report_short_contexts();
   CO_CHECK(co_await screen.show_models());
   const Result<> answered = co_await guide.show_answers();
   if (!answered && instance.is_unattended()) co_return answered;

@@ -123,13 +123,15 @@ Async<> ModelHub::download(RuntimeTools* tools, std::string model) {
 }
 
 Task<std::optional<std::uint64_t>> ModelHub::weight_bytes(std::string model) {
+  const std::uint64_t cached_bytes = checkpoint_bytes(cached_snapshot(model));
+  const Duration limit = cached_bytes == 0 ? kModelHubLimit : kCachedModelHubLimit;
   const auto listed =
-      co_await with_timeout(*doors_.clock, kModelHubLimit, "the hub", list_engine_files(model));
+      co_await with_timeout(*doors_.clock, limit, "the hub", list_engine_files(model));
   std::uint64_t bytes = 0;
   for (const adapter::SourceFile& file : listed.value_or(std::vector<adapter::SourceFile>())) {
     if (file.name.ends_with(".safetensors")) bytes += file.size;
   }
-  if (bytes == 0) bytes = checkpoint_bytes(cached_snapshot(model));
+  if (bytes == 0) bytes = cached_bytes;
   co_return bytes == 0 ? std::nullopt : std::optional(bytes);
 }
 

@@ -235,6 +235,7 @@ Async<> serve_steps(const ServeOptions* options, ServeSetup* setup, Instance& in
   guide.narrator.follow();
   const WaitEnd end = co_await instance.until_ready(OnCrashLoop::kFail);
   if (end != WaitEnd::kReady) co_return co_await guide.narrator.explain(end);
+  co_await screen.report_short_contexts();
   const Result<> served = co_await guide.report_serving();
   screen.view().show_phase("");
   if (!served && instance.is_unattended()) co_return served;

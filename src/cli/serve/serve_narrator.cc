@@ -53,6 +53,7 @@ Async<> ServeNarrator::show_phases() {
 }
 
 Async<> ServeNarrator::explain(WaitEnd end) {
+  if (end == WaitEnd::kEngineRefused) co_return co_await screen_.explain(end, "");
   const std::optional<Crash> crash = co_await screen_.find_crash();
   if (!crash && end != WaitEnd::kTimeout)
     co_return co_await screen_.explain(end, screen_.logs_advice());

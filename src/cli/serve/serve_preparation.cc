@@ -57,6 +57,7 @@ void give_engine_memory(const std::vector<EngineStart>& starts, serve::SlotNeeds
     return start.gpu_share * static_cast<double>(start.gpu_bytes);
   });
   needs.gpu_bytes = tightest.gpu_bytes;
+  needs.unestimated_use = tightest.unestimated_use;
   if (tightest.gpu_share > 0)
     needs.user.gpu_share = std::min(needs.user.gpu_share, tightest.gpu_share);
 }
@@ -163,6 +164,15 @@ Async<> ServePreparation::fit_slots(ServeSetup* setup) {
   }
   adapter::EngineLimits& limits = setup->expected.engine;
   serve::SlotChoice choice = serve::choose_slots(needs, adapter::slot_rules_of(limits));
+  // The hub is asked only if the size of its files can change the choice.
+  const bool may_add_slots = choice.settings.batch_slots > engines::kDefaultBatchSlots ||
+                             needs.model.bytes_per_weight != 2;
+  if (plan.base_path.empty() && needs.gpu_bytes != 0 && flags.slots.batch_slots == 0 &&
+      may_add_slots) {
+    const std::optional<std::uint64_t> hub_bytes = co_await hub_.weight_bytes(plan.base_name);
+    needs.hub_bytes = hub_bytes.value_or(0);
+    choice = serve::choose_slots(needs, adapter::slot_rules_of(limits));
+  }
   for (const std::string& line : choice.report) say(line);
   plan.rank_limit = choice.settings.rank;
   plan.slot_flags = std::move(choice.flags);

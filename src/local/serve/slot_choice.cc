@@ -88,6 +88,14 @@ placement::Slots sized_slots(const SlotNeeds& needs, const SlotCost& cost,
                              bounds);
 }
 
+// Returns why the room for further batch slots is uncertain, or "".
+std::string uncertain_memory_use(const SlotNeeds& needs) {
+  if (!needs.unestimated_use.empty()) return needs.unestimated_use;
+  // A config does not say how much of a checkpoint is left unquantized.
+  const bool has_files = needs.checkpoint_bytes != 0 || needs.hub_bytes != 0;
+  return has_files || needs.model.bytes_per_weight == 2 ? "" : "the quantized weights";
+}
+
 void add_fitting_slots(const SlotNeeds& needs, const engines::SlotRules& rules,
                        std::uint64_t usable_bytes, SlotChoice& choice) {
   SlotSettings& settings = choice.settings;
@@ -95,9 +103,20 @@ void add_fitting_slots(const SlotNeeds& needs, const engines::SlotRules& rules,
   const std::uint32_t usual_host = needs.host_slots != 0
                                        ? needs.host_slots
                                        : std::max(engines::kDefaultHostSlots, settings.batch_slots);
-  const placement::Slots sized =
-      sized_slots(needs, measured_cost(needs, settings, rules), usable_bytes,
-                  {.host = usual_host, .batch = settings.batch_slots});
+  const placement::Slots least{.host = usual_host, .batch = settings.batch_slots};
+  SlotNeeds listed = needs;
+  if (needs.hub_bytes > engines::slot_cost(needs.model, {}, rules).weight_bytes)
+    listed.checkpoint_bytes = needs.hub_bytes;
+  placement::Slots sized =
+      sized_slots(needs, measured_cost(listed, settings, rules), usable_bytes, least);
+  if (const std::string use = uncertain_memory_use(needs);
+      !use.empty() && sized.batch > least.batch) {
+    choice.report.push_back(
+        fmt::format("Up to {} batch slots may fit, but dynamod cannot estimate the memory for {}. "
+                    "To try more, write {} after --.",
+                    sized.batch, use, rules.flags().batch));
+    sized = least;
+  }
   if (sized.batch != settings.batch_slots)
     choice.flags.push_back(fmt::format("{}={}", rules.flags().batch, sized.batch));
   if (sized.host != usual_host)
@@ -158,7 +177,7 @@ SlotChoice choose_slots(const SlotNeeds& needs, const engines::SlotRules& rules)
 
   add_fitting_slots(needs, rules, usable, choice);
   choice.cost = cost();
-  choice.report.push_back(cost_line(choice, needs));
+  choice.report.insert(choice.report.begin(), cost_line(choice, needs));
   if (!changes.empty()) {
     choice.report.push_back(fmt::format(
         "{} slots of rank {} would take {} from the KV cache, so {}. To choose yourself, write {}, "

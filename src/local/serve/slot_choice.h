@@ -27,6 +27,10 @@ struct SlotNeeds {
   engines::CacheSettings cache = {};  // the user's
   std::uint32_t batch_size = 0;       // the user's, or 0
   std::uint64_t ram_bytes = 0;        // One worker may use this much; 0 if it is not known.
+  // These two limit only the slots beyond the default: the size of the weight files on the hub or
+  // 0, and a flag or a part of the model whose memory is not known or "".
+  std::uint64_t hub_bytes = 0;
+  std::string unestimated_use = {};
 };
 
 struct SlotChoice {
@@ -41,7 +45,7 @@ struct SlotChoice {
 // If the default slots crowd out the KV cache, it leaves out experts that no adapter uses, then
 // takes fewer slots, and lowers the rank limit rather than take only one. Without the size of
 // the GPU it takes only the first step. If there is room for more than the default slots, it adds
-// those of engines::size_slots().
+// those of engines::size_slots(), unless that room is uncertain.
 [[nodiscard]] SlotChoice choose_slots(const SlotNeeds& needs, const engines::SlotRules& rules);
 
 }  // namespace dynamod::serve

@@ -138,6 +138,38 @@ TEST(ChooseSlots, AddsSlotsWhereTheyFitAndKeepsTheUsersFlags) {
   }
 }
 
+TEST(ChooseSlots, AddsNoSlotsOnAnUncertainEstimate) {
+  const auto model = adapter::slot_model_of(adapter::parse_base_config(kLlama8bConfig).value());
+
+  const struct {
+    double bytes_per_weight;
+    std::uint64_t hub_gigabytes;
+    const char* unestimated_use;
+    std::uint32_t expected;
+    std::string_view report;
+  } rows[] = {
+      {2, 0, "", 32, "32 batch slots take"},
+      {2, 16, "", 32, "32 batch slots take"},
+      {2, 16, "--dtype", 8, "cannot estimate the memory for --dtype"},
+      {1, 0, "", 8, "cannot estimate the memory for the quantized weights"},
+      {1, 9, "", 32, "32 batch slots take"},
+      {2, 70, "", 8, "8 batch slots take"},  // never fewer than without the hub's list
+  };
+
+  for (const auto& row : rows) {
+    SlotNeeds needs{.model = model.value_or(engines::SlotModel()),
+                    .rank_limit = 16,
+                    .rank_limit_min = 16,
+                    .gpu_bytes = 85'000'000'000,
+                    .hub_bytes = row.hub_gigabytes * 1'000'000'000,
+                    .unestimated_use = row.unestimated_use};
+    needs.model.bytes_per_weight = row.bytes_per_weight;
+    const SlotChoice choice = choose_slots(needs, engines::SlotRules(engines::EngineKind::kVllm));
+    EXPECT_EQ(choice.settings.batch_slots, row.expected) << row.report;
+    EXPECT_THAT(choice.report.back(), ::testing::HasSubstr(row.report));
+  }
+}
+
 TEST(ChooseSlots, ReportsTheCostAndWhatItReduced) {
   EXPECT_THAT(
       choice_for({kQwenExpertsConfig, 85, 16, {"q_proj"}, "", ""}).report,

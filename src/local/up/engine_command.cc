@@ -78,6 +78,8 @@ std::vector<Word> engine_arguments(std::vector<Word> call, std::size_t program) 
 std::string long_flag_name(const std::string& word) {
   std::string name = word.substr(0, word.find_first_of("=."));
   if (name == "-q") return "--quantization";
+  if (name == "-sc") return "--speculative-config";
+  if (name == "-cc") return "--compilation-config";
   if (name == "-ac") return "--attention-config";
   std::ranges::replace(name, '_', '-');
   return name;

@@ -118,7 +118,10 @@ std::uint64_t checkpoint_bytes(const std::string& directory) {
 // The smaller of the two sizes is therefore the one that is certain.
 EngineModel describe_engine_model(const adapter::BaseModel& base,
                                   std::optional<std::uint64_t> file_bytes) {
-  EngineModel model{.has_latent_attention = base.sizes.contains("kv_lora_rank")};
+  EngineModel model{.has_latent_attention = base.sizes.contains("kv_lora_rank"),
+                    .has_encoder = base.is_part || base.sizes.contains("encoders")};
+  if (const auto bits = base.sizes.find("kv_cache_bits"); bits != base.sizes.end())
+    model.cache_bits = bits->second;
   const std::optional<engines::SlotModel> sizes = adapter::slot_model_of(base);
   if (!sizes) return model;
   const engines::SlotRules rules(engines::EngineKind::kVllm);

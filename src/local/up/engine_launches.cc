@@ -15,6 +15,7 @@
 #include "adapter/sources/hub_access.h"
 #include "adapter/sources/hub_layout.h"
 #include "adapter/verify/adapter_config.h"
+#include "adapter/verify/quantized_cache.h"
 #include "base/async.h"
 #include "base/result.h"
 #include "base/system/env.h"
@@ -141,7 +142,13 @@ EngineModel EngineLaunches::find_model(const node::ContainerLaunch& launch,
   // The files of an unfinished download are too few, which errs on the side of starting.
   const std::uint64_t file_bytes = checkpoint_bytes(directory);
   const bool is_listed = is_local || file_bytes != 0;
-  return describe_engine_model(*base, is_listed ? std::optional(file_bytes) : std::nullopt);
+  EngineModel model =
+      describe_engine_model(*base, is_listed ? std::optional(file_bytes) : std::nullopt);
+  if (model.cache_bits == 0) {
+    model.cache_bits = adapter::cache_bits_in_file(
+        read_config_file(*folders_, directory + "/hf_quant_config.json").value_or(""));
+  }
+  return model;
 }
 
 void EngineLaunches::announce(const std::string& pod, const EngineNote& note) {

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/result.h"
@@ -16,6 +17,9 @@
 #include "local/up/gpus.h"
 
 namespace dynamod::cli {
+
+// Every refusal starts with these words.
+inline constexpr std::string_view kEngineRefusal = "vLLM cannot start: ";
 
 struct CudaCompiler {
   std::string path = {};    // where FlashInfer and DeepGEMM look for nvcc
@@ -42,6 +46,8 @@ struct EngineModel {
   // known.
   bool is_size_certain = false;
   bool has_latent_attention = false;
+  bool has_encoder = false;      // `weight_bytes` leaves out an encoder for images or sound.
+  std::uint64_t cache_bits = 0;  // 0 unless the checkpoint asks for a quantized KV cache
 };
 
 // One line for the user. It explains `setting`, or is a warning or a remark if that is empty.
@@ -61,6 +67,8 @@ struct EngineStart {
   double gpu_share = 0;
   std::uint64_t gpu_bytes = 0;
   bool may_lack_memory = false;  // A note warns that the weights may not fit.
+  // Names a flag or a part of the model whose GPU memory dynamod cannot estimate; "" if none.
+  std::string unestimated_use = {};
 };
 
 // Error kUnavailable if the engine is certain to stop; it names the cause and the remedy.

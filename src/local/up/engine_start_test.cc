@@ -155,11 +155,16 @@ TEST(PlanEngineStart, TakesTheFreestGpusUnlessTheUserNamedThem) {
 
 TEST(PlanEngineStart, RefusesOnlyWeightsThatCertainlyDoNotFit) {
   const EngineModel guess{.weight_bytes = kLlama.weight_bytes};
+  const EngineModel qwen{.weight_bytes = 15'230'000'000, .is_size_certain = true};
+  const EngineMachine idle_t4 = with_gpus({card(75, 15360)});
   const EngineMachine t4 = with_gpus({card(75, 12288), card(75, 12288)});
   expect_cases({
       {with_gpus({l4()}), "", "", {}, kLlama},
       {with_gpus({l4(12000)}), "", "refused", {}, kLlama},
-      {with_gpus({l4(7500)}), "", "warning --gpu-memory-utilization=0.64", {}, kLlama},
+      {with_gpus({l4(7500)}), "", "refused", {}, kLlama},
+      {with_gpus({l4(7000)}), "", "warning --gpu-memory-utilization=0.66", {}, kLlama},
+      {idle_t4, "", "refused", {}, qwen},
+      {idle_t4, "--kv-cache-memory-bytes 100M", "warning", {}, qwen},
       {with_gpus({l4()}), "--gpu-memory-utilization 0.3", "refused", {}, kLlama},
       {with_gpus({l4()}),
        "--gpu-memory-utilization 0.3 --kv-cache-memory-bytes 1G",
@@ -179,6 +184,26 @@ TEST(PlanEngineStart, RefusesOnlyWeightsThatCertainlyDoNotFit) {
             "about 16.1 GB of weights; stop the other processes that `nvidia-smi` lists, or name "
             "another GPU in CUDA_VISIBLE_DEVICES");
   EXPECT_THAT(plan_of({t4, "", "", {}, kLlama}).error().message, HasSubstr("quantized model"));
+  EXPECT_THAT(plan_of({idle_t4, "", "", {}, qwen}).error().message, HasSubstr("quantized model"));
+  const EngineModel large{.weight_bytes = 81'000'000'000, .is_size_certain = true};
+  EXPECT_THAT(plan_of({with_gpus({card(90, 81559)}), "", "", {}, large}).error().message,
+              HasSubstr("give it --gpu-memory-utilization=0.98"));
+}
+
+TEST(PlanEngineStart, NamesMemoryThatItCannotEstimate) {
+  const std::pair<const char*, const char*> rows[] = {
+      {"--dtype bfloat16 --max-num-batched-tokens 4096 --max-num-seqs 64 --model-impl vllm", ""},
+      {"--no-enable-prefix-caching --kv-cache-dtype fp8", ""},
+      {"--dtype float32", "--dtype"},
+      {"-sc.method=ngram", "--speculative-config"},
+      {"--speculative_config {}", "--speculative-config"},
+      {"--max-num-batched-tokens 65536", "--max-num-batched-tokens"},
+      {"--max-num-batched-tokens 64k", "--max-num-batched-tokens"},
+      {"--max-num-seqs 4096", "--max-num-seqs"}};
+  for (const auto& [flags, expected] : rows)
+    EXPECT_EQ(plan_of({with_gpus({l4()}), flags, ""})->unestimated_use, expected) << flags;
+  EXPECT_THAT(plan_of({with_gpus({l4()}), "", "", {}, {.has_encoder = true}})->unestimated_use,
+              HasSubstr("encoder"));
 }
 
 TEST(PlanEngineStart, AvoidsKernelsThatNoNvccCanCompile) {
@@ -195,6 +220,12 @@ TEST(PlanEngineStart, AvoidsKernelsThatNoNvccCanCompile) {
       {with_gpus({card(90, 81559)}, {}), "", "VLLM_USE_DEEP_GEMM=0 VLLM_USE_FLASHINFER_SAMPLER=0"},
       {with_gpus({card(90, 81559)}, old), "", "warning", off},
       {with_gpus({card(100, 183359)}, {.version = 1209}), "", ""},
+      {with_gpus({l4()}, {}), "", "--attention-backend=TRITON_ATTN", off, {.cache_bits = 8}},
+      {with_gpus({l4()}, {}), "--kv-cache-dtype bfloat16", "", off, {.cache_bits = 8}},
+      {with_gpus({l4()}, {}), "--kv-cache-dtype fp8_e5m2", "warning", off},
+      {with_gpus({card(90, 81559)}, {}), "", "", off, {.cache_bits = 8}},
+      {with_gpus({card(90, 81559)}, {}), "--kv-cache-dtype fp8_e5m2", "warning", off},
+      {b200, "", "warning", off, {.cache_bits = 4}},
       {b200, "", "--attention-backend=TRITON_ATTN", off},
       {b200, "--attention_backend FLASH_ATTN", "", off},
       {b200, "-ac.backend=FLASH_ATTN", "", off},
@@ -268,6 +299,21 @@ TEST(EngineCommand, SeesTheVariablesThatAShellSets) {
     EXPECT_EQ(command_of({"sh", "-c", text}).variable("VLLM_A"), "1") << text;
     EXPECT_EQ(command_of({"sh", "-c", text}, {{"VLLM_A", "0"}}).variable("VLLM_A"), "1") << text;
   }
+}
+
+TEST(DescribeEngineModel, FindsAQuantizedCacheAndAnEncoder) {
+  const auto described = [](const char* member) {
+    const std::string config = fmt::format(R"({{"model_type": "llama", {}}})", member);
+    return describe_engine_model(adapter::parse_base_config(config).value(), std::nullopt);
+  };
+  const std::pair<const char*, std::uint64_t> rows[] = {
+      {R"("quantization_config": {"kv_cache_scheme": {"num_bits": 8, "type": "float"}})", 8},
+      {R"("quantization_config": {"quantization": {"kv_cache_quant_algo": "FP8"}})", 8},
+      {R"("quantization_config": {"kv_cache_quant_algo": "NVFP4"})", 4},
+      {R"("quantization_config": {"quant_method": "fp8", "kv_cache_scheme": null})", 0}};
+  for (const auto& [member, bits] : rows) EXPECT_EQ(described(member).cache_bits, bits) << member;
+  EXPECT_TRUE(described(R"("vision_config": {"depth": 32})").has_encoder);
+  EXPECT_FALSE(described(R"("vision_config": null)").has_encoder);
 }
 
 TEST(DescribeEngineModel, TakesTheSmallerOfTheConfigAndTheFiles) {

@@ -1,9 +1,11 @@
 #include "local/up/instance.h"
 
+#include <optional>
 #include <utility>
 
 #include "install/install_names.h"
 #include "local/up/directories.h"
+#include "local/up/engine_outcome.h"
 #include "local/up/running_file.h"
 
 namespace dynamod::cli {
@@ -11,6 +13,8 @@ namespace {
 
 // Each pass reads all objects, so a pass for each change would take quadratic time.
 constexpr Duration kReadinessPeriod = std::chrono::milliseconds(50);
+// The processes of an engine that has just ended may still hold its GPU.
+constexpr Duration kEngineRefusalLimit = std::chrono::seconds(10);
 
 bool is_model_key(const ObjectWatch::Key& key) {
   return key.first == kinds::DynamoModel::kType.kind;
@@ -96,6 +100,7 @@ Task<WaitEnd> Instance::until_ready(OnCrashLoop on_crash_loop) {
                    .for_late_files = kinds::kOneRetry});
   ObjectKeys models = applied_;
   std::erase_if(models, std::not_fn(is_model_key));
+  std::optional<SteadyTime> refused_since;
   for (;;) {
     const ObjectWatch::Objects& objects = watch_->objects();
     ObjectKeys keys = awaited();
@@ -104,6 +109,13 @@ Task<WaitEnd> Instance::until_ready(OnCrashLoop on_crash_loop) {
     if (progress == Progress::kFailed) co_return WaitEnd::kFailed;
     if (on_crash_loop == OnCrashLoop::kFail && !crash_looping_pods(objects).empty())
       co_return WaitEnd::kCrashLoop;
+    if (on_crash_loop == OnCrashLoop::kFail && !engine_refusal_in(objects).empty()) {
+      if (!refused_since) refused_since = doors.clock->now();
+      if (doors.clock->now() - *refused_since >= kEngineRefusalLimit)
+        co_return WaitEnd::kEngineRefused;
+    } else {
+      refused_since.reset();
+    }
     if (is_unattended()) {
       std::erase_if(keys, is_model_key);
       const SteadyTime now = doors.clock->now();
@@ -111,7 +123,7 @@ Task<WaitEnd> Instance::until_ready(OnCrashLoop on_crash_loop) {
           wait.step(objects, models, now) == Progress::kFailed)
         co_return WaitEnd::kFailed;
       if (now - start >= plan.options.ready_timeout) co_return WaitEnd::kTimeout;
-    } else {
+    } else if (!refused_since) {
       co_await changed.wait();
     }
     co_await doors.clock->sleep_for(kReadinessPeriod);

@@ -24,9 +24,10 @@ struct InstancePlan {
   std::string reused_flags = {};
 };
 
-// A user's pod may crash until what it needs is there. The pods of `demo` and `serve` never should.
+// A user's pod may crash until what it needs is there. The pods of `demo` and `serve` never should,
+// and kFail also ends the wait for an engine that the node keeps refusing to start.
 enum class OnCrashLoop : std::uint8_t { kWait, kFail };
-enum class WaitEnd : std::uint8_t { kReady, kFailed, kCrashLoop, kTimeout };
+enum class WaitEnd : std::uint8_t { kReady, kFailed, kCrashLoop, kEngineRefused, kTimeout };
 
 class Instance {
  public:

@@ -1,6 +1,7 @@
 #include "local/up/instance_screen.h"
 
 #include <map>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
@@ -8,7 +9,9 @@
 #include "base/document/json_fields.h"
 #include "install/install_names.h"
 #include "install/version.h"
+#include "kinds/graph/pod_template.h"
 #include "local/up/directories.h"
+#include "local/up/engine_outcome.h"
 #include "local/up/operator_mirror.h"
 #include "protocol/lora/log_excerpt.h"
 #include "ui/model_summary.h"
@@ -145,6 +148,21 @@ Async<> InstanceScreen::show_models() {
   co_return Result<>();
 }
 
+Task<> InstanceScreen::report_short_contexts() {
+  std::vector<kube::ObjectKey> pods;
+  for (const auto& [key, object] : instance_.watch().objects()) {
+    if (key.first == "Pod" && object.state.progress == Progress::kReady) pods.push_back(key.second);
+  }
+  const std::string container(kinds::kMainContainer);
+  std::set<std::string> printed;
+  for (const kube::ObjectKey& pod : pods) {
+    const auto log =
+        co_await instance_.machine.container_log(pod, container, OneMachine::LogPart::kFirstLines);
+    const std::string line = short_context_line(log.value_or(""));
+    if (!line.empty() && printed.insert(line).second) say(line);
+  }
+}
+
 // An engine needs minutes to crash a second time, and the view cuts long reasons.
 Async<> InstanceScreen::report_crashes(NamePart name_part) {
   std::map<ObjectWatch::Key, std::int64_t> reported;
@@ -195,6 +213,8 @@ Task<std::optional<Crash>> InstanceScreen::find_crash() {
 }
 
 Async<> InstanceScreen::explain(WaitEnd end, std::string advice) {
+  if (end == WaitEnd::kEngineRefused)
+    co_return fail(Error::Kind::kUnavailable, engine_refusal_in(instance_.watch().objects()));
   std::string text = end == WaitEnd::kTimeout
                          ? "not everything was ready within --ready-timeout:\n"
                          : "something has failed, and waiting would not help:\n";

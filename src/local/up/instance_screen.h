@@ -45,6 +45,8 @@ class InstanceScreen {
   [[nodiscard]] Async<> apply_and_follow();
   // Prints the table of models, and warns of those from earlier runs that are not ready.
   [[nodiscard]] Async<> show_models();
+  // Says so if a ready engine has shortened its context.
+  Task<> report_short_contexts();
   // Reports each restart of a container with its cause, until it is cancelled.
   [[nodiscard]] Async<> report_crashes(NamePart name_part);
 

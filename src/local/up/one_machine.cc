@@ -183,10 +183,10 @@ Async<> OneMachine::wait_until_served(std::string group, std::string plural) {
   co_return Result<>();
 }
 
-Async<std::string> OneMachine::container_log(kube::ObjectKey pod, std::string container) {
-  const kube::LogQuery query{.container = std::move(container),
-                             .tail_lines = kCrashLogLines,
-                             .limit_bytes = kCrashLogBytesMax};
+Async<std::string> OneMachine::container_log(kube::ObjectKey pod, std::string container,
+                                             LogPart part) {
+  kube::LogQuery query{.container = std::move(container), .limit_bytes = kCrashLogBytesMax};
+  if (part == LogPart::kLastLines) query.tail_lines = kCrashLogLines;
   CO_TRY(const auto reader, co_await streams_.logs(std::move(pod), query));
   std::string log;
   for (;;) {

@@ -52,8 +52,11 @@ class OneMachine {
 
   [[nodiscard]] const apiserver::Registry& registry() const { return plane_.registry(); }
 
-  // The last lines of the container's latest run.
-  [[nodiscard]] Async<std::string> container_log(kube::ObjectKey pod, std::string container);
+  enum class LogPart : std::uint8_t { kFirstLines, kLastLines };
+
+  // A part of the log of the container's latest run.
+  [[nodiscard]] Async<std::string> container_log(kube::ObjectKey pod, std::string container,
+                                                 LogPart part = LogPart::kLastLines);
 
  private:
   Result<> serve_metrics();

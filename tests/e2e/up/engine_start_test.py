@@ -3,12 +3,14 @@
 import json
 import os
 import shutil
+import sys
 from pathlib import Path
 from typing import Any
 
 import pytest
 
 from conftest import DYNAMOD, Machine, eventually
+from harness.paths import PLAIN_VLLM
 from harness.process import Process
 
 PROGRAMS = {
@@ -17,6 +19,7 @@ for free in $(cat "$RECORDS/free"); do echo "$n, GPU-$n, 580.95.05, 23034, NVIDI
 """,
     "uv": """for last; do :; done
 [ "$1" = venv ] || exit 0
+[ ! -e "$RECORDS/free.later" ] || mv "$RECORDS/free.later" "$RECORDS/free"
 mkdir -p "$last/bin"
 printf '#!/bin/sh\\n' >"$last/bin/python"
 chmod +x "$last/bin/python"
@@ -118,6 +121,41 @@ def test_nothing_is_downloaded_for_a_gpu_that_is_too_full(machine: Machine) -> N
     assert demo.returncode == 1
     assert "stop the other processes" in demo.stderr
     assert "Downloading" not in refused.stdout + demo.stdout
+
+
+def test_serve_fails_if_another_job_takes_the_gpu_during_the_download(machine: Machine) -> None:
+    set_free(machine, 23000)
+    (machine.folder / "free.later").write_text("9000")
+    refused = machine.dynamod("serve", machine.folder / "base", f"--data-dir={machine.data}", f"--port={machine.port}")
+    assert refused.returncode == 1
+    assert "Downloading" in refused.stdout
+    assert "vLLM cannot start: GPU 0 has 9.4 GB of 24.2 GB free" in refused.stderr
+
+
+def test_an_older_modelopt_checkpoint_gets_attention_that_needs_no_nvcc(machine: Machine) -> None:
+    set_free(machine, 23000)
+    quantization = {"producer": {"name": "modelopt"}, "quantization": {"kv_cache_quant_algo": "FP8"}}
+    (machine.folder / "base/hf_quant_config.json").write_text(json.dumps(quantization))
+    [start], _ = serve(machine, 1)
+    assert "--attention-backend=TRITON_ATTN" in start.split()
+
+
+def test_serve_prints_a_shortened_context(machine: Machine) -> None:
+    set_free(machine, 23000)
+    (machine.folder / "bin/engine").write_text(f"""#!/bin/sh
+[ "$1" = serve ] || exec {sys.executable} "$@"
+shift
+echo 'INFO Auto-fit max_model_len: reduced from 131072 to 1904 to fit in available GPU memory'
+seq 1000
+GPU_ROOM_BYTES=56000000000 exec {sys.executable} {PLAIN_VLLM.with_name("slotted_vllm.py")} "$@"
+""")
+    place = [f"--data-dir={machine.data}", f"--port={machine.port}"]
+    try:
+        served = machine.dynamod("serve", machine.folder / "base", "--detach", *place)
+    finally:
+        machine.dynamod("down", place[0])
+    assert served.returncode == 0, served.stderr
+    assert "The context is 1904 tokens in place of the model's 131072" in served.stdout
 
 
 def test_printed_manifests_have_nothing_of_this_machine(machine: Machine) -> None:

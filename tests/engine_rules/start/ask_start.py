@@ -37,6 +37,7 @@ platform.num_compute_units = staticmethod(lambda device_id=0: 40)
 platform.device_count = staticmethod(lambda: 2)
 vllm.platforms._current_platform = platform()
 torch.accelerator.current_device_index = lambda: 0
+torch.ops._C.cutlass_scaled_mm_supports_fp8 = torch.ops._C.cutlass_scaled_mm_supports_block_fp8 = lambda _: False
 
 from flashinfer.jit import core, cpp_ext  # noqa: E402
 from flashinfer.jit.sampling import gen_sampling_module  # noqa: E402

@@ -4,11 +4,13 @@
 #include <string>
 #include <vector>
 
+#include "adapter/verify/adapter_config.h"
 #include "base/document/json.h"
 #include "base/document/json_fields.h"
 #include "base/result.h"
 #include "local/runtimes/catalog.h"
 #include "local/up/engine_command.h"
+#include "local/up/engine_facts.h"
 #include "local/up/engine_start.h"
 #include "local/up/gpus.h"
 
@@ -31,8 +33,9 @@ Result<json::object> planned_start(const json::object& question) {
   const EngineCommand command = read_engine_command(words, {}, [&](const std::string& /*path*/) {
     return Result<std::string>(text_in(question, "config"));
   });
-  const EngineModel model{.weight_bytes = mebibytes_in(question, "weights"),
-                          .is_size_certain = true};
+  TRY(const adapter::BaseModel base,
+      adapter::parse_base_config(encode_json(object_in(question, "model"))));
+  const EngineModel model = describe_engine_model(base, mebibytes_in(question, "weights"));
   TRY(const EngineStart start, plan_engine_start(machine, command, model));
   TRY(const std::vector<std::string> changed, add_engine_flags(words, {}, start.flags));
   json::object variables;

@@ -25,6 +25,10 @@ LLAMA = {
 }  # fmt: skip
 LARGE = {"model": LLAMA, "weights": 15316}
 SMALL = {"model": {**LLAMA, "num_hidden_layers": 2, "max_position_embeddings": 8192}, "weights": 2836}
+MODELOPT = {
+    "quant_method": "modelopt", "quant_algo": "FP8", "kv_cache_scheme": {"dynamic": False, "num_bits": 8, "type": "float"},
+}  # fmt: skip
+FP8_CACHE = {"model": {**LLAMA, "num_hidden_layers": 2, "quantization_config": MODELOPT}, "weights": 2420}
 # The check that each of our settings is for, and vLLM's words without it.
 PURPOSES = {
     "--gpu-memory-utilization": ("memory", "less than desired GPU memory utilization"),
@@ -52,6 +56,7 @@ CASES = {
     "desktop": Case(DESKTOP, SMALL, "memory sampler", used=1300),
     "l4": Case(L4, LARGE, "context sampler"),
     "l4-fp8-cache": Case(L4, SMALL, "sampler attention", flags="--kv-cache-dtype fp8"),
+    "l4-checkpoint-with-fp8-cache": Case(L4, FP8_CACHE, "sampler attention"),
     "h100": Case(H100, LARGE, "sampler deep_gemm"),
     "h100-fp8-cache": Case(H100, LARGE, "sampler deep_gemm", flags="--kv-cache-dtype fp8"),
     "h100-in-use": Case(H100, LARGE, "memory sampler deep_gemm", used=55000),
@@ -60,6 +65,7 @@ CASES = {
     "small-shm": Case(T4, SMALL, "", shm=64),
     "two-ranks-small-shm": Case(T4, SMALL, "shm", flags="-tp 2", shm=240, is_refused=True),
     "too-small": Case(T4, LARGE, "context", is_refused=True),
+    "free-but-beyond-the-share": Case(T4, {**LARGE, "weights": 14525}, "context", is_refused=True),
     "own-share-not-free": Case(T4, SMALL, "memory", used=5000, flags="--gpu-memory-utilization 0.8", is_refused=True),
 }
 # Each spelling sets a share of 0.5, a context of 2048 and FlashAttention.
@@ -139,7 +145,15 @@ def test_the_users_settings_arrive_in_every_spelling(case: Case, outcome: Outcom
     assert outcome(planned(case)) == {"errors": {}, "share": 0.5, "context": 2048, "attention": "FLASH_ATTN"}
 
 
+def vllm_directory() -> Path:
+    return next(engine_environment.ensure_gpu_runtime().parent.glob("lib/python*/site-packages/vllm"))
+
+
+def test_vllm_logs_a_shortened_context_in_the_words_that_we_read() -> None:
+    source = (vllm_directory() / "v1/core/kv_cache_utils.py").read_text()
+    assert '"Auto-fit max_model_len: reduced from %d to %d ' in source
+
+
 def test_deep_gemm_demands_the_version_of_nvcc_that_we_do() -> None:
-    packages = next(engine_environment.ensure_gpu_runtime().parent.glob("lib/python*/site-packages"))
-    library = next(packages.glob("vllm/third_party/deep_gemm/_C.*.so"))
+    library = next(vllm_directory().glob("third_party/deep_gemm/_C.*.so"))
     assert b"NVCC version must be at least 12.9" in library.read_bytes()

@@ -81,6 +81,7 @@ Async<> ServePreparation::plan(ServeSetup* setup) {
   serve::ServePlan& plan = setup->plan;
   for (const std::string& text : options_.adapters)
     setup->arguments.push_back(serve::parse_adapter_argument(text, env_.get("HOME")));
+  if (starts_vllm(plan)) read_engine_config(tools_, plan.engine_flags);
   plan.rank_limit = plan.engine_flags.rank_limit;
   auto finding = options_.engine_url.empty() ? find_base(setup) : find_running_engine(setup);
   CO_CHECK(co_await std::move(finding));
@@ -109,9 +110,7 @@ Async<> ServePreparation::plan(ServeSetup* setup) {
   }
   // A cluster has other GPUs than this machine.
   if (starts_vllm(plan) && options_.output.empty()) CO_CHECK(co_await check_start(setup));
-  // A flag of ours would override the same setting in the user's file.
-  if (starts_vllm(plan) && !plan.engine_flags.has_config_file && !engines_.refusal)
-    CO_CHECK(co_await fit_slots(setup));
+  if (starts_vllm(plan) && may_choose_slots(plan)) CO_CHECK(co_await fit_slots(setup));
   limits.rank_max = plan.rank_limit;
   co_return Result<>();
 }
@@ -136,6 +135,17 @@ Async<> ServePreparation::check_start(ServeSetup* setup) {
   co_return Result<>();
 }
 
+// A flag of ours would override the same setting in a config file that we cannot see, such as a
+// cluster's.
+bool ServePreparation::may_choose_slots(const serve::ServePlan& plan) const {
+  const serve::ConfigFile file = plan.engine_flags.config_file;
+  if (file == serve::ConfigFile::kNone) return !engines_.refusal;
+  if (!options_.output.empty()) return false;
+  if (file == serve::ConfigFile::kUnread)
+    say("warning: the file of --config cannot be read, so dynamod does not choose the slots.");
+  return file == serve::ConfigFile::kRead && !engines_.refusal;
+}
+
 Async<> ServePreparation::fit_slots(ServeSetup* setup) {
   serve::ServePlan& plan = setup->plan;
   const std::optional<adapter::BaseModel>& base = setup->expected.base;
@@ -155,7 +165,8 @@ Async<> ServePreparation::fit_slots(ServeSetup* setup) {
       .targets = needed_targets_,
       .checkpoint_bytes = plan.base_path.empty() ? 0 : checkpoint_bytes(plan.base_path),
       .cache = flags.cache,
-      .batch_size = flags.batch_size};
+      .batch_size = flags.batch_size,
+      .names_both_counts = flags.config_file == serve::ConfigFile::kRead};
   if (options_.output.empty()) {  // a cluster has other GPUs than this machine
     needs.runs_on_cpu = device_ == local::Device::kCpu;
     give_engine_memory(engines_.starts, needs);
@@ -315,7 +326,7 @@ Async<> ServePreparation::equip(ServeSetup* setup, UpOptions* up) {
       say(line);
     if (!tools_.has(runtime)) {
       CO_CHECK(local::check_disk(disk_need(tools_.store().root(), tools_.missing_bytes(runtime))));
-      say("Downloading, once: " + tools_.download_text(runtime));
+      print_line("Downloading, once: " + tools_.download_text(runtime));
       CO_CHECK(co_await tools_.install(runtime));
     }
     if (plan.base_path.empty()) is_offline = co_await hub_.is_only_cached(plan.base_name);

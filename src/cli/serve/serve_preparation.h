@@ -58,6 +58,7 @@ class ServePreparation {
   Async<std::optional<CheckedAdapter>> check_adapter(serve::FoundAdapter* adapter,
                                                      CheckDepth depth);
   Async<> check_start(ServeSetup* setup);
+  [[nodiscard]] bool may_choose_slots(const serve::ServePlan& plan) const;
   Async<> fit_slots(ServeSetup* setup);
   Result<int> count_gpus(const serve::ServePlan& plan, const local::RuntimeSpec& runtime);
   void say(const std::string& line) const;

@@ -12,24 +12,32 @@
 #include "base/async.h"
 #include "base/result.h"
 #include "base/system/folders.h"
+#include "local/serve/engine_flags.h"
 #include "local/serve/serve_manifests.h"
 #include "local/up/engine_command.h"
 #include "local/up/engine_facts.h"
 #include "local/up/engine_start.h"
+#include "local/up/runtime_tools.h"
 #include "local/up/worker_starts.h"
 
 namespace dynamod::cli {
 
 namespace {
 
+EngineCommand users_command(RuntimeTools& tools, const serve::EngineFlags& flags,
+                            EngineVariables variables) {
+  std::vector<std::string> words{"vllm", "serve", "model"};
+  words.insert(words.end(), flags.words.begin(), flags.words.end());
+  return read_engine_command(words, std::move(variables), [&tools](const std::string& path) {
+    return read_config_file(tools.folders(), path);
+  });
+}
+
 WorkerStarts plan_starts(const StartCheck& check, const EngineMachine& machine,
                          std::optional<std::uint64_t> file_bytes) {
   const serve::ServePlan& plan = *check.plan;
-  std::vector<std::string> words{"vllm", "serve", plan.base_name};
-  words.insert(words.end(), plan.engine_flags.words.begin(), plan.engine_flags.words.end());
-  const EngineCommand command = read_engine_command(
-      words, serve::inherited_variables(*check.env),
-      [&check](const std::string& path) { return read_config_file(check.tools->folders(), path); });
+  const EngineCommand command =
+      users_command(*check.tools, plan.engine_flags, serve::inherited_variables(*check.env));
   const EngineModel model =
       check.base ? describe_engine_model(*check.base, file_bytes) : EngineModel();
   if (plan.workers > 1) {
@@ -43,6 +51,12 @@ WorkerStarts plan_starts(const StartCheck& check, const EngineMachine& machine,
 }
 
 }  // namespace
+
+void read_engine_config(RuntimeTools& tools, serve::EngineFlags& flags) {
+  if (flags.config_file == serve::ConfigFile::kNone) return;
+  const EngineCommand command = users_command(tools, flags, {});
+  if (command.takes_flags) serve::add_config_file(flags, command.options);
+}
 
 Task<WorkerStarts> check_engine_starts(StartCheck check) {
   const EngineMachine machine = co_await check.tools->measure(check.device);

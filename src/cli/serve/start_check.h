@@ -24,6 +24,9 @@ struct StartCheck {
   local::Device device = local::Device::kCpu;
 };
 
+// Adds the settings of the file that --config names, if that can be read.
+void read_engine_config(RuntimeTools& tools, serve::EngineFlags& flags);
+
 [[nodiscard]] Task<WorkerStarts> check_engine_starts(StartCheck check);
 
 }  // namespace dynamod::cli

@@ -40,6 +40,15 @@ std::int64_t count_of(const engines::Options& options, Option option, std::int64
   return std::min(options.number(option).value_or(fallback), kCountMax);
 }
 
+void read_sizes(EngineFlags& flags, const engines::Options& options) {
+  flags.rank_limit = static_cast<unsigned>(count_of(options, Option::kMaxLoraRank, 0));
+  flags.host_slots = static_cast<unsigned>(count_of(options, Option::kHostSlots, 0));
+  flags.batch_size = static_cast<unsigned>(count_of(options, Option::kBatchSize, 0));
+  flags.gpus = std::min(engines::rank_counts(options).total().value_or(1), kCountMax);
+  flags.slots = engines::read_slot_settings(options, engines::EngineKind::kVllm);
+  flags.cache = engines::read_cache_settings(options);
+}
+
 }  // namespace
 
 Result<EngineFlags> read_engine_flags(std::vector<std::string> words) {
@@ -61,18 +70,19 @@ Result<EngineFlags> read_engine_flags(std::vector<std::string> words) {
   const bool names_format = std::ranges::any_of(words, [](const std::string& word) {
     return word.starts_with("--load-format") || word.starts_with("--load_format");
   });
-  return EngineFlags{
+  EngineFlags flags{
       .words = std::move(words),
-      .rank_limit = static_cast<unsigned>(count_of(options, Option::kMaxLoraRank, 0)),
-      .host_slots = static_cast<unsigned>(count_of(options, Option::kHostSlots, 0)),
-      .batch_size = static_cast<unsigned>(count_of(options, Option::kBatchSize, 0)),
-      .gpus = std::min(engines::rank_counts(options).total().value_or(1), kCountMax),
       .names_the_model = options.has(Option::kServedName),
       .chooses_the_download = options.has(Option::kDownloadDir) || options.has(Option::kRevision) ||
                               options.has(Option::kConfig) || names_format,
-      .has_config_file = options.has(Option::kConfig),
-      .slots = engines::read_slot_settings(options, engines::EngineKind::kVllm),
-      .cache = engines::read_cache_settings(options)};
+      .config_file = options.has(Option::kConfig) ? ConfigFile::kUnread : ConfigFile::kNone};
+  read_sizes(flags, options);
+  return flags;
+}
+
+void add_config_file(EngineFlags& flags, const engines::Options& options) {
+  read_sizes(flags, options);
+  flags.config_file = ConfigFile::kRead;
 }
 
 unsigned rank_limit_for(unsigned rank) {

@@ -76,7 +76,9 @@ json::object vllm_pod_spec(const ServePlan& plan) {
   if (!plan.base_path.empty() && !flags.names_the_model)
     words.push_back("--served-model-name=" + plan.base_name);
   words.insert(words.end(), plan.slot_flags.begin(), plan.slot_flags.end());
-  if (flags.rank_limit == 0) words.push_back(fmt::format("--max-lora-rank={}", plan.rank_limit));
+  // The agent does not see a config file, so the command repeats its values.
+  if (flags.rank_limit == 0 || flags.config_file == ConfigFile::kRead)
+    words.push_back(fmt::format("--max-lora-rank={}", plan.rank_limit));
   if (plan.machine) words.push_back(fmt::format("--port={}", kEnginePodPort));
   words.insert(words.end(), flags.words.begin(), flags.words.end());
   json::object engine{{"name", "main"},

@@ -125,6 +125,14 @@ void add_fitting_slots(const SlotNeeds& needs, const engines::SlotRules& rules,
   choice.host_slots = sized.host;
 }
 
+void name_both_counts(const engines::SlotRules& rules, SlotChoice& choice) {
+  for (const std::string& flag :
+       {fmt::format("{}={}", rules.flags().batch, choice.settings.batch_slots),
+        fmt::format("{}={}", rules.flags().host, choice.host_slots)}) {
+    if (std::ranges::count(choice.flags, flag) == 0) choice.flags.push_back(flag);
+  }
+}
+
 std::string cost_line(const SlotChoice& choice, const SlotNeeds& needs) {
   const std::uint64_t gpu_bytes = needs.gpu_bytes;
   return fmt::format("At rank {}, {}{}. Each of {} host slots takes up to {} of RAM.",
@@ -176,6 +184,7 @@ SlotChoice choose_slots(const SlotNeeds& needs, const engines::SlotRules& rules)
   }
 
   add_fitting_slots(needs, rules, usable, choice);
+  if (needs.names_both_counts) name_both_counts(rules, choice);
   choice.cost = cost();
   choice.report.insert(choice.report.begin(), cost_line(choice, needs));
   if (!changes.empty()) {
@@ -187,7 +196,7 @@ SlotChoice choose_slots(const SlotNeeds& needs, const engines::SlotRules& rules)
   }
   if (usable != 0 && !knows_room) {
     choice.report.emplace_back(
-        "warning: the weights alone exceed the GPU's memory, and vLLM may not start: use a "
+        "warning: the weights exceed vLLM's share of the GPU, so it may not start: use a "
         "quantized model, or write --tensor-parallel-size after -- to use more GPUs");
   } else if (engines::crowds_kv_cache(choice.cost, usable)) {
     choice.report.push_back(fmt::format(

@@ -27,6 +27,8 @@ struct SlotNeeds {
   engines::CacheSettings cache = {};  // the user's
   std::uint32_t batch_size = 0;       // the user's, or 0
   std::uint64_t ram_bytes = 0;        // One worker may use this much; 0 if it is not known.
+  // The flags must have both counts of slots, even if those are the defaults or the user's.
+  bool names_both_counts = false;
   // These two limit only the slots beyond the default: the size of the weight files on the hub or
   // 0, and a flag or a part of the model whose memory is not known or "".
   std::uint64_t hub_bytes = 0;

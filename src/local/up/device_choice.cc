@@ -84,7 +84,11 @@ Result<DeviceChoice> choose_device(const GpuMachine& machine, std::optional<Devi
                     "runtime install vllm --device cuda` installs the one for GPUs.",
                     names)};
   }
-  if (obstacles.empty()) return DeviceChoice{Device::kCuda, "vLLM runs on " + names + "."};
+  if (obstacles.empty()) {
+    const bool has_choice = machine.gpus.visible.size() > 1;
+    return DeviceChoice{Device::kCuda,
+                        (has_choice ? "vLLM can run on " : "vLLM runs on ") + names + "."};
+  }
   if (fixed == Device::kCuda)
     return DeviceChoice{Device::kCuda, "warning: vLLM may not start: " + obstacles + "."};
   if (fixed == Device::kCpu || unusable == UnusableGpus::kUseCpus)

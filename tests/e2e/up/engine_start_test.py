@@ -111,6 +111,18 @@ def test_each_worker_gets_the_share_of_its_own_gpu_and_the_users_file_is_kept(ma
     assert "--max-model-len" not in first + second
 
 
+def test_a_config_file_keeps_its_rank_and_slots_and_gets_those_that_it_lacks(machine: Machine) -> None:
+    set_free(machine, 23000)
+    for text, expected in {
+        "seed: 1": {"--max-lora-rank=16", "--max-loras=8", "--max-cpu-loras=32"},
+        "max-lora-rank: 64\nmax_loras: 2": {"--max-lora-rank=64", "--max-loras=2", "--max-cpu-loras=32"},
+    }.items():
+        (machine.folder / "own.yaml").write_text(text)
+        [start], printed = serve(machine, 1, "--", "--config", "own.yaml")
+        assert {word for word in start.split() if "lora" in word and word.startswith("--max")} == expected
+        assert "batch slots" in printed
+
+
 def test_nothing_is_downloaded_for_a_gpu_that_is_too_full(machine: Machine) -> None:
     set_free(machine, 9000)
     refused = machine.dynamod("serve", machine.folder / "base", f"--data-dir={machine.data}", f"--port={machine.port}")

@@ -48,7 +48,13 @@ class Fields {
  public:
   void add(std::string_view name, std::string_view value) {
     if (pairs_.empty()) pairs_.reserve(24);
-    pairs_.push_back({bytes_of(name), bytes_of(value), name.size(), value.size(), 0});
+    // These differ for each request. In the compression table they would evict the others, and
+    // each search would compare hundreds of values with the same name.
+    constexpr auto kUnique = std::to_array<std::string_view>(
+        {"traceparent", "x-dynamod-move", "x-dynamod-recall", "x-request-id"});
+    const std::uint8_t flags =
+        std::ranges::count(kUnique, name) > 0 ? NGHTTP2_NV_FLAG_NO_INDEX : NGHTTP2_NV_FLAG_NONE;
+    pairs_.push_back({bytes_of(name), bytes_of(value), name.size(), value.size(), flags});
   }
 
   // Leaves out the connection-specific headers, which HTTP/2 forbids, and those that the session

@@ -7,6 +7,7 @@
 #include "cli/plugin/quit_key.h"
 #include "ui/model_routes.h"
 #include "ui/overview/live_screen.h"
+#include "ui/overview/model_list.h"
 #include "ui/overview/overview_document.h"
 #include "ui/overview/status_text.h"
 #include "ui/overview/top_text.h"

@@ -117,11 +117,6 @@ std::string canary_cell(const view::Model& model) {
   return model.canary->reason;
 }
 
-std::string state_cell(const view::Model& model) {
-  const std::string health(to_string(model.health));
-  return model.reason == health ? health : health + ": " + model.reason;
-}
-
 // `now` is absent if no model has a last use, which leaves that column out.
 StatusRow model_status_row(const view::Model& model, std::optional<WallTime> now) {
   std::set<std::string_view> holders;
@@ -230,6 +225,13 @@ std::string stops_text(const view::View& view, const TextOptions& options) {
   return text;
 }
 
+}  // namespace
+
+std::string state_cell(const view::Model& model) {
+  const std::string health(to_string(model.health));
+  return model.reason == health ? health : health + ": " + model.reason;
+}
+
 std::string attention_text(const view::View& view, const TextOptions& options) {
   if (view.attention.empty()) {
     return view.sees_requests ? "Nothing needs attention.\n"
@@ -265,8 +267,6 @@ std::string attention_text(const view::View& view, const TextOptions& options) {
   return text;
 }
 
-}  // namespace
-
 std::string status_text(const view::View& view, const TextOptions& options) {
   if (view.bases.empty() && view.gateways.empty() && view.models.empty() &&
       view.graph_notes.empty() && view.stops.empty() &&
@@ -299,30 +299,6 @@ std::string status_text(const view::View& view, const TextOptions& options) {
 std::string brief_status_text(const view::View& view, const TextOptions& options) {
   return gateway_table(view, options) + stops_text(view, options) + "\n" +
          attention_text(view, options);
-}
-
-std::string list_text(const view::View& view, const std::vector<std::string>& urls,
-                      const TextOptions& options) {
-  if (view.bases.empty()) return status_text(view, options);
-  std::map<kube::ObjectKey, std::vector<const view::Model*>> adapters;
-  for (const view::Model& model : view.models) {
-    if (model.is_lora) adapters[{model.ns, model.base}].push_back(&model);
-  }
-  std::string text;
-  for (std::size_t i = 0; i < view.bases.size(); ++i) {
-    const view::Base& base = view.bases[i];
-    std::string state = base.symptom ? "Degraded" : "Ready";
-    if (urls[i].empty()) state = "Unreachable";
-    if (base.ready_workers == 0) state = "No worker is ready";
-    std::vector<ui::TableRow> rows{{"NAME", "TYPE", "STATUS"}, {base.name, "base", state}};
-    for (const view::Model* model : adapters[{base.ns, base.name}])
-      rows.push_back({model->model_name, "adapter", state_cell(*model)});
-    text += fmt::format("{}{}URL{}: {}\n", i == 0 ? "" : "\n",
-                        ui::fitted_table(std::move(rows), options.columns, {"TYPE"}),
-                        options.ns.empty() ? " in " + base.ns : "",
-                        urls[i].empty() ? "none was found" : urls[i]);
-  }
-  return view.attention.empty() ? text : text + "\n" + attention_text(view, options);
 }
 
 }  // namespace dynamod::overview

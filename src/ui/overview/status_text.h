@@ -23,9 +23,10 @@ struct TextOptions {
 // Returns only the table of gateways, and what needs attention.
 [[nodiscard]] std::string brief_status_text(const view::View& view, const TextOptions& options);
 
-// Lists every name that clients can call. `urls` has one entry for each base model, which is "" if
-// no address is known.
-[[nodiscard]] std::string list_text(const view::View& view, const std::vector<std::string>& urls,
-                                    const TextOptions& options);
+// Returns what needs attention, with a command for each item.
+[[nodiscard]] std::string attention_text(const view::View& view, const TextOptions& options);
+
+// Returns a model's health and its reason, such as "Failed: SourceNotFound".
+[[nodiscard]] std::string state_cell(const view::Model& model);
 
 }  // namespace dynamod::overview

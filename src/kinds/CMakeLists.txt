@@ -9,7 +9,7 @@ dynamod_layer(kinds
     model/dynamo_model_admission.cc model/dynamo_model_validation.cc
     model/canary_validation.cc model/source_validation.cc
     model/source_policy.cc model/source_policy_yaml.cc model/assessment.cc model/reasons.cc model/serving.cc
-    model/weights_pin.cc model/wait.cc settings/ignored_settings.cc settings/key_table.cc settings/keys.cc
+    model/weights_pin.cc model/wait.cc model/warnings.cc settings/ignored_settings.cc settings/key_table.cc settings/keys.cc
   TESTS
     model/source_policy_test.cc model/source_policy_yaml_test.cc model/assessment_test.cc model/serving_test.cc
     model/weights_pin_test.cc model/wait_test.cc settings/settings_test.cc

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "kinds/model/adapter_status.h"
 #include "kinds/model/placement.h"
 #include "kinds/model/source.h"
 #include "kube/fields.h"
@@ -33,10 +34,13 @@ struct CanaryStatus {
   std::string digest = {};
   std::int32_t ready_endpoints = 0;
   std::int32_t total_endpoints = 0;
+  std::optional<AdapterStatus> adapter = {};
 
   static constexpr void fields(auto&& field) {
     field("accepted", &CanaryStatus::accepted, kube::kOptional,
           "The canary version that gateways serve. Absent until a worker has loaded it.");
+    field("adapter", &CanaryStatus::adapter, kube::kOptional,
+          "What the agents found in the canary's files.");
     field("digest", &CanaryStatus::digest, kube::kOptional,
           "Digest of the canary's content; reported by the agent.");
     field("readyEndpoints", &CanaryStatus::ready_endpoints, kube::kRequired,

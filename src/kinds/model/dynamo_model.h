@@ -141,10 +141,13 @@ struct DynamoModelStatus {
   std::optional<WeightsStatus> weights = {};
   Text source_cause = {};
   bool served_by_spares = false;
+  std::optional<AdapterStatus> adapter = {};
 
   static constexpr void fields(auto&& field) {
     field("accepted", &DynamoModelStatus::accepted, kube::kOptional,
           "The version that gateways serve.");
+    field("adapter", &DynamoModelStatus::adapter, kube::kOptional,
+          "What the agents found in the files of the accepted version.");
     field("canary", &DynamoModelStatus::canary, kube::kOptional,
           "The canary; it stays after a promotion until its version is the accepted one.");
     field("conditions", &DynamoModelStatus::conditions, kube::kOptional,

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "kinds/model/reasons.h"
+#include "kinds/model/warnings.h"
 #include "protocol/lora/source_uri.h"
 #include "ui/view/model_health.h"
 
@@ -165,7 +166,9 @@ Model model_row(const kinds::DynamoModel& model, const WorkerIndex& workers, Wal
             .created = model.metadata.creation_timestamp,
             .ready_endpoints = model.status.ready_endpoints,
             .total_endpoints = model.status.total_endpoints,
-            .canary = canary_of(model)};
+            .canary = canary_of(model),
+            .rank = model.status.adapter ? model.status.adapter->rank : 0,
+            .warnings = kinds::warnings_of(model)};
   const bool has_weights = model.spec.model_type == kinds::ModelType::kBase && model.spec.source;
   if (has_weights || model.status.weights)
     row.weights = weights_of(model.status.weights.value_or(kinds::WeightsStatus()));

@@ -92,6 +92,8 @@ struct Model {
   // Every request since then is known. Absent unless all gateways of its namespace report.
   std::optional<WallTime> watched_since = {};
   std::optional<Weights> weights = {};  // Only a base model with a source has them.
+  std::int32_t rank = 0;                // 0 unless an agent reported it
+  std::vector<std::string> warnings = {};  // See kinds::warnings_of().
 
   // Several objects may hold one base model, and clients call none of them.
   [[nodiscard]] const std::string& shown_name() const {
@@ -194,6 +196,7 @@ inline constexpr std::string_view kFrontendTrouble = "FrontendNotServing";
 inline constexpr std::string_view kGraphTrouble = "GraphNotReady";
 inline constexpr std::string_view kRequestTrouble = "RequestTrouble";
 inline constexpr std::string_view kSlotsShort = "SlotsShort";  // Its command changes the slots.
+inline constexpr std::string_view kAnswerWarning = "AnswerWarning";  // See Model::warnings.
 
 struct Attention {
   enum class Severity : std::uint8_t { kError, kWarning };

@@ -1,0 +1,23 @@
+#include "kinds/model/warnings.h"
+
+#include <optional>
+#include <string_view>
+
+#include "protocol/lora/worker_text.h"
+
+namespace dynamod::kinds {
+
+std::vector<std::string> warnings_of(const DynamoModel& model) {
+  std::vector<std::string> texts;
+  if (model.metadata.deleting()) return texts;
+  const auto add = [&texts](const std::optional<AdapterStatus>& adapter, std::string_view start) {
+    if (!adapter) return;
+    for (const AdapterWarning& warning : adapter->warnings)
+      texts.push_back(std::string(start) + lora::worker_text(warning.message));
+  };
+  add(model.status.adapter, "");
+  if (model.status.canary) add(model.status.canary->adapter, "canary: ");
+  return texts;
+}
+
+}  // namespace dynamod::kinds

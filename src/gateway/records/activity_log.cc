@@ -75,6 +75,11 @@ void ActivityLog::begin(Request& request, const Target& target, SteadyTime now, 
   const std::scoped_lock lock(mutex_);
   Entry& entry = entries_[target.model ? target.model->name : base];
   if (entry.base != base) entry.base = base;
+  if (target.model && entry.uid != target.model->version.uid) {
+    entry.uid = target.model->version.uid;
+    entry.requests = 0;
+  }
+  ++entry.requests;
   entry.last_used = wall;
   ++entry.open;
   ++current(entry.periods, now).requests.measures[Measure::kArrived];
@@ -140,6 +145,7 @@ void ActivityLog::end(Request& request, Names names, Outcome outcome, SteadyTime
                       WallTime wall) {
   const std::scoped_lock lock(mutex_);
   Entry* entry = std::exchange(request.entry_, nullptr);
+  past_.count(outcome, now);
   count_for_tenant(names, outcome, entry != nullptr ? request.arrived_ : now, now);
   if (entry == nullptr) {
     const std::string& name = names.model;
@@ -246,10 +252,13 @@ telemetry::Activity ActivityLog::report(const Router& router, Scope scope, Stead
       }
       if (recent.delayed > 0 && has_standing_queue(entry.base))
         recent.requests.measures[Measure::kWaitedLong] += recent.delayed;
-      by_base[entry.base].push_back(
-          {name, entry.open > 0 ? wall : entry.last_used, recent.requests});
+      by_base[entry.base].push_back({.name = name,
+                                     .last_used = entry.open > 0 ? wall : entry.last_used,
+                                     .recent = recent.requests,
+                                     .requests = entry.requests});
       if (entry.versions) compared.emplace(name, *entry.versions);
     }
+    activity.past = past_.report(now, std::chrono::duration_cast<Duration>(wall - start_));
     activity.unnamed = sum(unnamed_, answered_at_, now).requests;
     for (const auto& [name, tenant] : tenants_)
       activity.tenants.push_back(

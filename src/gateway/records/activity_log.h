@@ -16,6 +16,7 @@
 
 #include <boost/intrusive/list.hpp>
 
+#include "gateway/records/past_totals.h"
 #include "gateway/router.h"
 #include "protocol/telemetry/activity.h"
 
@@ -43,6 +44,8 @@ class ActivityLog {
 
   struct Entry {
     std::string base = {};
+    std::string uid = {};  // `requests` counts for this DynamoModel. It is "" for a base model.
+    std::uint64_t requests = 0;
     WallTime last_used = {};
     SteadyTime answered_at = SteadyTime::min();
     std::size_t open = 0;
@@ -152,6 +155,7 @@ class ActivityLog {
   mutable std::mutex mutex_;
   std::unordered_map<std::string, Entry> entries_;  // The key is the name that clients use.
   Periods unnamed_;
+  PastTotals past_;
   std::map<std::string, Periods> unknown_;
   std::map<std::string, RefusedTenant> tenants_;
   // The latest arrival of a request that was answered, for any model.

@@ -48,10 +48,43 @@ TEST_F(ReportedActivity, KeepsTheLastUseUntilTheModelIsDeleted) {
   const auto used = std::chrono::floor<seconds>(loop.wall());
   EXPECT_EQ(model().recent.ended[Outcome::kOk], 1);
   loop.run_for(5min);
-  EXPECT_EQ(model(), (telemetry::ModelActivity{"a", used}));
+  EXPECT_EQ(model(), (telemetry::ModelActivity{.name = "a", .last_used = used, .requests = 1}));
   api.remove("dynamomodels", "ns", "a");
   loop.run_for(20s);
   EXPECT_TRUE(report().bases.at(0).models.empty());
+}
+
+TEST_F(ReportedActivity, CountsTheRequestsOfEachObjectFromZero) {
+  start();
+  for (int count = 0; count < 3; ++count) send(chat("a"));
+  EXPECT_EQ(model().requests, 3);
+  api.remove("dynamomodels", "ns", "a");
+  declare("a", parsed(R"({"metadata":{"uid":"another"}})"));
+  propagate();
+  send(chat("a"));
+  EXPECT_EQ(model().requests, 1);
+}
+
+TEST_F(ReportedActivity, KeepsTheTotalsOfTheLastFiveMinutes) {
+  using telemetry::Ended;
+  const auto past_sum = [this](Ended which) {
+    std::uint64_t all = 0;
+    for (const telemetry::PeriodTotals& period : report().past) all += period[which];
+    return all;
+  };
+  start();
+  send(chat("a"));
+  send(chat("misspelt"));
+  loop.run_for(1min);
+  EXPECT_THAT(report().past.size(), ::testing::AnyOf(12, 13));
+  EXPECT_EQ(past_sum(Ended::kRequests), 2);
+  EXPECT_EQ(past_sum(Ended::kErrors), 1);
+  loop.run_for(5min);
+  send(chat("a"));
+  loop.run_for(telemetry::kPastPeriod);
+  EXPECT_EQ(report().past.size(), telemetry::kPastPeriodsMax);
+  EXPECT_EQ(report().past.back()[Ended::kRequests], 1);
+  EXPECT_EQ(past_sum(Ended::kRequests), 1);
 }
 
 TEST_F(ReportedActivity, NamesAModelThatHasNeverLoaded) {

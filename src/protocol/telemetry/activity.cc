@@ -1,4 +1,5 @@
-// An idle model costs only its name and one time. Readers ignore members that they do not know.
+// An idle model costs only its name, one time and one count. Readers ignore members that they do
+// not know.
 #include "protocol/telemetry/activity.h"
 
 #include <algorithm>
@@ -35,6 +36,7 @@ RecentRequests read_recent(const json::object& object) {
 
 json::object model_activity_json(const ModelActivity& model) {
   json::object object{{"name", model.name}, {"lastUsed", unix_seconds(model.last_used)}};
+  if (model.requests > 0) object["requests"] = model.requests;
   if (model.recent != RecentRequests()) object["recent"] = recent_json(model.recent);
   if (const auto& versions = model.comparison) {
     object["comparison"] = json::object{{"since", unix_seconds(versions->since)},
@@ -48,6 +50,8 @@ ModelActivity read_model_activity(const json::object& object) {
   ModelActivity model{.name = std::string(text_in(object, "name")),
                       .last_used = time_in(object, "lastUsed"),
                       .recent = read_recent(object_in(object, "recent"))};
+  model.requests = static_cast<std::uint64_t>(
+      std::clamp<std::int64_t>(integer_in(object, "requests"), 0, VersionTotals::kMax));
   if (const json::object& versions = object_in(object, "comparison"); !versions.empty()) {
     model.comparison = {time_in(versions, "since"),
                         VersionTotals::from_json(object_in(versions, "stable")),
@@ -122,6 +126,8 @@ std::string encode_activity(const Activity& activity) {
                                    {"lastModel", tenant.last_model},
                                    {"recent", recent_json(tenant.recent)}});
   }
+  json::array& past = make_array(object, "past");
+  for (const PeriodTotals& period : activity.past) past.push_back(period.to_json());
   object["baseModels"] = std::move(bases);
   return encode_json(std::move(object));
 }
@@ -147,6 +153,10 @@ Result<Activity> parse_activity(std::string_view text) {
     activity.tenants.push_back({std::string(text_in(*tenant, "name")),
                                 std::string(text_in(*tenant, "lastModel")),
                                 read_recent(object_in(*tenant, "recent"))});
+  }
+  for (const json::value& item : array_in(*object, "past")) {
+    if (item.is_object() && activity.past.size() < kPastPeriodsMax)
+      activity.past.push_back(PeriodTotals::from_json(item.get_object()));
   }
   return activity;
 }

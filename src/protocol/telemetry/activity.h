@@ -119,6 +119,7 @@ struct ModelActivity {
   WallTime last_used = {};
   RecentRequests recent = {};
   std::optional<Comparison> comparison = {};
+  std::uint64_t requests = 0;  // all that have arrived; 0 from a gateway before 0.5.0
 
   friend bool operator==(const ModelActivity&, const ModelActivity&) = default;
 };
@@ -140,6 +141,18 @@ struct TenantActivity {
   friend bool operator==(const TenantActivity&, const TenantActivity&) = default;
 };
 
+// A gateway keeps its totals for the last five minutes, so that a chart need not start empty.
+inline constexpr Duration kPastPeriod = std::chrono::seconds(5);
+inline constexpr std::size_t kPastPeriodsMax = 60;
+
+enum class Ended : std::uint8_t {
+  kRequests,
+  kErrors,  // Their outcome is neither kOk nor kCancelled.
+};
+inline constexpr auto kEndedNames = std::to_array<std::string_view>({"requests", "errors"});
+// The requests that have ended in one kPastPeriod.
+using PeriodTotals = Counts<Ended, kEndedNames>;
+
 // Its times are whole seconds of the gateway's clock.
 struct Activity {
   WallTime since = {};                   // when the gateway started
@@ -148,6 +161,8 @@ struct Activity {
   // Those of `unnamed` again, for up to 100 names that it does not serve, or not to that client.
   std::vector<ModelActivity> unknown = {};
   std::vector<TenantActivity> tenants = {};  // There are at most 100.
+  // The latest complete periods, oldest first. Gateways before 0.5.0 report none.
+  std::vector<PeriodTotals> past = {};
 
   friend bool operator==(const Activity&, const Activity&) = default;
 };

@@ -15,11 +15,15 @@ TEST(Activity, IsReadAsItWasWritten) {
   busy.recent.ended[Outcome::kBusy] = 3;
   busy.recent.measures[Measure::kSilent] = 2;
   busy.comparison->canary[Total::kLength] = 7;
+  busy.requests = 12;
+  PeriodTotals period;
+  period[Ended::kErrors] = 2;
   const Activity activity{.since = WallTime(1s),
                           .bases = {{"base", {busy, {"idle", WallTime(9s)}}}, {"unused"}},
                           .unnamed = busy.recent,
                           .unknown = {{.name = "typo", .recent = busy.recent}},
-                          .tenants = {{"acme", "a", busy.recent}}};
+                          .tenants = {{"acme", "a", busy.recent}},
+                          .past = {period, PeriodTotals()}};
   const std::string text = encode_activity(activity);
   EXPECT_EQ(parse_activity(text), activity);
   EXPECT_TRUE(text.contains(R"({"name":"idle","lastUsed":9})")) << text;

@@ -5,6 +5,7 @@
 #include <cmath>
 #include <utility>
 
+#include "base/document/json_fields.h"
 #include "base/text/utf8.h"
 
 namespace dynamod::dashboard {
@@ -46,6 +47,7 @@ json::object tenant_json(const view::TenantTraffic& tenant) {
                       {"limited", rounded(tenant.limited_per_second)},
                       {"inFlight", tenant.in_flight},
                       {"tokens", tokens_json(tenant.tokens)}};
+  put_text(object, "base", tenant.base);
   if (tenant.mean_first_token) object["meanFirstToken"] = rounded(*tenant.mean_first_token);
   return object;
 }
@@ -56,6 +58,7 @@ json::object model_traffic_json(const view::ModelTraffic& model) {
                       {"all", rates_json(model.all)},
                       {"inFlight", model.in_flight},
                       {"stable", rates_json(model.stable)}};
+  put_text(object, "base", model.base);
   if (model.hit_rate) object["hitRate"] = rounded(*model.hit_rate);
   if (model.canary) object["canary"] = rates_json(*model.canary);
   if (model.tokens) object["tokens"] = tokens_json(*model.tokens);
@@ -190,6 +193,18 @@ json::object api_json(const view::TrafficPoint& point) {
   return object;
 }
 
+json::array past_traffic_json(const view::View& view) {
+  json::array samples;
+  WallTime time = view.time - (telemetry::kPastPeriod * std::ssize(view.past_traffic));
+  for (const view::Rates& rates : view.past_traffic) {
+    // The last period has ended within the length of one, so this is the middle of that range.
+    const WallTime end = time + (telemetry::kPastPeriod / 2);
+    samples.push_back(json::object{{"time", time_json(end)}, {"all", rates_json(rates)}});
+    time += telemetry::kPastPeriod;
+  }
+  return samples;
+}
+
 json::object api_json(const view::Worker& worker) {
   json::object object{{"namespace", worker.ns},
                       {"name", worker.name},
@@ -233,6 +248,11 @@ json::object api_json(const view::Model& model) {
                       {"totalEndpoints", model.total_endpoints}};
   if (model.canary) object["canary"] = canary_json(*model.canary);
   if (model.weights) object["weights"] = weights_json(*model.weights);
+  put_text(object, "source", model.source);
+  if (model.rank > 0) object["rank"] = model.rank;
+  for (const std::string& warning : model.warnings)
+    make_array(object, "warnings").emplace_back(replace_invalid_utf8(warning));
+  if (model.requests > 0) object["requests"] = model.requests;
   put_time(object, "lastUsed", model.last_used);
   put_time(object, "watchedSince", model.watched_since);
   return object;

@@ -20,6 +20,7 @@ void put_text(json::object& object, std::string_view name, std::string_view text
 [[nodiscard]] json::object api_json(const view::Attention& item);
 [[nodiscard]] json::object api_json(const view::Traffic& traffic);
 [[nodiscard]] json::object api_json(const view::TrafficPoint& point);
+[[nodiscard]] json::array past_traffic_json(const view::View& view);
 // The result omits `id`.
 [[nodiscard]] json::object api_json(const view::Worker& worker);
 // The result omits `worker`, `message` and `digest`.

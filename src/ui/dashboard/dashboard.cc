@@ -136,7 +136,7 @@ Async<http::Response> Dashboard::details(std::string encoded_key) {
   if (model == nullptr) co_return error_response(503, "The cluster has not been read yet.");
 
   ModelRecords records = co_await records_of(object);
-  records.traffic = observer_.traffic_history(key.ns, model->model_name);
+  records.traffic = observer_.traffic_history({key.ns, model->model_name, model->base});
   co_return http::json_response(200, encode_json(details_json(*object, *model, records)));
 }
 

@@ -46,6 +46,7 @@ json::object summary_json(const view::View* before, const view::View& now) {
     update["traffic"] = nullptr;
     if (now.traffic) update["traffic"] = api_json(*now.traffic);
   }
+  if (differs(&view::View::past_traffic)) update["pastTraffic"] = past_traffic_json(now);
   return update;
 }
 

@@ -57,6 +57,7 @@ void add_totals(json::object& document, const auto& traffic) {
 
 json::object document_of(const view::ModelTraffic& model) {
   json::object document{{"namespace", model.ns}, {"modelName", model.model_name}};
+  document["baseModel"] = model.base.empty() ? json::value() : json::value(model.base);
   add_totals(document, model);
   document["stable"] = document_of(model.stable);
   document["canary"] = model.canary ? json::value(document_of(*model.canary)) : json::value();

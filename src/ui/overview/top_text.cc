@@ -2,6 +2,7 @@
 #include "ui/overview/top_text.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
@@ -66,7 +67,7 @@ std::string tokens_text(const view::Traffic& traffic) {
 }
 
 std::vector<ui::TableRow> traffic_rows(const view::ModelTraffic& model, const TextOptions& options,
-                                       bool has_tokens) {
+                                       bool has_tokens, bool has_bases) {
   std::vector<ui::TableRow> rows;
   const auto add = [&](std::string_view version, const view::Rates& rates) {
     const bool is_total = rows.empty();  // gateways do not count the last columns by version
@@ -80,6 +81,8 @@ std::vector<ui::TableRow> traffic_rows(const view::ModelTraffic& model, const Te
                      is_total ? fmt::format("{:.0f}", model.in_flight) : "-"};
     if (options.wide) row.push_back(latency_text(rates.first_token, &view::Quantiles::p99));
     if (has_tokens) add_token_cells(is_total ? model.tokens : std::nullopt, row);
+    if (has_bases)
+      row.insert(row.begin() + 1, model.base.empty() ? "-" : fitted_name(model.base, options));
     if (options.ns.empty()) row.insert(row.begin(), model.ns);
     rows.push_back(std::move(row));
   };
@@ -91,6 +94,12 @@ std::vector<ui::TableRow> traffic_rows(const view::ModelTraffic& model, const Te
   return rows;
 }
 
+bool has_namesakes(const std::vector<view::ModelTraffic>& models) {
+  std::set<std::pair<std::string_view, std::string_view>> names;
+  for (const view::ModelTraffic& model : models) names.emplace(model.ns, model.model_name);
+  return names.size() < models.size();
+}
+
 std::string traffic_table(const std::vector<view::ModelTraffic>& models, const TextOptions& options,
                           std::size_t rows_max) {
   if (models.empty()) return "No adapter has had a request.\n";
@@ -100,10 +109,12 @@ std::string traffic_table(const std::vector<view::ModelTraffic>& models, const T
   const bool has_tokens = std::ranges::any_of(
       models, [](const view::ModelTraffic& model) { return model.tokens.has_value(); });
   if (has_tokens) table.front().insert(table.front().end(), {"IN/S", "OUT/S", "CACHED"});
+  const bool has_bases = has_namesakes(models);
+  if (has_bases) table.front().emplace(table.front().begin() + 1, "BASE MODEL");
   if (options.ns.empty()) table.front().emplace(table.front().begin(), "NAMESPACE");
   std::string rest;
   for (std::size_t i = 0; i < models.size() && rest.empty(); ++i) {
-    const std::vector<ui::TableRow> rows = traffic_rows(models[i], options, has_tokens);
+    const std::vector<ui::TableRow> rows = traffic_rows(models[i], options, has_tokens, has_bases);
     const std::size_t for_the_rest = i + 1 < models.size() ? 1 : 0;
     if (table.size() + rows.size() + for_the_rest > rows_max) {
       rest = fmt::format("and {} more\n", models.size() - i);

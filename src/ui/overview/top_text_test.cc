@@ -30,6 +30,17 @@ and 2 more
 )");
 }
 
+TEST(TopText, NamesTheBaseModelsOfNamesakes) {
+  view::View view = view_with_traffic();
+  view.traffic->models = {{.ns = "team", .model_name = "a", .all = {10}, .base = "llama"},
+                          {.ns = "team", .model_name = "a", .all = {2}, .base = "qwen"}};
+  EXPECT_THAT(top_text(view, {.ns = "team"}, 8), ::testing::EndsWith(R"(
+MODEL   BASE MODEL   VERSION   REQ/S   ERRORS   TTFT P50   TTFT P95   HITS   ACTIVE
+a       llama        stable    10.0    0.0%     -          -          -      0
+a       qwen         stable    2.0     0.0%     -          -          -      0
+)"));
+}
+
 view::View view_with_tenants() {
   view::View view = view_with_traffic();
   view.traffic->tokens = {120'000, 30'000, 950};

@@ -348,11 +348,15 @@ std::vector<Attention> attention_of(const View& view, const Observation& observa
     if (!logs_command.empty() && item.command.starts_with("kubectl ")) item.command = logs_command;
   }
   add_ignored_settings(view, observation, items);
-  const auto traffic = traffic_by_model(view.traffic);
+  std::map<TrafficKey, double> traffic;
+  if (view.traffic) {
+    for (const ModelTraffic& used : view.traffic->models)
+      traffic[{used.ns, used.model_name, used.base}] = used.all.requests_per_second;
+  }
   std::map<NameInNamespace, double> rates;  // The key is the object's namespace and name.
   for (const Model& model : view.models) {
-    if (const auto used = traffic.find({model.ns, model.model_name}); used != traffic.end())
-      rates[{model.ns, model.name}] = used->second->all.requests_per_second;
+    if (const double* rate = find_traffic(traffic, {model.ns, model.model_name, model.base}))
+      rates[{model.ns, model.name}] = *rate;
   }
   std::ranges::sort(items, {}, [&rates](const Attention& item) {
     const NameInNamespace name(item.ns, item.name);

@@ -67,7 +67,7 @@ std::string_view shortage_text(const Load& load) {
                                                 "workers, or give them more RAM.";
   }
   constexpr std::array kTexts = {
-      "Nothing is short.", "Workers are short: add more.",
+      "The workers are keeping up.", "Workers are short: add more.",
       "Batch slots are short: raise --max-loras (SGLang: --max-loras-per-batch).",
       "Host slots are short: raise --max-cpu-loras (SGLang: --max-loaded-loras).",
       "No worker is ready: start or repair one."};

@@ -52,6 +52,7 @@ struct Sums {
 void add_model(const ModelActivity& model, ModelActivity& sum) {
   sum.last_used = std::max(sum.last_used, model.last_used);
   sum.recent += model.recent;
+  sum.requests += model.requests;
   if (!model.comparison) return;
   if (!sum.comparison) sum.comparison = {.since = model.comparison->since};
   sum.comparison->since = std::min(sum.comparison->since, model.comparison->since);
@@ -130,6 +131,31 @@ void add_gateways(const Readings& readings, View& view, Sums& sums) {
   }
 }
 
+// The gateways' records are aligned at their ends, so their clocks do not matter. Each rate covers
+// kRateWindow, as the current ones do.
+std::vector<Rates> past_traffic_of(const Readings& readings) {
+  constexpr auto kWindowPeriods = static_cast<std::size_t>(kRateWindow / telemetry::kPastPeriod);
+  std::vector<telemetry::PeriodTotals> newest_first;
+  for (const auto& [pod, reading] : readings) {
+    if (!reading.activity) continue;
+    const std::vector<telemetry::PeriodTotals>& past = reading.activity->past;
+    newest_first.resize(std::max(newest_first.size(), past.size()));
+    for (std::size_t age = 0; age < past.size(); ++age)
+      newest_first[age] += past[past.size() - 1 - age];
+  }
+  std::vector<Rates> rates;
+  for (std::size_t age = 0; age < newest_first.size(); ++age) {
+    const std::size_t periods = std::min(kWindowPeriods, newest_first.size() - age);
+    telemetry::PeriodTotals window;
+    for (std::size_t i = 0; i < periods; ++i) window += newest_first[age + i];
+    const double seconds = to_seconds(telemetry::kPastPeriod) * static_cast<double>(periods);
+    rates.push_back({static_cast<double>(window[telemetry::Ended::kRequests]) / seconds,
+                     static_cast<double>(window[telemetry::Ended::kErrors]) / seconds});
+  }
+  std::ranges::reverse(rates);
+  return rates;
+}
+
 void add_worker(const Worker& worker, const Reading& reading, BaseSums& sums) {
   const bool is_silent = reading.state == Reading::State::kUnreachable;
   if (!worker.sickness.empty() || (worker.is_ready && is_silent)) sums.sick.insert(worker.name);
@@ -159,8 +185,10 @@ void describe_use(const Sums& sums, const BaseSums& base, Model& model) {
   const ModelActivity activity =
       activity_of(sums, {model.ns, model.is_lora ? model.model_name : model.base}, model.base);
   // An earlier use was that of a deleted model with the same name.
-  if (activity.last_used > WallTime() && activity.last_used >= model.created.value_or(WallTime()))
+  if (activity.last_used > WallTime() && activity.last_used >= model.created.value_or(WallTime())) {
     model.last_used = activity.last_used;
+    model.requests = activity.requests;
+  }
   if (model.canary) model.canary->comparison = activity.comparison;
   const auto sick_holders = static_cast<std::size_t>(std::ranges::count_if(
       model.copies, [&base](const Copy& copy) { return base.sick.contains(copy.worker); }));
@@ -178,6 +206,7 @@ void describe_use(const Sums& sums, const BaseSums& base, Model& model) {
 void add_activity(const Readings& readings, View& view) {
   Sums sums;
   add_gateways(readings, view, sums);
+  view.past_traffic = past_traffic_of(readings);
   for (const Worker& worker : view.workers) {
     add_worker(worker, reading_of(readings, {worker.ns, worker.name}),
                sums.bases[{worker.ns, worker.base}]);

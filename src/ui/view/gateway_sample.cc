@@ -11,6 +11,7 @@
 #include "base/seconds.h"
 #include "base/text/text_pool.h"
 #include "protocol/placement/version.h"
+#include "ui/view/bases_of_names.h"
 #include "ui/view/metrics_text.h"
 
 namespace dynamod::view {
@@ -95,7 +96,8 @@ std::optional<double> baseline_of(const Series& series, const GatewaySample& ear
   return std::nullopt;
 }
 
-void add_rates(const std::deque<GatewaySample>& samples, Values& rates) {
+Values series_rates(const std::deque<GatewaySample>& samples) {
+  Values rates;
   const GatewaySample& last = samples.back();
   for (const auto& [series, value] : last.values) {
     if (series.kind == Kind::kInFlight || series.kind == Kind::kHeld) {
@@ -110,17 +112,23 @@ void add_rates(const std::deque<GatewaySample>& samples, Values& rates) {
       break;
     }
   }
+  return rates;
 }
 
 // Adds the rates since the oldest sample. If the gateway has restarted since, they count from 0.
-void add_tenant_window(const std::deque<GatewaySample>& samples, TenantSample& rates) {
-  const GatewaySample& first = samples.front();
-  const GatewaySample& last = samples.back();
+void add_tenant_window(const SampledGateway& gateway, const BasesOfNames& bases,
+                       std::map<TenantGroup, TenantSample>& rates) {
+  const GatewaySample& first = gateway.samples->front();
+  const GatewaySample& last = gateway.samples->back();
   if (first.time >= last.time) return;
   const TenantSample none;
   const bool has_restarted = value_of(last.values, {}) < value_of(first.values, {});
+  const auto sum_of = [&](const std::string& name) -> TenantCounts& {
+    const std::string_view base = gateway.has_keys ? "" : bases.find(gateway, name);
+    return rates[{gateway.ns, !gateway.has_keys, std::string(base)}][name];
+  };
   add_tenant_rates(has_restarted ? none : first.tenants, last.tenants,
-                   to_seconds(last.time - first.time), rates);
+                   to_seconds(last.time - first.time), sum_of);
 }
 
 std::optional<TokenRates> tokens_of(const Values& total) {
@@ -240,29 +248,37 @@ void add_sample(std::deque<GatewaySample>& samples, GatewaySample sample) {
 }
 
 std::optional<Traffic> traffic_of(const std::vector<SampledGateway>& gateways, SteadyTime now) {
-  std::map<std::string, Values> by_namespace;
+  const BasesOfNames bases(gateways);
+  // The key is the namespace and the base model.
+  std::map<std::pair<std::string_view, std::string_view>, Values> by_base;
   std::map<TenantGroup, TenantSample> tenants;
-  for (const auto& [ns, samples, has_keys] : gateways) {
-    if (samples->size() < 2 || now - samples->back().time > kRateWindow) continue;
-    add_rates(*samples, by_namespace[ns]);
-    add_tenant_window(*samples, tenants[{ns, !has_keys}]);
+  Values total;
+  bool is_measured = false;
+  for (const SampledGateway& gateway : gateways) {
+    if (gateway.samples->size() < 2 || now - gateway.samples->back().time > kRateWindow) continue;
+    is_measured = true;
+    for (const auto& [series, rate] : series_rates(*gateway.samples)) {
+      Values& sums = series.model.empty()
+                         ? total
+                         : by_base[{gateway.ns, bases.find(gateway, series.model.view())}];
+      sums[series] += rate;
+    }
+    add_tenant_window(gateway, bases, tenants);
   }
-  if (by_namespace.empty()) return std::nullopt;
+  if (!is_measured) return std::nullopt;
 
   Traffic traffic;
-  Values total;
-  for (const auto& [ns, values] : by_namespace) {
+  for (const auto& [key, values] : by_base) {
     Text previous;
     for (const auto& [series, value] : values) {
-      if (series.model.empty()) total[series] += value;
       if (std::exchange(previous, series.model) == series.model) continue;
-      if (auto model = model_traffic(ns, series.model, values))
-        traffic.models.push_back(*std::move(model));
+      if (auto model = model_traffic(std::string(key.first), series.model, values))
+        traffic.models.emplace_back(*std::move(model)).base = key.second;
     }
   }
   std::ranges::sort(traffic.models, {}, [](const ModelTraffic& model) {
     return std::tuple(-model.all.requests_per_second, -model.in_flight, std::string_view(model.ns),
-                      std::string_view(model.model_name));
+                      std::string_view(model.model_name), std::string_view(model.base));
   });
   traffic.all = rates_of(total, {}, {Version::kAll}).value_or(Rates());
   traffic.hit_rate = hit_rate_of(value_of(total, {.kind = Kind::kMisses}).value_or(0),

@@ -12,6 +12,7 @@
 
 #include "base/result.h"
 #include "base/text/text.h"
+#include "protocol/telemetry/activity.h"
 #include "ui/view/tenant_sample.h"
 #include "ui/view/traffic.h"
 
@@ -64,6 +65,8 @@ struct SampledGateway {
   std::string ns;
   const std::deque<GatewaySample>* samples;  // oldest first
   bool has_keys = false;                     // otherwise its tenants are models
+  // The report says on which base model it serves each name. A gateway of 0.2.0 has none.
+  const telemetry::Activity* activity = nullptr;
 };
 
 // Sums the gateways that have two samples, the last within kRateWindow of `now`. Returns nothing if

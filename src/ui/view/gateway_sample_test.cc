@@ -52,6 +52,32 @@ TEST(ReadMetrics, NamesTheFirstBadLine) {
   }
 }
 
+TEST(TrafficOf, SumsANameOnlyOverGatewaysThatServeItOnOneBaseModel) {
+  const auto samples = sampled({"", R"(@adapter_requests_total{model="a"} 2
+      @tenant_requests_total{tenant="a"} 2 @tenant_tokens_total{tenant="a",kind="output"} 20)"});
+  const telemetry::Activity llama{.bases = {{"llama", {{"a"}}}}};
+  const telemetry::Activity qwen{.bases = {{"llama"}, {"qwen", {{"a"}}}}};
+  const telemetry::Activity deleted{.bases = {{"mistral"}}};
+  const std::vector<std::pair<std::vector<const telemetry::Activity*>, std::string>> cases = {
+      {{&llama, &llama}, "[llama] 2 20; "},
+      {{&llama, &qwen, &qwen}, "[qwen] 2 20; [llama] 1 10; "},
+      {{&llama, &deleted}, "[llama] 1 10; [mistral] 1 10; "},
+      {{&llama, nullptr}, "[llama] 2 20; "},
+      {{&llama, &qwen, nullptr}, "[] 1 10; [llama] 1 10; [qwen] 1 10; "},
+      {{nullptr, nullptr}, "[] 2 20; "}};
+  for (const auto& [reports, expected] : cases) {
+    std::vector<SampledGateway> gateways;
+    for (const auto* report : reports) gateways.push_back({"ns", &samples, false, report});
+    const Traffic traffic = traffic_of(gateways, samples.back().time).value();
+    std::string rows;
+    for (const ModelTraffic& model : traffic.models) {
+      rows += fmt::format("[{}] {} {}; ", model.base, model.all.requests_per_second,
+                          model.tokens.value().output);
+    }
+    EXPECT_EQ(rows, expected);
+  }
+}
+
 TEST(TrafficOf, NeedsTwoRecentSamples) {
   const auto one = sampled({"@in_flight 1"});
   const auto two = sampled({"@in_flight 1", "@in_flight 3"});

@@ -198,10 +198,10 @@ class Observer::State {
 
   [[nodiscard]] const runtime::Informer<kinds::DynamoModel>& models() const { return models_; }
 
-  [[nodiscard]] std::vector<TrafficPoint> history(const kube::ObjectKey& model) const {
-    const auto found = history_.find(model);
-    if (found == history_.end()) return {};
-    return {found->second.begin(), found->second.end()};
+  [[nodiscard]] std::vector<TrafficPoint> history(const TrafficKey& model) const {
+    const std::deque<TrafficPoint>* points = find_traffic(history_, model);
+    if (points == nullptr) return {};
+    return {points->begin(), points->end()};
   }
 
  private:
@@ -351,7 +351,8 @@ class Observer::State {
     for (const auto& [pod, reading] : poller_.readings()) {
       if (reading.samples.empty()) continue;
       const auto gateway = gateways_.find(pod);
-      sampled.push_back({pod.ns, &reading.samples, gateway && has_api_keys(*gateway)});
+      sampled.push_back({pod.ns, &reading.samples, gateway && has_api_keys(*gateway),
+                         reading.activity ? &*reading.activity : nullptr});
     }
     observation.traffic = traffic_of(sampled, now());
     return observation;
@@ -375,7 +376,7 @@ class Observer::State {
     }
     std::erase_if(history_, [](const auto& entry) { return entry.second.empty(); });
     for (const ModelTraffic& model : view.traffic->models) {
-      const kube::ObjectKey key{model.ns, model.model_name};
+      const TrafficKey key{model.ns, model.model_name, model.base};
       if (history_.size() < kHistoryModelsMax || history_.contains(key))
         history_[key].push_back({view.time, model.stable, model.canary});
     }
@@ -398,8 +399,7 @@ class Observer::State {
   std::map<kube::ObjectKey, WallTime> unseen_since_;  // see Observation
   std::set<kube::ObjectKey> in_grace_;                // see kListedChangeGrace
   std::shared_ptr<const View> view_;                  // null while it is stale
-  // The key has the name that clients use.
-  std::map<kube::ObjectKey, std::deque<TrafficPoint>> history_;
+  std::map<TrafficKey, std::deque<TrafficPoint>> history_;
   WallTime recorded_at_;
   Broadcast changed_;
   Broadcast subscribed_;
@@ -436,9 +436,8 @@ std::shared_ptr<const kinds::DynamoModel> Observer::find_model(const kube::Objec
   return state_->models().find(key);
 }
 
-std::vector<TrafficPoint> Observer::traffic_history(const std::string& ns,
-                                                    const std::string& model_name) const {
-  return state_->history({ns, model_name});
+std::vector<TrafficPoint> Observer::traffic_history(const TrafficKey& model) const {
+  return state_->history(model);
 }
 
 Subscription::Subscription(Observer& observer) : state_(*observer.state_) {

@@ -60,8 +60,7 @@ class Observer {
   [[nodiscard]] std::shared_ptr<const kinds::DynamoModel> find_model(
       const kube::ObjectKey& key) const;
   // The last minutes, oldest first. It has gaps where no subscription existed.
-  [[nodiscard]] std::vector<TrafficPoint> traffic_history(const std::string& ns,
-                                                          const std::string& model_name) const;
+  [[nodiscard]] std::vector<TrafficPoint> traffic_history(const TrafficKey& model) const;
 
  private:
   friend class Subscription;

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include "base/seconds.h"
 #include "ui/view/cluster_fixture.h"
 
 namespace dynamod::view {
@@ -82,9 +83,55 @@ TEST_F(Observing, MeasuresTrafficAndKeepsItsHistory) {
   std::shared_ptr<const View> view;
   while (loop.now() < SteadyTime(6min)) view = loop.await(subscription->next());
   EXPECT_DOUBLE_EQ(view->traffic.value().models.at(0).all.requests_per_second, 10);
-  const auto history = observer.traffic_history("ns", "a");
+  const auto history = observer.traffic_history({"ns", "a", "base"});
   ASSERT_GT(history.size(), 100);
   EXPECT_LE(history.back().time - history.front().time, 5min);
+}
+
+TEST_F(Observing, KeepsTheTrafficOfNamesakesOnTwoBaseModelsApart) {
+  for (const auto& [base, per_second] : {std::pair("llama", 10), std::pair("qwen", 2)}) {
+    const std::string gateway = fmt::format("{}-gateway", base);
+    put_gateway(gateway);
+    pods.answer(gateway + "/activity", telemetry::encode_activity({.bases = {{base, {{"a"}}}}}));
+    pods.answers[gateway + "/metrics"] = [this, rate = per_second](http::Request& /*request*/) {
+      return http::text_response(
+          200, fmt::format("dynamod_gateway_adapter_requests_total{{model=\"a\"}} {}",
+                           rate * to_seconds(loop.now().time_since_epoch())));
+    };
+  }
+  const auto subscription = observer.subscribe();
+  std::shared_ptr<const View> view;
+  while (loop.now() < SteadyTime(30s)) view = loop.await(subscription->next());
+  const std::vector<ModelTraffic>& models = view->traffic.value().models;
+  ASSERT_EQ(models.size(), 2);
+  EXPECT_NEAR(models[0].all.requests_per_second, 10, 0.01);
+  EXPECT_NEAR(models[1].all.requests_per_second, 2, 0.01);
+  for (const ModelTraffic& model : models) {
+    const auto history = observer.traffic_history({"ns", "a", model.base});
+    ASSERT_FALSE(history.empty());
+    EXPECT_NEAR(history.back().stable.requests_per_second, model.base == "llama" ? 10 : 2, 0.01);
+  }
+  EXPECT_TRUE(observer.traffic_history({"ns", "a", "mistral"}).empty());
+}
+
+TEST_F(Observing, SumsWhatTheGatewaysHaveCountedBeforeItLooked) {
+  const auto period = [](std::uint64_t requests) {
+    telemetry::PeriodTotals totals;
+    totals[telemetry::Ended::kRequests] = requests;
+    return totals;
+  };
+  put_model("a");
+  const telemetry::ModelActivity used{.name = "a", .last_used = loop.wall() + 1s, .requests = 7};
+  telemetry::Activity activity{.bases = {{"base", {used}}}, .past = {period(5)}};
+  for (const std::string gateway : {"younger", "older"}) {
+    put_gateway(gateway);
+    pods.answer(gateway + "/metrics", "");
+    pods.answer(gateway + "/activity", telemetry::encode_activity(activity));
+    activity.past = {period(10), period(30), period(15)};
+  }
+  const auto view = loop.await(observer.complete_view());
+  EXPECT_EQ(view->models.at(0).requests, 14);
+  EXPECT_EQ(view->past_traffic, (std::vector<Rates>{{2}, {4}, {5}}));
 }
 
 TEST_F(Observing, CoalescesChangesAndRepeatsAnUnchangedView) {

@@ -39,7 +39,8 @@ TenantTraffic tenant_traffic(const TenantGroup& group, const std::string& name,
                        .all = {rates.requests, rates.errors},
                        .limited_per_second = rates.limited,
                        .in_flight = rates.in_flight,
-                       .tokens = {rates.input_tokens, rates.cached_tokens, rates.output_tokens}};
+                       .tokens = {rates.input_tokens, rates.cached_tokens, rates.output_tokens},
+                       .base = group.base};
   if (rates.first_bytes >= kRateMin)
     tenant.mean_first_token = rates.first_byte_seconds / rates.first_bytes;
   return tenant;
@@ -57,13 +58,13 @@ void add_tenant_line(const MetricLine& line, TenantSample& sample) {
 }
 
 void add_tenant_rates(const TenantSample& earlier, const TenantSample& last, double seconds,
-                      TenantSample& rates) {
+                      const std::function<TenantCounts&(const std::string&)>& sum_of) {
   for (const auto& [name, now] : last) {
     const auto found = earlier.find(name);
     const bool is_new = found == earlier.end() || now.requests < found->second.requests;
     const TenantCounts before = is_new ? TenantCounts() : found->second;
     if (now.in_flight <= 0 && now.requests <= before.requests) continue;
-    TenantCounts& sum = rates[name];
+    TenantCounts& sum = sum_of(name);
     sum.in_flight += now.in_flight;
     for (const Counter& counter : kCounters) {
       if (counter.member == &TenantCounts::in_flight) continue;
@@ -73,12 +74,14 @@ void add_tenant_rates(const TenantSample& earlier, const TenantSample& last, dou
 }
 
 void add_tenants(const std::map<TenantGroup, TenantSample>& rates, Traffic& traffic) {
-  std::map<std::pair<std::string_view, std::string_view>, ModelTraffic*> models;
-  for (ModelTraffic& model : traffic.models) models[{model.ns, model.model_name}] = &model;
+  std::map<TrafficKey, ModelTraffic*> models;
+  for (ModelTraffic& model : traffic.models)
+    models[{model.ns, model.model_name, model.base}] = &model;
   for (const auto& [group, tenants] : rates) {
     for (const auto& [name, counts] : tenants) {
       TenantTraffic tenant = tenant_traffic(group, name, counts);
-      const auto model = group.are_models ? models.find({group.ns, name}) : models.end();
+      const auto model =
+          group.are_models ? models.find({group.ns, name, group.base}) : models.end();
       if (model == models.end()) {
         traffic.tenants.push_back(std::move(tenant));
       } else {
@@ -88,7 +91,8 @@ void add_tenants(const std::map<TenantGroup, TenantSample>& rates, Traffic& traf
   }
   std::ranges::sort(traffic.tenants, {}, [](const TenantTraffic& tenant) {
     return std::tuple(-tenant.all.requests_per_second, -tenant.in_flight,
-                      std::string_view(tenant.ns), std::string_view(tenant.name));
+                      std::string_view(tenant.ns), std::string_view(tenant.name),
+                      std::string_view(tenant.base));
   });
   traffic.active_tenants = traffic.tenants.size();
   traffic.tenants.resize(std::min(traffic.tenants.size(), kShownTenantsMax));

@@ -31,13 +31,14 @@ using TenantSample = std::map<std::string, TenantCounts, std::less<>>;
 void add_tenant_line(const MetricLine& line, TenantSample& sample);
 
 // A tenant that `earlier` lacks, or whose requests have decreased, is taken to have started at 0.
-// Idle tenants are left out.
+// The rates are added to what `sum_of` returns for the name. Idle tenants are left out.
 void add_tenant_rates(const TenantSample& earlier, const TenantSample& last, double seconds,
-                      TenantSample& rates);
+                      const std::function<TenantCounts&(const std::string&)>& sum_of);
 
 struct TenantGroup {
   std::string ns = {};
   bool are_models = false;
+  std::string base = {};  // Only models have one.
 
   friend auto operator<=>(const TenantGroup&, const TenantGroup&) = default;
 };

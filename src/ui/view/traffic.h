@@ -2,11 +2,11 @@
 #pragma once
 
 #include <algorithm>
+#include <compare>
 #include <cstddef>
 #include <map>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "base/system/clock.h"
@@ -53,6 +53,7 @@ struct TenantTraffic {
   double in_flight = 0;
   std::optional<double> mean_first_token = {};  // The unit is seconds.
   TokenRates tokens = {};
+  std::string base = {};  // A model has it, as in ModelTraffic.
 
   friend bool operator==(const TenantTraffic&, const TenantTraffic&) = default;
 };
@@ -68,6 +69,7 @@ struct ModelTraffic {
   Rates stable = {};
   std::optional<Rates> canary = {};       // absent if no gateway has a series for it
   std::optional<TokenRates> tokens = {};  // known only while it is a tenant
+  std::string base = {};                  // "" if no gateway says on which base model it serves it
 
   friend bool operator==(const ModelTraffic&, const ModelTraffic&) = default;
 };
@@ -89,12 +91,22 @@ struct Traffic {
   friend bool operator==(const Traffic&, const Traffic&) = default;
 };
 
-// Indexes the models by namespace and the name that clients use. The result points into `traffic`.
-[[nodiscard]] inline auto traffic_by_model(const std::optional<Traffic>& traffic) {
-  std::map<std::pair<std::string_view, std::string_view>, const ModelTraffic*> index;
-  if (!traffic) return index;
-  for (const ModelTraffic& model : traffic->models) index[{model.ns, model.model_name}] = &model;
-  return index;
+// Identifies a model's traffic. Two base models may each have an adapter of one name.
+struct TrafficKey {
+  std::string ns = {};
+  std::string model_name = {};
+  std::string base = {};
+
+  friend auto operator<=>(const TrafficKey&, const TrafficKey&) = default;
+};
+
+// Looks `key` up in a map. Traffic of an unknown base model counts for every model of its name.
+template <class Value>
+[[nodiscard]] const Value* find_traffic(const std::map<TrafficKey, Value>& map, TrafficKey key) {
+  auto found = map.find(key);
+  key.base.clear();
+  if (found == map.end()) found = map.find(key);
+  return found == map.end() ? nullptr : &found->second;
 }
 
 // One point of a model's chart.

@@ -89,10 +89,11 @@ struct Model {
   std::vector<Copy> copies = {};  // They are sorted by worker, then role.
   std::optional<Symptom> symptom = {};
   std::optional<WallTime> last_used = {};  // The time of its last request through a gateway.
+  std::uint64_t requests = 0;  // as the running gateways have counted them; 0 if they do not say
   // Every request since then is known. Absent unless all gateways of its namespace report.
   std::optional<WallTime> watched_since = {};
-  std::optional<Weights> weights = {};  // Only a base model with a source has them.
-  std::int32_t rank = 0;                // 0 unless an agent reported it
+  std::optional<Weights> weights = {};     // Only a base model with a source has them.
+  std::int32_t rank = 0;                   // 0 unless an agent reported it
   std::vector<std::string> warnings = {};  // See kinds::warnings_of().
 
   // Several objects may hold one base model, and clients call none of them.
@@ -261,7 +262,9 @@ struct View {
   std::vector<Attention> attention = {};  // most urgent first; at most kAttentionMax
   std::size_t attention_total = 0;
   std::optional<Traffic> traffic = {};  // absent until a gateway has been sampled twice
-  bool has_all_traffic = true;          // false while it lacks a gateway that will be in it
+  // The gateways' own record of the last minutes, oldest first and telemetry::kPastPeriod apart.
+  std::vector<Rates> past_traffic = {};
+  bool has_all_traffic = true;  // false while it lacks a gateway that will be in it
 
   // Null if there is none.
   [[nodiscard]] const Model* find_model(std::string_view ns, std::string_view name) const;

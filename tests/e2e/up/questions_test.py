@@ -87,7 +87,7 @@ def test_status_has_the_last_use_and_compares_the_canary(fleet):
 
 def test_top_says_that_batch_slots_are_short(fleet):
     fleet.serve("a", "b")
-    assert "Nothing is short." in fleet.plugin("top", "--once")
+    assert "The workers are keeping up." in fleet.plugin("top", "--once")
     with fleet.clients(["a", "b"] * 3):
         eventually(lambda: "Batch slots are short" in fleet.plugin("top", "--once"), "the sentence")
 

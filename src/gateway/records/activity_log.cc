@@ -17,6 +17,9 @@ using telemetry::Outcome;
 constexpr std::int64_t kWindowPeriods = 6;
 constexpr std::size_t kUnknownNamesMax = 100;
 constexpr std::size_t kRefusedTenantsMax = 100;
+// This bounds the memory and the report. An adapter keeps its record until that has expired, and a
+// busy one is the most likely to take a free one.
+constexpr std::size_t kAdaptersWithPastMax = 100;
 
 std::int64_t period_at(SteadyTime time) {
   return time.time_since_epoch() / (telemetry::kRecentWindow / kWindowPeriods);
@@ -78,6 +81,7 @@ void ActivityLog::begin(Request& request, const Target& target, SteadyTime now, 
   if (target.model && entry.uid != target.model->version.uid) {
     entry.uid = target.model->version.uid;
     entry.requests = 0;
+    if (entry.past) *entry.past = PastTotals();
   }
   ++entry.requests;
   entry.last_used = wall;
@@ -119,10 +123,22 @@ void ActivityLog::count_version(const Request& request, bool is_canary,
   const std::scoped_lock lock(mutex_);
   telemetry::Comparison& comparison = request.versions_->totals;
   (is_canary ? comparison.canary : comparison.stable) += totals;
+  count_past(*request.entry_, outcome, now,
+             is_canary ? PastTotals::Share::kCanary : PastTotals::Share::kMain);
   if (!is_canary) return;
   auto& measures = current(request.entry_->periods, now).requests.measures;
   ++measures[Measure::kCanaryEnded];
   if (telemetry::is_service_error(outcome)) ++measures[Measure::kCanaryFailed];
+}
+
+void ActivityLog::count_past(Entry& entry, Outcome outcome, SteadyTime now,
+                             PastTotals::Share share) {
+  if (entry.uid.empty() || outcome == Outcome::kLimited) return;
+  if (!entry.past && adapters_with_past_ < kAdaptersWithPastMax) {
+    entry.past = std::make_unique<PastTotals>();
+    ++adapters_with_past_;
+  }
+  if (entry.past) entry.past->count(outcome, now, share);
 }
 
 void ActivityLog::count_for_tenant(Names names, Outcome outcome, SteadyTime arrived,
@@ -155,6 +171,7 @@ void ActivityLog::end(Request& request, Names names, Outcome outcome, SteadyTime
     return;
   }
   count_end(entry->periods, outcome, request.arrived_, now);
+  if (!request.is_compared()) count_past(*entry, outcome, now, PastTotals::Share::kMain);
   if (outcome == Outcome::kOk) {
     entry->answered_at = std::max(entry->answered_at, request.arrived_);
     answered_at_ = std::max(answered_at_, request.arrived_);
@@ -188,6 +205,10 @@ void ActivityLog::prune(const Router& router, SteadyTime now) {
     std::erase_if(unknown_, [&is_over](const auto& named) { return is_over(named.second); });
     for (auto& [name, entry] : entries_) {
       if (is_over(entry.periods)) entry.periods = Periods();
+      if (entry.past && entry.past->has_expired(now)) {
+        entry.past.reset();
+        --adapters_with_past_;
+      }
       if (entry.periods.empty() && entry.open == 0) idle.push_back(name);
     }
   }
@@ -195,7 +216,10 @@ void ActivityLog::prune(const Router& router, SteadyTime now) {
   const std::scoped_lock lock(mutex_);
   for (const std::string& name : idle) {
     const auto entry = entries_.find(name);
-    if (entry != entries_.end() && entry->second.open == 0) entries_.erase(entry);
+    if (entry != entries_.end() && entry->second.open == 0) {
+      if (entry->second.past) --adapters_with_past_;
+      entries_.erase(entry);
+    }
   }
 }
 
@@ -239,6 +263,7 @@ telemetry::Activity ActivityLog::report(const Router& router, Scope scope, Stead
   std::map<std::string, std::vector<telemetry::ModelActivity>> by_base;
   for (const BasePtr& base : router.bases()) by_base[base->name()];
   std::unordered_map<std::string, Versions> compared;
+  const auto uptime = std::chrono::duration_cast<Duration>(wall - start_);
   {
     const std::scoped_lock lock(mutex_);
     std::unordered_map<const Entry*, Period> open;
@@ -256,9 +281,11 @@ telemetry::Activity ActivityLog::report(const Router& router, Scope scope, Stead
                                      .last_used = entry.open > 0 ? wall : entry.last_used,
                                      .recent = recent.requests,
                                      .requests = entry.requests});
+      if (entry.past && scope == Scope::kAll)
+        by_base[entry.base].back().past = entry.past->report(now, uptime);
       if (entry.versions) compared.emplace(name, *entry.versions);
     }
-    activity.past = past_.report(now, std::chrono::duration_cast<Duration>(wall - start_));
+    activity.past = past_.report(now, uptime);
     activity.unnamed = sum(unnamed_, answered_at_, now).requests;
     for (const auto& [name, tenant] : tenants_)
       activity.tenants.push_back(

@@ -51,6 +51,7 @@ class ActivityLog {
     std::size_t open = 0;
     Periods periods = {};
     std::shared_ptr<Versions> versions = nullptr;
+    std::unique_ptr<PastTotals> past = nullptr;  // See kAdaptersWithPastMax.
   };
 
   struct RefusedTenant {
@@ -147,6 +148,8 @@ class ActivityLog {
   // `answered_at` is the arrival of the newest successful request.
   [[nodiscard]] static Period sum(const Periods& periods, SteadyTime answered_at, SteadyTime now);
   static void count_open(const Request& request, SteadyTime now, Period& counts);
+  void count_past(Entry& entry, telemetry::Outcome outcome, SteadyTime now,
+                  PastTotals::Share share);
   void count_for_tenant(Names names, telemetry::Outcome outcome, SteadyTime arrived,
                         SteadyTime now);
   [[nodiscard]] bool has_standing_queue(const std::string& base) const;
@@ -156,6 +159,7 @@ class ActivityLog {
   std::unordered_map<std::string, Entry> entries_;  // The key is the name that clients use.
   Periods unnamed_;
   PastTotals past_;
+  std::size_t adapters_with_past_ = 0;
   std::map<std::string, Periods> unknown_;
   std::map<std::string, RefusedTenant> tenants_;
   // The latest arrival of a request that was answered, for any model.

@@ -47,7 +47,7 @@ TEST_F(ReportedActivity, KeepsTheLastUseUntilTheModelIsDeleted) {
   send(chat("a"));
   const auto used = std::chrono::floor<seconds>(loop.wall());
   EXPECT_EQ(model().recent.ended[Outcome::kOk], 1);
-  loop.run_for(5min);
+  loop.run_for(6min);
   EXPECT_EQ(model(), (telemetry::ModelActivity{.name = "a", .last_used = used, .requests = 1}));
   api.remove("dynamomodels", "ns", "a");
   loop.run_for(20s);
@@ -85,6 +85,37 @@ TEST_F(ReportedActivity, KeepsTheTotalsOfTheLastFiveMinutes) {
   EXPECT_EQ(report().past.size(), telemetry::kPastPeriodsMax);
   EXPECT_EQ(report().past.back()[Ended::kRequests], 1);
   EXPECT_EQ(past_sum(Ended::kRequests), 1);
+}
+
+TEST_F(ReportedActivity, KeepsAnAdaptersPastByVersion) {
+  using enum telemetry::Ended;
+  start();
+  send(chat("a"));
+  declare_canary("s3://b/next");
+  ask_version("stable", {});
+  ask_version("canary", {.status = 400});
+  loop.run_for(1min);
+  telemetry::PeriodTotals all;
+  for (const telemetry::PeriodTotals& period : model().past) all += period;
+  EXPECT_EQ((std::array{all[kRequests], all[kErrors], all[kCanaryRequests], all[kCanaryErrors]}),
+            (std::array<std::uint64_t, 4>{2, 0, 1, 1}));
+}
+
+TEST_F(ReportedActivity, KeepsThePastOfAHundredAdaptersAtATime) {
+  const auto with_past = [this] {
+    loop.run_for(telemetry::kPastPeriod);
+    return std::ranges::count_if(report().bases.at(0).models,
+                                 [](const auto& each) { return !each.past.empty(); });
+  };
+  for (int i = 0; i < 120; ++i) declare(fmt::format("m{}", i));
+  start();
+  for (int i = 0; i < 120; ++i) send(chat(fmt::format("m{}", i)));
+  EXPECT_EQ(with_past(), 100);
+  for (int i = 0; i < 50; ++i) api.remove("dynamomodels", "ns", fmt::format("m{}", i));
+  loop.run_for(6min);
+  EXPECT_EQ(with_past(), 0);
+  for (int i = 50; i < 120; ++i) send(chat(fmt::format("m{}", i)));
+  EXPECT_EQ(with_past(), 70);
 }
 
 TEST_F(ReportedActivity, NamesAModelThatHasNeverLoaded) {

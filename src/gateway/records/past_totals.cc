@@ -5,13 +5,21 @@
 
 namespace dynamod::gateway {
 
-void PastTotals::count(telemetry::Outcome outcome, SteadyTime now) {
+void PastTotals::count(telemetry::Outcome outcome, SteadyTime now, Share share) {
+  using enum telemetry::Ended;
   const std::int64_t number = now.time_since_epoch() / telemetry::kPastPeriod;
   Period& period = periods_.at(static_cast<std::size_t>(number) % periods_.size());
   if (period.number != number) period = {.number = number};
-  ++period.totals[telemetry::Ended::kRequests];
+  ++period.totals[share == Share::kCanary ? kCanaryRequests : kRequests];
   if (outcome != telemetry::Outcome::kOk && outcome != telemetry::Outcome::kCancelled)
-    ++period.totals[telemetry::Ended::kErrors];
+    ++period.totals[share == Share::kCanary ? kCanaryErrors : kErrors];
+}
+
+bool PastTotals::has_expired(SteadyTime now) const {
+  const std::int64_t current = now.time_since_epoch() / telemetry::kPastPeriod;
+  return std::ranges::all_of(periods_, [current](const Period& period) {
+    return period.number < current - std::int64_t{telemetry::kPastPeriodsMax};
+  });
 }
 
 std::vector<telemetry::PeriodTotals> PastTotals::report(SteadyTime now, Duration uptime) const {

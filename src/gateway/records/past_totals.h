@@ -1,5 +1,5 @@
-// Counts all requests of a gateway in each of the last periods, for the start of a chart. It takes
-// no lock: ActivityLog guards it.
+// Counts the requests of a gateway or an adapter in each of the last periods, for the start of a
+// chart. It takes no lock: ActivityLog guards it.
 #pragma once
 
 #include <array>
@@ -12,8 +12,13 @@ namespace dynamod::gateway {
 
 class PastTotals {
  public:
+  enum class Share : std::uint8_t { kMain, kCanary };
+
   // Counts a request that has ended at `now`.
-  void count(telemetry::Outcome outcome, SteadyTime now);
+  void count(telemetry::Outcome outcome, SteadyTime now, Share share = Share::kMain);
+
+  // Whether all its requests are too old to be reported.
+  [[nodiscard]] bool has_expired(SteadyTime now) const;
 
   // Returns the complete periods, oldest first, without those from before the gateway's start.
   [[nodiscard]] std::vector<telemetry::PeriodTotals> report(SteadyTime now, Duration uptime) const;

@@ -34,9 +34,23 @@ RecentRequests read_recent(const json::object& object) {
   return recent;
 }
 
+void put_past(const std::vector<PeriodTotals>& past, json::object& object) {
+  for (const PeriodTotals& period : past) make_array(object, "past").push_back(period.to_json());
+}
+
+std::vector<PeriodTotals> read_past(const json::object& object) {
+  std::vector<PeriodTotals> past;
+  for (const json::value& item : array_in(object, "past")) {
+    if (item.is_object() && past.size() < kPastPeriodsMax)
+      past.push_back(PeriodTotals::from_json(item.get_object()));
+  }
+  return past;
+}
+
 json::object model_activity_json(const ModelActivity& model) {
   json::object object{{"name", model.name}, {"lastUsed", unix_seconds(model.last_used)}};
   if (model.requests > 0) object["requests"] = model.requests;
+  put_past(model.past, object);
   if (model.recent != RecentRequests()) object["recent"] = recent_json(model.recent);
   if (const auto& versions = model.comparison) {
     object["comparison"] = json::object{{"since", unix_seconds(versions->since)},
@@ -50,6 +64,7 @@ ModelActivity read_model_activity(const json::object& object) {
   ModelActivity model{.name = std::string(text_in(object, "name")),
                       .last_used = time_in(object, "lastUsed"),
                       .recent = read_recent(object_in(object, "recent"))};
+  model.past = read_past(object);
   model.requests = static_cast<std::uint64_t>(
       std::clamp<std::int64_t>(integer_in(object, "requests"), 0, VersionTotals::kMax));
   if (const json::object& versions = object_in(object, "comparison"); !versions.empty()) {
@@ -126,8 +141,7 @@ std::string encode_activity(const Activity& activity) {
                                    {"lastModel", tenant.last_model},
                                    {"recent", recent_json(tenant.recent)}});
   }
-  json::array& past = make_array(object, "past");
-  for (const PeriodTotals& period : activity.past) past.push_back(period.to_json());
+  put_past(activity.past, object);
   object["baseModels"] = std::move(bases);
   return encode_json(std::move(object));
 }
@@ -154,10 +168,7 @@ Result<Activity> parse_activity(std::string_view text) {
                                 std::string(text_in(*tenant, "lastModel")),
                                 read_recent(object_in(*tenant, "recent"))});
   }
-  for (const json::value& item : array_in(*object, "past")) {
-    if (item.is_object() && activity.past.size() < kPastPeriodsMax)
-      activity.past.push_back(PeriodTotals::from_json(item.get_object()));
-  }
+  activity.past = read_past(*object);
   return activity;
 }
 

@@ -114,12 +114,29 @@ struct Comparison {
   friend bool operator==(const Comparison&, const Comparison&) = default;
 };
 
+// A gateway keeps its totals for the last five minutes, so that a chart need not start empty.
+inline constexpr Duration kPastPeriod = std::chrono::seconds(5);
+inline constexpr std::size_t kPastPeriodsMax = 60;
+
+enum class Ended : std::uint8_t {
+  kRequests,
+  kErrors,  // Their outcome is neither kOk nor kCancelled.
+  // Only an adapter's record has these, and the two above then count its stable version.
+  kCanaryRequests,
+  kCanaryErrors,
+};
+inline constexpr auto kEndedNames =
+    std::to_array<std::string_view>({"requests", "errors", "canaryRequests", "canaryErrors"});
+// The requests that have ended in one kPastPeriod.
+using PeriodTotals = Counts<Ended, kEndedNames>;
+
 struct ModelActivity {
   std::string name = {};  // the clients' name of an adapter, or a base model's
   WallTime last_used = {};
   RecentRequests recent = {};
   std::optional<Comparison> comparison = {};
-  std::uint64_t requests = 0;  // all that have arrived; 0 from a gateway before 0.5.0
+  std::uint64_t requests = 0;           // all that have arrived; 0 from a gateway before 0.5.0
+  std::vector<PeriodTotals> past = {};  // as in Activity; at most 100 adapters have it
 
   friend bool operator==(const ModelActivity&, const ModelActivity&) = default;
 };
@@ -140,18 +157,6 @@ struct TenantActivity {
 
   friend bool operator==(const TenantActivity&, const TenantActivity&) = default;
 };
-
-// A gateway keeps its totals for the last five minutes, so that a chart need not start empty.
-inline constexpr Duration kPastPeriod = std::chrono::seconds(5);
-inline constexpr std::size_t kPastPeriodsMax = 60;
-
-enum class Ended : std::uint8_t {
-  kRequests,
-  kErrors,  // Their outcome is neither kOk nor kCancelled.
-};
-inline constexpr auto kEndedNames = std::to_array<std::string_view>({"requests", "errors"});
-// The requests that have ended in one kPastPeriod.
-using PeriodTotals = Counts<Ended, kEndedNames>;
 
 // Its times are whole seconds of the gateway's clock.
 struct Activity {

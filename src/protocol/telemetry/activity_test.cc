@@ -18,6 +18,7 @@ TEST(Activity, IsReadAsItWasWritten) {
   busy.requests = 12;
   PeriodTotals period;
   period[Ended::kErrors] = 2;
+  busy.past = {period};
   const Activity activity{.since = WallTime(1s),
                           .bases = {{"base", {busy, {"idle", WallTime(9s)}}}, {"unused"}},
                           .unnamed = busy.recent,

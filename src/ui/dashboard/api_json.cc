@@ -7,6 +7,7 @@
 
 #include "base/document/json_fields.h"
 #include "base/text/utf8.h"
+#include "ui/view/past_traffic.h"
 
 namespace dynamod::dashboard {
 
@@ -195,12 +196,10 @@ json::object api_json(const view::TrafficPoint& point) {
 
 json::array past_traffic_json(const view::View& view) {
   json::array samples;
-  WallTime time = view.time - (telemetry::kPastPeriod * std::ssize(view.past_traffic));
-  for (const view::Rates& rates : view.past_traffic) {
-    // The last period has ended within the length of one, so this is the middle of that range.
-    const WallTime end = time + (telemetry::kPastPeriod / 2);
-    samples.push_back(json::object{{"time", time_json(end)}, {"all", rates_json(rates)}});
-    time += telemetry::kPastPeriod;
+  const std::vector<view::Rates>& past = view.past_traffic;
+  for (std::size_t i = 0; i < past.size(); ++i) {
+    const WallTime time = view::time_of_period(i, past.size(), view.time);
+    samples.push_back(json::object{{"time", time_json(time)}, {"all", rates_json(past[i])}});
   }
   return samples;
 }

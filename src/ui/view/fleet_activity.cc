@@ -10,6 +10,7 @@
 
 #include "base/seconds.h"
 #include "ui/view/model_health.h"
+#include "ui/view/past_traffic.h"
 
 namespace dynamod::view {
 
@@ -129,31 +130,6 @@ void add_gateways(const Readings& readings, View& view, Sums& sums) {
     if (!reporting.contains(model.ns))
       sums.models[{model.ns, model.model_name}][""].recent = recent_of(model);
   }
-}
-
-// The gateways' records are aligned at their ends, so their clocks do not matter. Each rate covers
-// kRateWindow, as the current ones do.
-std::vector<Rates> past_traffic_of(const Readings& readings) {
-  constexpr auto kWindowPeriods = static_cast<std::size_t>(kRateWindow / telemetry::kPastPeriod);
-  std::vector<telemetry::PeriodTotals> newest_first;
-  for (const auto& [pod, reading] : readings) {
-    if (!reading.activity) continue;
-    const std::vector<telemetry::PeriodTotals>& past = reading.activity->past;
-    newest_first.resize(std::max(newest_first.size(), past.size()));
-    for (std::size_t age = 0; age < past.size(); ++age)
-      newest_first[age] += past[past.size() - 1 - age];
-  }
-  std::vector<Rates> rates;
-  for (std::size_t age = 0; age < newest_first.size(); ++age) {
-    const std::size_t periods = std::min(kWindowPeriods, newest_first.size() - age);
-    telemetry::PeriodTotals window;
-    for (std::size_t i = 0; i < periods; ++i) window += newest_first[age + i];
-    const double seconds = to_seconds(telemetry::kPastPeriod) * static_cast<double>(periods);
-    rates.push_back({static_cast<double>(window[telemetry::Ended::kRequests]) / seconds,
-                     static_cast<double>(window[telemetry::Ended::kErrors]) / seconds});
-  }
-  std::ranges::reverse(rates);
-  return rates;
 }
 
 void add_worker(const Worker& worker, const Reading& reading, BaseSums& sums) {

@@ -18,6 +18,7 @@
 #include "kube/runtime/informer.h"
 #include "protocol/weights/pod_contract.h"
 #include "ui/view/model_health.h"
+#include "ui/view/past_traffic.h"
 #include "ui/view/poller.h"
 #include "ui/view/worker_pod.h"
 
@@ -199,9 +200,10 @@ class Observer::State {
   [[nodiscard]] const runtime::Informer<kinds::DynamoModel>& models() const { return models_; }
 
   [[nodiscard]] std::vector<TrafficPoint> history(const TrafficKey& model) const {
-    const std::deque<TrafficPoint>* points = find_traffic(history_, model);
-    if (points == nullptr) return {};
-    return {points->begin(), points->end()};
+    std::vector<TrafficPoint> observed;
+    if (const auto* points = find_traffic(history_, model))
+      observed.assign(points->begin(), points->end());
+    return with_recorded_points(std::move(observed), poller_.readings(), model, clock_.wall());
   }
 
  private:

@@ -59,7 +59,7 @@ class Observer {
   // Null if there is none.
   [[nodiscard]] std::shared_ptr<const kinds::DynamoModel> find_model(
       const kube::ObjectKey& key) const;
-  // The last minutes, oldest first. It has gaps where no subscription existed.
+  // The last minutes, oldest first. Where no subscription existed, it has what gateways recorded.
   [[nodiscard]] std::vector<TrafficPoint> traffic_history(const TrafficKey& model) const;
 
  private:

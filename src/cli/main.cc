@@ -142,7 +142,9 @@ int run(int argc, const char* const* argv) {
     return plugin::run_plugin("dynamod kubectl", {argv + 2, argv + argc}, env);
   Command app{
       .name = "dynamod",
-      .help = "dynamod manages machine-learning models and LoRA adapters as Kubernetes objects.",
+      .help = 
+          "dynamod serves many LoRA adapters from shared vLLM, SGLang or NVIDIA Dynamo workers, on "
+          "Kubernetes or on one machine.",
       .footer =
           "`dynamod help COMMAND` describes a command, and --help-all all of them. --version "
           "prints the version."};

@@ -6,6 +6,6 @@ dynamod_layer(ui
     shell_command.cc target_choice.cc plugin/model_lookup.cc plugin/output_text.cc plugin/base_models.cc plugin/new_model.cc
   TESTS
     ask_test.cc chat_stream_test.cc check_report_test.cc model_routes_test.cc object_state_test.cc readiness_test.cc
-    model_summary_test.cc table_text_test.cc target_choice_test.cc view_text_test.cc
+    model_summary_test.cc table_text_test.cc target_choice_test.cc terminal_text_test.cc view_text_test.cc
     plugin/model_lookup_test.cc plugin/new_model_test.cc plugin/output_text_test.cc
   TEST_USES testing)

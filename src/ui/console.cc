@@ -10,6 +10,8 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
 
 #include "base/interruptible.h"
 #include "base/task_group.h"
@@ -18,6 +20,13 @@
 namespace dynamod::cli {
 
 namespace {
+
+// The width stays 0 unless the file is a terminal.
+std::string text_for(int file, std::string_view text) {
+  winsize size{};
+  (void)::ioctl(file, TIOCGWINSZ, &size);
+  return ui::wrapped_lines(ui::terminal_text(text), size.ws_col);
+}
 
 Async<> interrupt_on_signal(StopSignal* signal, std::shared_ptr<Interruption> interruption) {
   co_await signal->wait();
@@ -43,12 +52,20 @@ Result<> write_output(std::string_view text) {
   return fail(Error::Kind::kUnavailable, "cannot write to standard output");
 }
 
-void print_warning(std::string_view text) {
-  std::fprintf(stderr, "warning: %s\n", ui::terminal_text(text).c_str());
+Result<> write_text(std::string_view text) {
+  return write_output(text_for(STDOUT_FILENO, text));
 }
 
 void print_line(std::string_view line) {
-  (void)write_output(std::string(line) + "\n");
+  (void)write_text(std::string(line) + "\n");
+}
+
+void print_note(std::string_view line) {
+  std::fprintf(stderr, "%s\n", text_for(STDERR_FILENO, line).c_str());
+}
+
+void print_warning(std::string_view text) {
+  print_note(fmt::format("warning: {}", text));
 }
 
 // Not through /dev/stdin, which cannot be opened if it is a socket or another user's pipe.

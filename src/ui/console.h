@@ -12,9 +12,14 @@ namespace dynamod::cli {
 
 // Writes and flushes. Error kUnavailable if standard output does not take it.
 [[nodiscard]] Result<> write_output(std::string_view text);
+
+// The following four print text for people. They escape control characters. On a terminal, they
+// also break long lines as ui::wrapped_lines() does.
+[[nodiscard]] Result<> write_text(std::string_view text);
 // For progress and notes, whose loss is no reason to fail.
 void print_line(std::string_view line);
-// Escapes the text, and prints it to standard error.
+// These two print to standard error.
+void print_note(std::string_view line);
 void print_warning(std::string_view text);
 
 // All of standard input. Errors: kTooLarge over `size_bytes_max`, kUnavailable.

@@ -2,16 +2,16 @@
 #include "cli/framework/command_line.h"
 
 #include <algorithm>
-#include <cstdio>
+#include <array>
 #include <ranges>
 #include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "base/text/edit_distance.h"
 #include "cli/framework/help.h"
 #include "ui/console.h"
-#include "ui/terminal_text.h"
 
 namespace dynamod::cli {
 
@@ -20,7 +20,23 @@ namespace {
 constexpr std::size_t kTyposMax = 2;
 constexpr std::size_t kCommandBytesMax = 64;  // a longer word is not a mistyped command
 
-std::string suggest_command(const Command& parent, std::string_view word) {
+// Words that other tools have taught, and the commands that do the same at some level of ours.
+constexpr auto kFamiliarWords = std::to_array<std::pair<std::string_view, std::string_view>>({
+    {"chat", "ask"},
+    {"describe", "why"},
+    {"get", "list ls history"},
+    {"list", "ls history"},
+    {"ls", "list history"},
+    {"ps", "status"},
+    {"remove", "delete rm revoke abort gc"},
+    {"rm", "delete revoke abort gc"},
+    {"run", "serve ask"},
+    {"show", "why"},
+    {"start", "demo serve"},
+    {"stop", "down abort"},
+});
+
+std::string nearest_command(const Command& parent, std::string_view word) {
   if (word.empty() || word.size() > kCommandBytesMax) return "";
   std::string best;
   std::size_t best_distance = std::min(kTyposMax + 1, word.size());
@@ -32,6 +48,21 @@ std::string suggest_command(const Command& parent, std::string_view word) {
     best_distance = distance;
   }
   return best;
+}
+
+// A familiar word is no typo, so it gets no command that merely looks like it.
+std::vector<std::string> suggest_commands(const Command& parent, std::string_view word) {
+  const auto* familiar =
+      std::ranges::find(kFamiliarWords, word, [](const auto& row) { return row.first; });
+  const std::string candidates(familiar == kFamiliarWords.end() ? nearest_command(parent, word)
+                                                                : familiar->second);
+  std::vector<std::string> names;
+  for (const auto part : std::views::split(candidates, ' ')) {
+    std::string name(part.begin(), part.end());
+    if (std::ranges::count(parent.commands, name, &Command::name) > 0)
+      names.push_back(std::move(name));
+  }
+  return names;
 }
 
 // The value of an unknown flag may be a secret.
@@ -90,9 +121,10 @@ std::string path_text(const CommandPath& path) {
 }
 
 std::string unknown_command_text(const Command& parent, const std::string& word) {
-  const std::string meant = suggest_command(parent, word);
-  return fmt::format("unknown command {:?}{}", word,
-                     meant.empty() ? "" : ". Did you mean \"" + meant + "\"?");
+  const std::vector<std::string> meant = suggest_commands(parent, word);
+  if (meant.empty()) return fmt::format("unknown command {:?}", word);
+  return fmt::format(R"(unknown command {:?}. Did you mean "{}"?)", word,
+                     fmt::join(meant, R"(" or ")"));
 }
 
 CommandLine parse_command_line(const Command& program, std::vector<std::string> words,
@@ -133,14 +165,13 @@ Result<CommandLine> parse_and_store(const Command& program, std::vector<std::str
 }
 
 int report_usage(const CommandPath& path, const std::string& problem) {
-  const std::string text = fmt::format("error: {}\nSee `{} --help`.", problem, path_text(path));
-  std::fprintf(stderr, "%s\n", ui::terminal_text(text).c_str());
+  print_note(fmt::format("error: {}\nSee `{} --help`.", problem, path_text(path)));
   return kExitWrongUsage;
 }
 
 int report_result(const Result<>& result) {
   if (result) return 0;
-  std::fprintf(stderr, "dynamod: %s\n", ui::terminal_text(result.error().message).c_str());
+  print_note("dynamod: " + result.error().message);
   return kExitFailed;
 }
 

@@ -161,7 +161,7 @@ std::string reference_page(const Command& program) {
 std::string manual_page(const Command& program, std::string_view version) {
   std::string page = fmt::format(
       ".TH DYNAMOD 1 \"\" \"{}\" \"User Commands\"\n.nh\n.ad l\n"
-      ".SH NAME\ndynamod \\- manage models and LoRA adapters as Kubernetes objects\n"
+      ".SH NAME\ndynamod \\- serve many LoRA adapters from shared workers\n"
       ".SH SYNOPSIS\n.B dynamod\n.I command\n.RI [ options ]\n"
       ".SH DESCRIPTION\n{}\nStart with\n.BR \"dynamod demo\" .\n.SH COMMANDS\n",
       version, roff(program.help));

@@ -1,6 +1,5 @@
 #include "cli/plugin/session.h"
 
-#include <cstdio>
 #include <filesystem>
 #include <utility>
 
@@ -12,7 +11,6 @@
 #include "local/up/running_file.h"
 #include "ui/console.h"
 #include "ui/plugin/model_lookup.h"
-#include "ui/terminal_text.h"
 
 namespace dynamod::plugin {
 
@@ -144,7 +142,7 @@ bool Session::wants_document() const {
 }
 
 Result<> Session::print(std::string_view text) {
-  return cli::write_output(ui::terminal_text(text));
+  return cli::write_text(text);
 }
 
 Result<> Session::print_document(const json::value& document) const {
@@ -152,7 +150,7 @@ Result<> Session::print_document(const json::value& document) const {
 }
 
 void Session::note(std::string_view line) {
-  std::fprintf(stderr, "%s\n", ui::terminal_text(line).c_str());
+  cli::print_note(line);
 }
 
 std::unexpected<Error> Session::wrong_usage(std::string message) {

@@ -97,7 +97,7 @@ class Session {
 
   // Whether -o is json or yaml.
   [[nodiscard]] bool wants_document() const;
-  // Writes to standard output, with control characters escaped. No newline is added.
+  // Writes to standard output as cli::write_text() does. No newline is added.
   [[nodiscard]] static Result<> print(std::string_view text);
   [[nodiscard]] Result<> print_document(const json::value& document) const;
   // One line to standard error, escaped.

@@ -16,11 +16,6 @@ namespace {
 constexpr std::size_t kColumnGap = 3;
 constexpr std::size_t kColumnWidthMin = 6;  // It includes the gap, as in kubectl.
 
-std::size_t code_points(const std::string& text) {
-  const auto starts_one = [](unsigned char c) { return (c & 0xc0U) != 0x80U; };
-  return static_cast<std::size_t>(std::ranges::count_if(text, starts_one));
-}
-
 void append_indented(std::string& out, const json::value& value, const std::string& margin) {
   const std::string inner = margin + "    ";
   std::string_view separator = "\n";
@@ -61,13 +56,13 @@ std::string aligned_table(std::vector<TableRow> rows) {
     widths.resize(std::max(widths.size(), row.size()), kColumnWidthMin);
     for (std::size_t i = 0; i < row.size(); ++i) {
       row[i] = terminal_line(row[i]);
-      widths[i] = std::max(widths[i], code_points(row[i]) + kColumnGap);
+      widths[i] = std::max(widths[i], text_width(row[i]) + kColumnGap);
     }
   }
   std::string out;
   for (const TableRow& row : rows) {
     for (std::size_t i = 0; i + 1 < row.size(); ++i)
-      out.append(row[i]).append(widths[i] - code_points(row[i]), ' ');
+      out.append(row[i]).append(widths[i] - text_width(row[i]), ' ');
     out += row.empty() ? "\n" : row.back() + "\n";
   }
   return out;

@@ -24,6 +24,26 @@ def test_help_describes_a_command_as_its_own_flag_does(machine, command):
     assert machine.dynamod("help", *command).stdout == machine.dynamod(*command, "--help").stdout != ""
 
 
+@pytest.mark.parametrize(
+    ("words", "meant"),
+    [
+        ("stop", '"down"'),
+        ("run", '"serve" or "ask"'),
+        ("get", '"list"'),
+        ("ls", '"list"'),
+        ("ps", '"status"'),
+        ("rm", '"delete"'),
+        ("key rm", '"revoke"'),
+        ("cache list", '"ls"'),
+        ("kubectl stop", ""),
+    ],
+)
+def test_a_word_of_another_tool_gets_the_command_that_does_the_same(machine, words, meant):
+    done = machine.dynamod(*words.split())
+    assert done.returncode == 2
+    assert done.stderr.partition("Did you mean ")[2].partition("?")[0] == meant
+
+
 def test_a_mistyped_command_gets_a_suggestion_and_stays_text(machine):
     done = machine.dynamod("stauts")
     assert done.returncode == 2

@@ -49,19 +49,16 @@ Command machine_status_command(Command overview, const Env& env) {
   std::erase_if(overview.arguments,
                 [](const Argument& flag) { return flag.is_shared && flag.key() != "--namespace"; });
   overview.arguments.push_back(instance_argument());
-  overview.help = "show what runs on this machine, and what needs attention";
   overview.footer =
-      "With -o, -n or -A it prints the tables of `dynamod kubectl status`, which also reaches a "
-      "cluster.";
+      "It describes this machine. `dynamod kubectl status` prints the same for a cluster.";
   overview.run = [tables = overview.run, &env](CommandLine line) {
     const Result<std::string> directory = meant_directory(line.arguments, env);
     if (!directory) return report_result(std::unexpected(directory.error()));
     line.arguments.values["--data-dir"] = {*directory};
     if (line.arguments.values.size() > 1) return tables(line);
-    const Result<> printed = run_status(*directory, env);
-    // The exit status says only whether the instance runs.
-    if (printed) plugin::top_level_commands({plugin::attention_command()}, env).front().run(line);
-    return report_result(printed);
+    if (const Result<> running = check_running(*directory, env); !running)
+      return report_result(running);
+    return plugin::top_level_commands({plugin::instance_status_command()}, env).front().run(line);
   };
   return overview;
 }

@@ -1,9 +1,8 @@
-// Asks the API server of the data folder or, if that is gone, the supervisors of its pods.
+// Finds the instance's process or, if that is gone, the supervisors of its pods.
 #include "cli/machine/status_command.h"
 
 #include <algorithm>
 #include <cerrno>
-#include <cstdio>
 #include <system_error>
 #include <utility>
 
@@ -12,22 +11,11 @@
 
 #include "base/system/process_doors.h"
 #include "base/system/processes.h"
-#include "base/with_timeout.h"
-#include "http/client/curl_transport.h"
-#include "kinds/graph/graph_deployment.h"
-#include "kinds/model/dynamo_model.h"
-#include "kube/client/curl_options.h"
-#include "kube/client/kube_config.h"
-#include "kube/documents.h"
-#include "kube/pod.h"
 #include "local/node/leftover_pods.h"
 #include "local/node/shim_runtime.h"
 #include "local/up/directories.h"
-#include "local/up/operator_mirror.h"
 #include "local/up/running_file.h"
 #include "ui/console.h"
-#include "ui/readiness.h"
-#include "ui/tables.h"
 #include "ui/terminal_text.h"
 
 namespace dynamod::cli {
@@ -35,43 +23,6 @@ namespace dynamod::cli {
 namespace {
 
 constexpr Duration kDownLimit = std::chrono::minutes(10);  // pods have their grace periods
-constexpr Duration kStatusListLimit = std::chrono::seconds(10);
-
-// In all namespaces.
-Async<> print_unready(ProcessDoors* doors, http::Transport* transport,
-                      client::ClusterAccess access) {
-  client::KubeClient client(*transport, *doors->clock, access);
-  ObjectWatch watch({doors->context(), client}, [] {});
-  watch.start();
-  const Result<> listed =
-      co_await with_timeout(*doors->clock, kStatusListLimit, "list objects", watch.wait_synced());
-  co_await watch.stop();
-  ObjectKeys all;
-  for (const auto& entry : watch.objects()) all.insert(entry.first);
-  const std::string report = unready_report(watch.objects(), all, access.default_namespace);
-  if (!report.empty()) fmt::print("\nnot ready\n{}", ui::terminal_text(report));
-  co_return listed;
-}
-
-Async<> print_status(ProcessDoors* doors, const Env* env, std::string data_dir) {
-  const auto processes =
-      make_real_processes(doors->executor, *doors->clock, doors->open_files.given());
-  const client::ConfigDoors config_doors{*doors->files, *processes, *doors->clock, *env};
-  const client::KubeConfigChoice choice{data_dir + "/kubeconfig", ""};
-  CO_TRY(const client::ClusterAccess access,
-         co_await client::load_kube_config(config_doors, choice));
-  const auto transport =
-      http::make_curl_transport(doors->executor, *doors->clock, client::curl_options(access));
-  fmt::print("API server: {}\nexport KUBECONFIG={}\n", access.server.origin(),
-             ui::shell_quote(data_dir + "/kubeconfig"));
-  for (const kube::ResourceType& type : {kinds::DynamoGraphDeployment::kType, kube::kDeployments,
-                                         kube::Pod::kType, kinds::DynamoModel::kType}) {
-    CO_TRY(const std::string table,
-           co_await get_table(*transport, access, type, access.default_namespace));
-    if (!table.empty()) fmt::print("\n{}\n{}", type.plural, table);
-  }
-  co_return co_await print_unready(doors, transport.get(), access);
-}
 
 enum class LeftoverAction : std::uint8_t { kCount, kList, kStop };
 
@@ -127,38 +78,24 @@ std::string running_elsewhere(const Env& env, std::string_view command) {
   return text;
 }
 
-std::string_view start_command(const std::string& data_dir) {
-  if (is_serve_directory(data_dir)) return "dynamod serve";
-  return is_demo_directory(data_dir) ? "dynamod demo" : "dynamod up";
-}
-
 }  // namespace
 
-Result<> run_status(const std::string& data_dir, const Env& env) {
+Result<> check_running(const std::string& data_dir, const Env& env) {
   CHECK_OK(check_readable(data_dir));
-  const auto running = find_running(*make_real_files(), running_file(data_dir));
-  if (!running) {
-    TRY(const std::size_t left, leftovers(data_dir, LeftoverAction::kList));
-    if (left > 0) {
-      return fail(
-          Error::Kind::kUnavailable,
-          fmt::format("no API server runs on {}: `{}` adopts these pods, and `dynamod down` "
-                      "stops them",
-                      data_dir, start_command(data_dir)));
-    }
-    return fail(Error::Kind::kNotFound,
-                fmt::format("nothing runs on {}: start it with `{}`{}", data_dir,
-                            start_command(data_dir), running_elsewhere(env, "status")));
+  if (find_running(*make_real_files(), running_file(data_dir))) return {};
+  TRY(const std::size_t left, leftovers(data_dir, LeftoverAction::kList));
+  if (left > 0) {
+    return fail(Error::Kind::kUnavailable,
+                fmt::format("no API server runs on {}: `{}` adopts these pods, and `dynamod down` "
+                            "stops them",
+                            data_dir, start_command(data_dir)));
   }
-  print_line(fmt::format("dynamod runs as process {} on {}", running->pid, data_dir));
-  ProcessDoors doors(LogLevel::kError);
-  Result<> printed = run_to_end(doors, print_status(&doors, &env, data_dir));
-  if (!printed) {
-    printed.error().message +=
-        fmt::format("\nit may be stopping; else see {}, and restart it after `dynamod down`",
-                    log_file(data_dir));
-  }
-  return printed;
+  const std::string advice = make_real_folders()->status(data_dir)
+                                 ? fmt::format("start it with `{}`", start_command(data_dir))
+                                 : "start `dynamod demo`, `dynamod serve` or `dynamod up`";
+  return fail(Error::Kind::kNotFound,
+              fmt::format("nothing runs on {}: {}{}", data_dir, advice,
+                          running_elsewhere(env, "status")));
 }
 
 bool has_leftover_pods(const std::string& data_dir) {
@@ -176,12 +113,12 @@ Result<> run_down(const std::string& data_dir, const Env& env) {
   if (running) CHECK_OK(end_process(*running, kDownLimit));
   TRY(const std::size_t left, leftovers(data_dir, LeftoverAction::kStop));
   if (!running && left == 0) {
-    fmt::print("nothing runs on {}{}\n", data_dir, running_elsewhere(env, "down"));
+    print_line(fmt::format("nothing runs on {}{}", data_dir, running_elsewhere(env, "down")));
     return {};
   }
-  if (is_serve_directory(data_dir)) return write_output("stopped the server in " + data_dir + "\n");
-  fmt::print("stopped; its objects stay in {} for the next `{}`\n", data_dir,
-             start_command(data_dir));
+  if (is_serve_directory(data_dir)) return write_text("stopped the server in " + data_dir + "\n");
+  print_line(fmt::format("stopped; its objects stay in {} for the next `{}`", data_dir,
+                         start_command(data_dir)));
   return {};
 }
 

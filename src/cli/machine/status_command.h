@@ -8,9 +8,8 @@
 
 namespace dynamod::cli {
 
-// Prints where the API is, and the workloads, pods and models as kubectl does, and why any is not
-// ready. Error when nothing runs there; pods that a killed `dynamod up` left are listed first.
-[[nodiscard]] Result<> run_status(const std::string& data_dir, const Env& env);
+// Fails if nothing runs there, and then first lists the pods that a killed `dynamod up` left.
+[[nodiscard]] Result<> check_running(const std::string& data_dir, const Env& env);
 
 // Ends it and waits until its pods have ended too, also those that a killed one left. Nothing
 // running is no error.

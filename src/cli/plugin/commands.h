@@ -15,8 +15,8 @@ namespace dynamod::plugin {
 [[nodiscard]] SessionCommand apply_command();
 [[nodiscard]] SessionCommand list_command();
 [[nodiscard]] SessionCommand status_command();
-// Prints only the gateways and what needs attention, as the end of `dynamod status`.
-[[nodiscard]] SessionCommand attention_command();
+// This is `dynamod status` without flags, which covers all namespaces of an instance.
+[[nodiscard]] SessionCommand instance_status_command();
 [[nodiscard]] SessionCommand top_command();
 [[nodiscard]] SessionCommand ask_command();
 [[nodiscard]] SessionCommand ui_command();

@@ -5,6 +5,8 @@
 #include "cli/plugin/commands.h"
 #include "cli/plugin/observe.h"
 #include "cli/plugin/quit_key.h"
+#include "cli/plugin/status_extras.h"
+#include "local/up/operator_mirror.h"
 #include "ui/model_routes.h"
 #include "ui/overview/live_screen.h"
 #include "ui/overview/model_list.h"
@@ -36,20 +38,39 @@ overview::TextOptions text_options(const Session& session) {
           .columns = fits_screen ? cli::screen_size().columns : 0};
 }
 
+Async<> print_status(Session& session, const view::View* view, overview::TextOptions options) {
+  const overview::StatusExtras extras = co_await read_status_extras(session, view, options);
+  CO_CHECK(Session::print(overview::status_text(*view, options, extras)));
+  for (const std::string& notice : view->notices) Session::note("\nNote: " + notice);
+  co_return Result<>();
+}
+
 Async<> print_overview(Session& session, Arguments /*arguments*/) {
   view::Observer& observer = start_observer(session, whole_view(session, session.scope()));
   const auto view = co_await observer.complete_view();
   CO_CHECK(check_connection(*view));
   if (session.wants_document()) co_return session.print_document(overview::status_document(*view));
-  CO_CHECK(Session::print(overview::status_text(*view, text_options(session))));
-  for (const std::string& notice : view->notices) Session::note("\nNote: " + notice);
-  co_return Result<>();
+  co_return co_await print_status(session, view.get(), text_options(session));
 }
 
-Async<> print_attention(Session& session, Arguments /*arguments*/) {
+// The exit status says only whether the instance answers.
+Async<> print_instance(Session& session, Arguments /*arguments*/) {
   const auto view = co_await start_observer(session, whole_view(session, "")).complete_view();
-  CO_CHECK(check_connection(*view));
-  co_return Session::print(overview::brief_status_text(*view, text_options(session)));
+  if (view->connection.state == view::Connection::State::kNotInstalled)
+    co_return Session::print(view->connection.message + "\n");
+  if (Result<> connected = check_connection(*view); !connected) {
+    connected.error().message += "\nit may be stopping; else see " +
+                                 cli::log_file(session.directory()) +
+                                 ", and restart it after `dynamod down`";
+    co_return connected;
+  }
+  overview::TextOptions options = text_options(session);
+  const auto are_there = [&options](const auto& rows) {
+    return std::ranges::all_of(rows, [&options](const auto& row) { return row.ns == options.ns; });
+  };
+  if (!are_there(view->bases) || !are_there(view->models) || !are_there(view->gateways))
+    options.ns.clear();
+  co_return co_await print_status(session, view.get(), std::move(options));
 }
 
 Async<> print_list(Session& session, Arguments /*arguments*/) {
@@ -106,7 +127,8 @@ Async<> draw_samples(Session& session, view::Subscription& views) {
       if (!usable) CO_CHECK(screen.draw(""));
       CO_CHECK(usable);
     }
-    CO_CHECK(screen.draw(overview::top_text(*view, options, overview::LiveScreen::rows())));
+    CO_CHECK(screen.draw(overview::top_screen(*view, options, overview::LiveScreen::rows()),
+                         session.env()));
   }
 }
 
@@ -127,13 +149,13 @@ SessionCommand list_command() {
           .run = print_list};
 }
 
-SessionCommand attention_command() {
-  return {.name = "status", .run = print_attention};
+SessionCommand instance_status_command() {
+  return {.name = "status", .run = print_instance};
 }
 
 SessionCommand status_command() {
   return {.name = "status",
-          .help = "show what needs attention, and the workers and models",
+          .help = "show the URL, workers, models and what needs attention",
           .outputs = {"json", "yaml", "wide"},
           .examples = {"status", "status -A -o wide"},
           .scope = Scope::kAnyNamespaces,

@@ -83,6 +83,11 @@ bool is_serve_directory(const std::string& data_dir) {
   return make_real_files()->exists(fmt::format("{}/{}", data_dir, kServeMarker));
 }
 
+std::string_view start_command(const std::string& data_dir) {
+  if (is_serve_directory(data_dir)) return "dynamod serve";
+  return is_demo_directory(data_dir) ? "dynamod demo" : "dynamod up";
+}
+
 Result<> check_not_running(const std::string& data_dir) {
   const auto running = find_running(*make_real_files(), running_file(data_dir));
   if (!running) return {};

@@ -18,6 +18,8 @@ namespace dynamod::cli {
 inline constexpr std::string_view kServeMarker = "serve-1";
 [[nodiscard]] bool is_serve_directory(const std::string& data_dir);
 [[nodiscard]] bool is_demo_directory(const std::string& data_dir);
+// Returns "dynamod serve", "dynamod demo" or "dynamod up".
+[[nodiscard]] std::string_view start_command(const std::string& data_dir);
 
 // Fails with kAlreadyExists if an instance runs on the directory.
 [[nodiscard]] Result<> check_not_running(const std::string& data_dir);

@@ -20,7 +20,6 @@ namespace {
 
 using telemetry::Total;
 
-constexpr std::size_t kComparisonsShownMax = 5;
 constexpr std::size_t kLoadsShownMax = 3;
 constexpr std::size_t kSymptomsShownMax = 2;
 
@@ -43,14 +42,7 @@ std::string keep_first(std::vector<Row>& rows, std::size_t count, const TextOpti
 
 // A live screen would cut a long line.
 std::string wrapped(std::string_view line, const TextOptions& options) {
-  std::string text;
-  while (options.columns > 0 && line.size() >= options.columns) {
-    const std::size_t space = line.rfind(' ', options.columns - 1);
-    if (space == std::string_view::npos) break;
-    text.append(line.substr(0, space)) += '\n';
-    line.remove_prefix(space + 1);
-  }
-  return text.append(line) + '\n';
+  return ui::wrapped_lines(line, options.columns == 0 ? 0 : options.columns - 1) + "\n";
 }
 
 std::string qualified_name(const auto& row, const TextOptions& options) {
@@ -115,13 +107,15 @@ std::string unused_text(const view::View& view) {
                      format_time(*since), short_age(view.time - *since));
 }
 
-std::string comparison_text(const view::View& view, const TextOptions& options) {
+std::string comparison_text(const view::View& view, const TextOptions& options,
+                            std::size_t shown_max) {
+  if (shown_max == 0) return "";
   std::vector<std::pair<const view::Model*, telemetry::Comparison>> compared;
   for (const view::Model& model : view.models) {
     if (model.canary && model.canary->comparison)
       compared.emplace_back(&model, *model.canary->comparison);
   }
-  const std::string rest = keep_first(compared, kComparisonsShownMax, options);
+  const std::string rest = keep_first(compared, shown_max, options);
   std::string text;
   for (const auto& [model, totals] : compared) {
     text += fmt::format("\nCanary of {}, since {} ({}):\n", qualified_name(*model, options),
@@ -134,12 +128,12 @@ std::string comparison_text(const view::View& view, const TextOptions& options) 
   return text + rest;
 }
 
-std::string load_text(const view::View& view, const TextOptions& options) {
+StyledText load_text(const view::View& view, const TextOptions& options) {
   std::vector<std::pair<const view::Base*, view::Load>> loads;
   for (const view::Base& base : view.bases) {
     if (base.load) loads.emplace_back(&base, *base.load);
   }
-  if (loads.empty()) return "";
+  if (loads.empty()) return {};
   std::ranges::sort(loads, {}, [](const auto& one) {
     const auto& [base, load] = one;
     return std::tuple(load.shortage == view::Shortage::kNone, std::string_view(base->ns),
@@ -166,8 +160,10 @@ std::string load_text(const view::View& view, const TextOptions& options) {
     sentences += wrapped(fmt::format("{}{} {}", start, item.summary, item.message), options);
     sentences += "  run: " + item.command + "\n";
   }
-  if (sentences.empty()) sentences.append(shortage_text(view::Load())) += '\n';
-  return "\n" + ui::aligned_table(std::move(table)) + rest + sentences;
+  StyledText text{"\n" + ui::aligned_table(std::move(table)) + rest, {{1, LineStyle::kHeading}}};
+  if (sentences.empty()) text.add(fmt::format("{}\n", shortage_text(view::Load())));
+  text.add(sentences, LineStyle::kWarning);
+  return text;
 }
 
 std::string symptoms_text(const view::View& view, const TextOptions& options) {

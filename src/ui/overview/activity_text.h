@@ -6,6 +6,7 @@
 #include <string>
 
 #include "ui/overview/status_text.h"
+#include "ui/overview/styled_text.h"
 
 namespace dynamod::overview {
 
@@ -20,10 +21,12 @@ namespace dynamod::overview {
 [[nodiscard]] std::string last_use_cell(const view::Model& model, WallTime now);
 // How many adapters are unused, and since when the gateways have watched.
 [[nodiscard]] std::string unused_text(const view::View& view);
-// The totals of both versions, for each model with a canary.
-[[nodiscard]] std::string comparison_text(const view::View& view, const TextOptions& options);
+// The totals of both versions, for the first `shown_max` models with a canary, or for all if the
+// text is wide.
+[[nodiscard]] std::string comparison_text(const view::View& view, const TextOptions& options,
+                                          std::size_t shown_max);
 // The load of each base model, and what it is short of.
-[[nodiscard]] std::string load_text(const view::View& view, const TextOptions& options);
+[[nodiscard]] StyledText load_text(const view::View& view, const TextOptions& options);
 // What clients suffer, and the errors that no model's row has.
 [[nodiscard]] std::string symptoms_text(const view::View& view, const TextOptions& options);
 

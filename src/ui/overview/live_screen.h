@@ -5,6 +5,8 @@
 #include <string_view>
 
 #include "base/result.h"
+#include "base/system/env.h"
+#include "ui/overview/styled_text.h"
 
 namespace dynamod::overview {
 
@@ -17,8 +19,12 @@ class LiveScreen {
 
   // Replaces the previous text. Lines are escaped, and cut to the terminal's size.
   [[nodiscard]] Result<> draw(std::string_view text);
+  // The same with the lines' styles, unless `env` has NO_COLOR.
+  [[nodiscard]] Result<> draw(const StyledText& styled, const Env& env);
 
  private:
+  Result<> draw_lines(std::string_view text, const std::map<std::size_t, LineStyle>& styles);
+
   std::size_t drawn_ = 0;
 };
 

@@ -1,6 +1,9 @@
 // The status of a small namespace and of a large one.
 #include "ui/overview/status_text.h"
 
+#include <array>
+#include <ranges>
+
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
@@ -35,17 +38,21 @@ view::View view_with_models(std::uint32_t count) {
 TEST(StatusText, HasATableForEachKind) {
   view::View view = view_with_models(2);
   view.models[1].canary = view::Canary{.weight = 10, .is_ready = true};
-  EXPECT_EQ(status_text(view, {.ns = "team"}), R"(Nothing needs attention.
+  view.gateways = {{.ns = "team", .name = "g0", .is_ready = true}};
+  EXPECT_EQ(status_text(view, {.ns = "team"}, {.urls = {"http://g/v1"}}),
+            R"(Nothing needs attention.
 
 BASE MODEL   WORKERS   ADAPTERS   SLOTS
 base         1/1       2/2        3/8
+URL: http://g/v1
+Gateways: 1 of 1 ready; API keys are not required.
 
-WORKER   BASE MODEL   STATUS   SLOTS   ON DEMAND
-w0       base         Ready    3/8     2
+WORKER   STATUS   SLOTS   ON DEMAND
+w0       Ready    3/8     2
 
-MODEL   BASE MODEL   STATUS   PLACEMENT   COPIES   CANARY
-m1      base         Ready    All         1        10%
-m0      base         Ready    All         1        -
+MODEL   STATUS   PLACEMENT   COPIES   CANARY
+m1      Ready    All         1        10%
+m0      Ready    All         1        -
 )");
   EXPECT_THAT(status_text(view, {}), HasSubstr("NAMESPACE   WORKER"));
 }
@@ -59,9 +66,66 @@ TEST(StatusText, ShowsTheOneFailureAmongManyModelsFirst) {
   const std::string text = status_text(view, {.ns = "team"});
   EXPECT_THAT(text, ::testing::StartsWith("Needs attention (1):\n  error: model m9999: Broken.\n"
                                           "    w0: no\n    run: why\n"));
-  EXPECT_THAT(text, HasSubstr("CANARY\nm9999   base         Failed: LoadFailed"));
-  EXPECT_THAT(text, ::testing::EndsWith("and 9985 more (9985 Ready); -o wide lists all\n"));
+  EXPECT_THAT(text, HasSubstr("CANARY\nm9999   Failed: LoadFailed"));
+  EXPECT_THAT(text, ::testing::EndsWith("and 9990 more (9990 Ready); -o wide lists all\n"));
   EXPECT_GT(std::ranges::count(status_text(view, {.ns = "team", .wide = true}), '\n'), 10'000);
+}
+
+// Each base model has its own URL. Every tenth model has a canary, and all names are long.
+view::View healthy_fleet(std::uint32_t bases, std::uint32_t workers, std::uint32_t models,
+                         StatusExtras& extras) {
+  view::View view = view_with_models(models);
+  const auto name = [](char kind, std::size_t i) { return fmt::format("{:x<90}{}", kind, i); };
+  view.bases.resize(bases, view.bases.front());
+  view.workers.resize(workers, view.workers.front());
+  view.gateways.resize(workers, {.ns = "team", .is_ready = true});
+  for (std::uint32_t i = 0; i < bases; ++i) {
+    view.bases[i].name = name('b', i);
+    view.bases[i].watched_since = WallTime();
+    extras.urls.push_back(fmt::format("http://graph-{}-gateway.dynamo-system.svc:8000/v1", i));
+  }
+  for (std::uint32_t i = 0; i < workers; ++i) view.workers[i].name = name('w', i);
+  for (std::uint32_t i = 0; i < models; ++i) {
+    view::Model& model = view.models[i];
+    model.model_name = name('m', i);
+    model.base = name('b', i % bases);
+    model.watched_since = WallTime();
+    if (i % 10 == 0)
+      model.canary = {.weight = 10, .is_ready = true, .comparison = telemetry::Comparison()};
+  }
+  return view;
+}
+
+TEST(StatusText, AHealthyFleetOfAnySizeFitsOneScreenWithItsUrlAndACanary) {
+  const std::array<std::uint32_t, 3> sizes[] = {{1, 1, 1},     {1, 2, 3},        {1, 2, 1000},
+                                                {2, 5, 16},    {3, 3, 3},        {1, 200, 10'000},
+                                                {50, 100, 50}, {50, 200, 10'000}};
+  for (const auto& [bases, workers, models] : sizes) {
+    StatusExtras extras{.heading = "It runs.\nexport KUBECONFIG=kubeconfig\n"};
+    const view::View view = healthy_fleet(bases, workers, models, extras);
+    for (const TextOptions& options : {TextOptions{.ns = "team"}, TextOptions{.columns = 80}}) {
+      const std::string text = status_text(view, options, extras);
+      EXPECT_LT(std::ranges::count(text, '\n'), 24) << text;
+      for (const auto line : std::views::split(text, '\n')) EXPECT_LE(line.size(), 80U) << text;
+      EXPECT_THAT(text, HasSubstr("URL: " + extras.urls.front()));
+      EXPECT_THAT(text, HasSubstr("10%"));
+    }
+  }
+}
+
+TEST(StatusText, PutsAModelWithAWarningBeforeTheOthers) {
+  view::View view = view_with_models(1000);
+  view.models.back().warnings = {"it has its own chat template"};
+  EXPECT_THAT(status_text(view, {.ns = "team"}), HasSubstr("CANARY\nm999    Ready, 1 warning"));
+}
+
+TEST(StatusText, DoesNotCallAnInstanceWellWhileAnotherPodIsNotReady) {
+  const StatusExtras extras{.unready_pods = {"  store: CrashLoopBackOff"}};
+  for (const view::View& view : {view_with_models(1), view::View()}) {
+    const std::string text = status_text(view, {.ns = "team"}, extras);
+    EXPECT_THAT(text, HasSubstr("Other pods that are not ready:\n  store: CrashLoopBackOff\n"));
+    EXPECT_THAT(text, ::testing::Not(HasSubstr("Nothing needs attention")));
+  }
 }
 
 TEST(StatusText, CountsEachWorkerThatHoldsAVersionOnce) {

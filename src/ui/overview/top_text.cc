@@ -100,9 +100,19 @@ bool has_namesakes(const std::vector<view::ModelTraffic>& models) {
   return names.size() < models.size();
 }
 
-std::string traffic_table(const std::vector<view::ModelTraffic>& models, const TextOptions& options,
-                          std::size_t rows_max) {
-  if (models.empty()) return "No adapter has had a request.\n";
+LineStyle style_of(const view::Rates& rates, LineStyle otherwise = LineStyle::kPlain) {
+  return rates.errors_per_second > 0 ? LineStyle::kError : otherwise;
+}
+
+// These go with traffic_rows().
+std::vector<LineStyle> traffic_styles(const view::ModelTraffic& model) {
+  if (!model.canary) return {style_of(model.all)};
+  return {style_of(model.all), style_of(model.stable), style_of(*model.canary, LineStyle::kCanary)};
+}
+
+StyledText traffic_table(const std::vector<view::ModelTraffic>& models, const TextOptions& options,
+                         std::size_t rows_max) {
+  if (models.empty()) return {"No adapter has had a request.\n"};
   std::vector<ui::TableRow> table{
       {"MODEL", "VERSION", "REQ/S", "ERRORS", "TTFT P50", "TTFT P95", "HITS", "ACTIVE"}};
   if (options.wide) table.front().emplace_back("TTFT P99");
@@ -112,6 +122,7 @@ std::string traffic_table(const std::vector<view::ModelTraffic>& models, const T
   const bool has_bases = has_namesakes(models);
   if (has_bases) table.front().emplace(table.front().begin() + 1, "BASE MODEL");
   if (options.ns.empty()) table.front().emplace(table.front().begin(), "NAMESPACE");
+  StyledText styled{.styles = {{0, LineStyle::kHeading}}};
   std::string rest;
   for (std::size_t i = 0; i < models.size() && rest.empty(); ++i) {
     const std::vector<ui::TableRow> rows = traffic_rows(models[i], options, has_tokens, has_bases);
@@ -119,21 +130,25 @@ std::string traffic_table(const std::vector<view::ModelTraffic>& models, const T
     if (table.size() + rows.size() + for_the_rest > rows_max) {
       rest = fmt::format("and {} more\n", models.size() - i);
     } else {
+      std::size_t line = table.size();
+      for (const LineStyle style : traffic_styles(models[i])) styled.styles[line++] = style;
       table.insert(table.end(), rows.begin(), rows.end());
     }
   }
-  return ui::fitted_table(std::move(table), options.columns,
-                          {"TTFT P50", "IN/S", "OUT/S", "HITS", "ACTIVE", "CACHED"}) +
-         rest;
+  styled.text = ui::fitted_table(std::move(table), options.columns,
+                                 {"TTFT P50", "IN/S", "OUT/S", "HITS", "ACTIVE", "CACHED"}) +
+                rest;
+  return styled;
 }
 
 // It begins with an empty line, and is "" if there is no tenant or no room for one.
-std::string tenant_table(const view::Traffic& traffic, const TextOptions& options,
-                         std::size_t rows_max) {
+StyledText tenant_table(const view::Traffic& traffic, const TextOptions& options,
+                        std::size_t rows_max) {
   constexpr std::size_t kOtherRows = 2;  // the empty line and the titles
   std::size_t shown = std::min(traffic.tenants.size(), rows_max - std::min(rows_max, kOtherRows));
   if (shown < traffic.active_tenants && shown + kOtherRows == rows_max && shown > 0) --shown;
-  if (shown == 0) return "";
+  if (shown == 0) return {};
+  StyledText styled{.styles = {{1, LineStyle::kHeading}}};
   const bool are_models = std::ranges::all_of(traffic.tenants, &view::TenantTraffic::is_model);
   std::vector<ui::TableRow> table{{are_models ? "OTHER MODEL" : "TENANT", "REQ/S", "ERRORS",
                                    "TTFT AVG", "ACTIVE", "IN/S", "OUT/S", "CACHED"}};
@@ -150,16 +165,18 @@ std::string tenant_table(const view::Traffic& traffic, const TextOptions& option
     add_token_cells(tenant.tokens, row);
     if (options.ns.empty()) row.insert(row.begin(), tenant.ns);
     table.push_back(std::move(row));
+    styled.styles[table.size()] = style_of(tenant.all);
   }
   const std::size_t hidden = traffic.active_tenants - shown;
-  return "\n" +
-         ui::fitted_table(std::move(table), options.columns,
-                          {"ACTIVE", "IN/S", "TTFT AVG", "OUT/S", "ERRORS"}) +
-         (hidden == 0 ? "" : fmt::format("and {} more\n", hidden));
+  styled.text = "\n" +
+                ui::fitted_table(std::move(table), options.columns,
+                                 {"ACTIVE", "IN/S", "TTFT AVG", "OUT/S", "ERRORS"}) +
+                (hidden == 0 ? "" : fmt::format("and {} more\n", hidden));
+  return styled;
 }
 
-std::size_t rows_left(std::size_t rows, std::string_view text) {
-  return rows - std::min(rows, static_cast<std::size_t>(std::ranges::count(text, '\n')));
+std::size_t rows_left(std::size_t rows, const StyledText& text) {
+  return rows - std::min(rows, text.lines());
 }
 
 // One line if the numbers are old or incomplete.
@@ -191,20 +208,31 @@ Result<> check_gateways(const view::View& view, const TextOptions& options) {
                           options.commands.plugin({"status"})));
 }
 
-std::string top_text(const view::View& view, const TextOptions& options, std::size_t rows) {
-  std::string text = sampling_warning(view);
+StyledText top_screen(const view::View& view, const TextOptions& options, std::size_t rows) {
+  StyledText text;
+  text.add(sampling_warning(view), LineStyle::kWarning);
   // Requests are the subject here, so downloads get a third of the screen.
   const std::string downloads = downloads_text(view, options.ns, rows / 3);
-  if (!view.traffic)
-    return text + "Waiting for two samples of the gateways' metrics...\n" + downloads;
+  if (!view.traffic) {
+    text.add("Waiting for two samples of the gateways' metrics...\n" + downloads);
+    return text;
+  }
   const view::Traffic& traffic = *view.traffic;
-  text += totals_text(traffic) + tokens_text(traffic) + load_text(view, options) +
-          symptoms_text(view, options) + downloads + "\n";
+  text.styles[text.lines()] = style_of(traffic.all, LineStyle::kStrong);
+  text.add(totals_text(traffic) + tokens_text(traffic));
+  text.add(load_text(view, options));
+  text.add(symptoms_text(view, options), LineStyle::kWarning);
+  text.add(downloads + "\n");
   // Each table has half of the rows, and those that the other does not need.
   const std::size_t left = rows_left(rows, text);
-  text += traffic_table(traffic.models, options,
-                        rows_left(left, tenant_table(traffic, options, left / 2)));
-  return text + tenant_table(traffic, options, rows_left(rows, text));
+  text.add(traffic_table(traffic.models, options,
+                         rows_left(left, tenant_table(traffic, options, left / 2))));
+  text.add(tenant_table(traffic, options, rows_left(rows, text)));
+  return text;
+}
+
+std::string top_text(const view::View& view, const TextOptions& options, std::size_t rows) {
+  return top_screen(view, options, rows).text;
 }
 
 }  // namespace dynamod::overview

@@ -6,6 +6,7 @@
 
 #include "base/result.h"
 #include "ui/overview/status_text.h"
+#include "ui/overview/styled_text.h"
 
 namespace dynamod::overview {
 
@@ -16,5 +17,9 @@ namespace dynamod::overview {
 // if the view has no traffic yet, or is not current.
 [[nodiscard]] std::string top_text(const view::View& view, const TextOptions& options,
                                    std::size_t rows);
+
+// Returns the same text, in which headings, canaries, warnings and rows with errors have a style.
+[[nodiscard]] StyledText top_screen(const view::View& view, const TextOptions& options,
+                                    std::size_t rows);
 
 }  // namespace dynamod::overview

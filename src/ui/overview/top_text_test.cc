@@ -62,6 +62,21 @@ and 9998 more
 )"));
 }
 
+TEST(TopScreen, StylesHeadingsCanariesAndRowsWithErrors) {
+  using enum LineStyle;
+  view::View view = view_with_traffic();
+  const auto styles = [&view] {
+    StyledText screen = top_screen(view, {.ns = "team"}, 8);
+    return std::vector{screen.styles[0], screen.styles[3], screen.styles[4], screen.styles[5],
+                       screen.styles[6]};
+  };
+  EXPECT_THAT(styles(), ::testing::ElementsAre(kError, kHeading, kError, kPlain, kError));
+  view::ModelTraffic& model = view.traffic->models.front();
+  view.traffic->all.errors_per_second = model.all.errors_per_second = 0;
+  model.canary = view::Rates();
+  EXPECT_THAT(styles(), ::testing::ElementsAre(kStrong, kHeading, kPlain, kPlain, kCanary));
+}
+
 TEST(TopText, BothTablesFitTheScreen) {
   for (std::size_t rows = 6; rows < 120; ++rows) {
     const std::string text = top_text(view_with_tenants(), {.ns = "team"}, rows);

@@ -14,14 +14,14 @@ dynamod_layer(cli
     machine/apiserver_command.cc machine/apiserver_options.cc machine/demo_command.cc machine/envtest_command.cc
     machine/mock_frontend_command.cc machine/node_command.cc machine/runtime_command.cc machine/status_command.cc
     machine/log_sources.cc machine/logs_command.cc machine/instance_commands.cc machine/up_steps.cc machine/up_options.cc
-    plugin/status_extras.cc
+    machine/start_narrator.cc plugin/demo_advice.cc plugin/status_extras.cc
     plugin/commands.cc plugin/plugin.cc plugin/session.cc
     plugin/key_commands.cc plugin/rollout_commands.cc plugin/slots_command.cc
     ask_client.cc plugin/ask_command.cc plugin/cluster_names.cc plugin/session_flags.cc
     plugin/add_command.cc plugin/apply_command.cc plugin/overview_commands.cc plugin/quit_key.cc
     plugin/diagnosis_commands.cc plugin/source_argument.cc
     serve/adapter_checker.cc serve/base_model.cc serve/running_engine.cc serve/serve_command.cc serve/serve_directory.cc
-    serve/between_saves.cc serve/checkpoint_follower.cc serve/serve_guide.cc serve/serve_narrator.cc serve/served_models.cc serve/serve_preparation.cc
+    serve/between_saves.cc serve/checkpoint_follower.cc serve/serve_guide.cc serve/served_models.cc serve/serve_preparation.cc
     serve/start_check.cc
   TESTS
     manifests_command_test.cc plugin/plugin_test.cc

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/text/utf8.h"
+#include "ui/console.h"
 #include "ui/model_summary.h"
 #include "ui/terminal_text.h"
 #include "ui/view_text.h"
@@ -50,7 +51,7 @@ UpView::UpView(Clock& clock, const ObjectWatch& watch, std::string own_namespace
 
 void UpView::say(const std::string& line) {
   erase();
-  print(ui::terminal_text(line) + "\n");
+  print_line(line);
   if (terminal_ && !ended_) draw();
 }
 
@@ -78,12 +79,6 @@ std::string UpView::phase_line() const {
 
 void UpView::keep() {
   drawn_ = 0;
-}
-
-void UpView::continue_in_lines() {
-  if (!std::exchange(terminal_, false)) return;
-  keep();
-  for (const auto& [key, object] : summarize_models(watch_.objects())) told_[key] = object.state;
 }
 
 void UpView::end() {

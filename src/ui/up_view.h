@@ -29,8 +29,6 @@ class UpView {
   // The picture stays as it is; what is said from now on stands below it, and the next one after
   // that.
   void keep();
-  // The same, and further changes are single lines, as in a pipe.
-  void continue_in_lines();
   // The picture stays, and there is no next one.
   void end();
 

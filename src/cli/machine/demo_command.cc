@@ -1,11 +1,15 @@
 #include "cli/machine/demo_command.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <utility>
 
 #include <fmt/format.h>
 
+#include "base/document/json_fields.h"
 #include "cli/framework/flags.h"
+#include "cli/machine/start_narrator.h"
+#include "cli/machine/status_command.h"
 #include "local/up/demo_guide.h"
 #include "local/up/demo_preparation.h"
 #include "local/up/launch.h"
@@ -39,15 +43,17 @@ Async<local::DemoSetup> prepare_engine(DemoPreparation* preparation, const Env* 
   co_return setup;
 }
 
-// Completes `flags` and `setup`.
+// Completes `flags` and `setup`. `port_claim` must stay open while the demo runs.
 Async<> prepare_demo(DemoPreparation* preparation, const Env* env, DemoFlags* flags,
-                     local::DemoSetup* setup) {
+                     local::DemoSetup* setup, UniqueFd* port_claim) {
   const std::string engine = flags->engine.empty() ? "vllm" : flags->engine;
   auto prepared = co_await prepare_engine(preparation, env, engine, flags);
   if (!prepared && flags->engine.empty() && prepared.error().kind != Error::Kind::kAlreadyExists) {
     preparation->end_line();
-    print_line(fmt::format("The real engine cannot run here: {}\nGoing on with the MOCK engine.\n",
-                           prepared.error().message));
+    print_line(
+        fmt::format("The real engine cannot run here, so the demo uses a mock. The cause:\n"
+                    "  {}\n",
+                    prepared.error().message));
     prepared = co_await prepare_engine(preparation, env, "mock", flags);
   }
   if (!prepared && prepared.error().kind == Error::Kind::kUnavailable && !flags->engine.empty() &&
@@ -56,6 +62,7 @@ Async<> prepare_demo(DemoPreparation* preparation, const Env* env, DemoFlags* fl
   CO_TRY(*setup, std::move(prepared));
 
   UpOptions& up = flags->up;
+  CO_TRY(*port_claim, co_await preparation->finish(setup, has_leftover_pods(up.data_dir)));
   std::vector<std::string> manifests;
   for (const local::DemoManifest& manifest : local::demo_manifests(*setup))
     manifests.push_back(setup->directory + "/manifests/" + manifest.name);
@@ -64,23 +71,49 @@ Async<> prepare_demo(DemoPreparation* preparation, const Env* env, DemoFlags* fl
   co_return Result<>();
 }
 
+// The demo's own manifests come first, and one of them is its graph.
+NarratedGraph narrated_demo(const local::DemoSetup& setup, const local::Manifests& manifests) {
+  const auto graph = std::ranges::find_if(manifests.objects, [](const local::Manifest& one) {
+    return text_in(one.object, "kind") == "DynamoGraphDeployment";
+  });
+  DYN_ASSERT(graph != manifests.objects.end());
+  return {.name = std::string(text_at(graph->object, "metadata.name")),
+          .workers = setup.workers,
+          .is_mock = setup.scenario->weights != local::Weights::kReal,
+          .has_gateway = setup.runs_gateway()};
+}
+
+// What runs beside the demo's instance.
+struct DemoParts {
+  DemoParts(const local::DemoSetup& setup, Instance& instance, InstanceScreen& screen)
+      : guide(setup, instance, screen),
+        narrator(narrated_demo(setup, instance.plan.manifests), instance, screen) {}
+
+  Task<> stop() { return guide.stop(); }
+
+  DemoGuide guide;
+  StartNarrator narrator;
+};
+
 Async<> demo_steps(local::DemoSetup setup, Instance& instance, InstanceScreen& screen) {
-  auto& guide = instance.own<DemoGuide>(std::move(setup), instance, screen);
+  DemoParts& parts = instance.own<DemoParts>(setup, instance, screen);
+  DemoGuide& guide = parts.guide;
   CO_CHECK(guide.start_store());
   CO_CHECK(co_await instance.start());
+  screen.stop_text = "a second Ctrl-C leaves the engines running";
   CO_CHECK(co_await guide.restore_models());
-  CO_CHECK(co_await screen.apply_and_follow());
-  screen.spawn("report crashes", screen.report_crashes([](const auto& pod, const auto& container) {
-    return fmt::format("{}: container {}", pod, container);
-  }));
+  co_await guide.keep_gateway_arguments();
+  CO_CHECK(co_await screen.apply_quietly());
+  parts.narrator.follow();
   const WaitEnd end = co_await instance.until_ready(OnCrashLoop::kFail);
   if (end == WaitEnd::kCrashLoop || end == WaitEnd::kEngineRefused ||
       (end != WaitEnd::kReady && instance.is_unattended()))
-    co_return co_await screen.explain(end, screen.logs_advice());
-  screen.view().update();
-  screen.view().continue_in_lines();  // A picture would push the answers off the screen.
+    co_return co_await parts.narrator.explain(end);
   co_await screen.report_short_contexts();
-  CO_CHECK(co_await screen.show_models());
+  co_await screen.report_stored_models();
+  parts.narrator.note_serving();
+  screen.view().show_phase("");
+  screen.say("");
   const Result<> answered = co_await guide.show_answers();
   if (!answered && instance.is_unattended()) co_return answered;
   if (!answered) screen.say("error: " + answered.error().message + "\n");
@@ -109,12 +142,14 @@ void add_demo_flags(Command& command, DemoFlags& flags, const Env& env) {
 Result<> run_demo(const DemoFlags& flags, const Env& env) {
   DemoFlags complete = flags;
   local::DemoSetup setup;
+  UniqueFd port_claim;
   {
     // No thread may be left when --detach forks.
     ProcessDoors doors(LogLevel::kWarning);
     CHECK_OK(check_pod_ports(doors, kDemoPorts));
     DemoPreparation preparation(doors, env);
-    CHECK_OK(run_until_signal(doors, prepare_demo(&preparation, &env, &complete, &setup)));
+    CHECK_OK(
+        run_until_signal(doors, prepare_demo(&preparation, &env, &complete, &setup, &port_claim)));
   }
   print_line(fmt::format("Starting {}.", setup.scenario->label));
   if (setup.scenario->weights == local::Weights::kReal)

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "cli/plugin/commands.h"
+#include "cli/plugin/demo_advice.h"
 #include "cli/plugin/observe.h"
 #include "cli/plugin/session.h"
 #include "ui/console.h"
@@ -59,6 +60,8 @@ Async<> run_why(Session& session, Arguments arguments) {
   co_await ask_pods(session, options, &facts);
   const diagnosis::Report report = diagnosis::diagnose_model(facts, commands);
   CO_CHECK(print_report(session, report));
+  const std::string advice = facts.model ? demo_canary_advice(session, *facts.model) : "";
+  if (!advice.empty() && !session.wants_document()) Session::note("\n" + advice);
   co_return exit_status_of(report);
 }
 

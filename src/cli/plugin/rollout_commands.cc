@@ -6,6 +6,7 @@
 #include "base/document/json_fields.h"
 #include "base/text/timestamp.h"
 #include "cli/plugin/commands.h"
+#include "cli/plugin/demo_advice.h"
 #include "cli/plugin/observe.h"
 #include "cli/plugin/session.h"
 #include "cli/plugin/source_argument.h"
@@ -234,6 +235,13 @@ class RolloutCommand {
     model_ = std::move(waited.model);
     if (waited.progress.stage == Stage::kDone) co_return waited.progress.text;
     const bool has_failed = waited.progress.stage == Stage::kFailed;
+    if (const std::string advice = demo_canary_advice(session_, model_);
+        has_failed && !advice.empty() && progress_of == rollout::canary_progress) {
+      co_return fail(
+          Error::Kind::kInvalid,
+          fmt::format("the canary of {} gets no requests. To remove it:\n  {}\n{}",
+                      rollout::object_name(model_), command({"canary", "abort"}), advice));
+    }
     std::string message = fmt::format(
         "{} {}: {}\nTo find the cause:\n  {}", rollout::object_name(model_),
         has_failed ? "has failed" : "is not done", waited.progress.text, command({"why"}));

@@ -32,7 +32,7 @@ constexpr std::size_t kNamedModelsMax = 16;
 
 ServeGuide::ServeGuide(const ServeOptions& options, ServeSetup& setup, Instance& instance,
                        InstanceScreen& screen)
-    : narrator(setup.plan, instance, screen),
+    : narrator(narrated_graph(setup.plan), instance, screen),
       options_(options),
       setup_(setup),
       doors_(&instance.doors),

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "cli/machine/start_narrator.h"
 #include "cli/serve/checkpoint_follower.h"
-#include "cli/serve/serve_narrator.h"
 #include "cli/serve/serve_preparation.h"
 
 namespace dynamod::cli {
@@ -24,7 +24,7 @@ class ServeGuide {
   [[nodiscard]] std::string next_steps() const;
   Task<> stop();
 
-  ServeNarrator narrator;
+  StartNarrator narrator;
 
  private:
   Async<> await_models();

@@ -4,12 +4,15 @@
 #include <algorithm>
 #include <array>
 
+#include <fmt/format.h>
+
 #include "adapter/sources/hub_layout.h"
 #include "base/document/json_fields.h"
 #include "base/document/yaml.h"
 #include "local/bundle/bundle.h"
 #include "local/demo/on_demand.h"
 #include "local/runtimes/catalog.h"
+#include "protocol/engines/polled_paths.h"
 
 namespace dynamod::local {
 
@@ -48,9 +51,15 @@ void replace_model(json::value& value, std::string_view model) {
 void fit_worker(json::object& service, const DemoSetup& setup) {
   service["replicas"] = setup.workers;
   // vLLM has one batch slot by default, and only a gateway makes the operator raise that.
-  if (setup.has_gateway || setup.on_demand || !setup.scenario->has_adapters) return;
+  if (setup.runs_gateway() || !setup.scenario->has_adapters) return;
   make_array(make_object(make_object(service, "extraPodSpec"), "mainContainer"), "args")
       .emplace_back("--max-loras=8");
+}
+
+void quiet_polls(json::object& worker) {
+  json::object& pod = make_object(make_object(worker, "podTemplate"), "spec");
+  make_array(make_array(pod, "containers").at(0).as_object(), "args")
+      .emplace_back(engines::kUnloggedPollsFlag);
 }
 
 // Graphs list their components as `services` in v1alpha1 and as `components` in v1beta1.
@@ -66,6 +75,7 @@ void fit_to_machine(json::object& spec, const DemoSetup& setup) {
     for (json::value& entry : components->as_array()) {
       json::object& component = entry.as_object();
       if (component.contains("modelRef")) component["replicas"] = setup.workers;
+      if (setup.scenario->engine == "plain-vllm") quiet_polls(component);
       if (!setup.can_mount) component["sharedMemorySize"] = "0";
     }
   }
@@ -76,10 +86,11 @@ json::value fitted_manifest(std::string_view yaml, const DemoSetup& setup) {
   replace_model(object, setup.scenario->base_model);
   if (json::value* spec = object.as_object().if_contains("spec"))
     fit_to_machine(spec->as_object(), setup);
-  if ((setup.has_gateway || setup.on_demand) &&
-      string_at(object, "kind") == "DynamoGraphDeployment")
-    make_object(make_object(object.as_object(), "metadata"), "annotations")["dynamod.dev/gateway"] =
-        "true";
+  if (!setup.runs_gateway() || string_at(object, "kind") != "DynamoGraphDeployment") return object;
+  json::object& annotations =
+      make_object(make_object(object.as_object(), "metadata"), "annotations");
+  annotations["dynamod.dev/gateway"] = "true";
+  if (setup.has_fixed_port) annotations["dynamod.dev/gateway-args"] = fixed_port_argument();
   return object;
 }
 
@@ -111,6 +122,7 @@ Variables engine_variables(const DemoSetup& setup) {
   }
   variables["HF_HUB_CACHE"] = setup.hub_cache;
   variables["HF_HUB_OFFLINE"] = "1";
+  variables["DYN_ENABLE_ANTHROPIC_API"] = "true";
   variables["DYN_LORA_PATH"] = "adapters";
   variables["DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS"] = "1";
   if (setup.scenario->engine == "dynamo") {
@@ -142,6 +154,14 @@ std::vector<DemoManifest> demo_manifests(const DemoSetup& setup) {
     manifests.push_back(
         {std::string(file.path), encode_yaml(fitted_manifest(file.content, setup))});
   return manifests;
+}
+
+std::string fixed_port_argument() {
+  return fmt::format("--extra-address={}:{}", kDemoHost, kDemoPort);
+}
+
+std::string_view canary_engine(const DemoSetup& setup) {
+  return setup.scenario->weights == Weights::kReal && setup.can_mount ? "plain-vllm" : "mock";
 }
 
 std::vector<node::ImageMapping> demo_images(const DemoSetup& setup,

@@ -63,6 +63,32 @@ TEST(DemoManifests, OnDemandHasAGatewayAndAThousandModels) {
   }
 }
 
+TEST(DemoManifests, OnlyAGatewayGetsTheFixedPort) {
+  DemoSetup setup = setup_of("plain-vllm");
+  setup.has_fixed_port = true;
+  EXPECT_THAT(demo_manifests(setup)[0].yaml, Not(HasSubstr("gateway")));
+  setup.on_demand = true;
+  EXPECT_THAT(demo_manifests(setup)[0].yaml, HasSubstr("--extra-address=127.0.0.1:8800"));
+  setup.has_fixed_port = false;
+  EXPECT_THAT(demo_manifests(setup)[0].yaml, Not(HasSubstr("gateway-args")));
+}
+
+TEST(DemoManifests, OnlyPlainVllmGetsTheFlagForItsAccessLog) {
+  for (const Scenario& each : scenarios()) {
+    const auto has_flag = [](const DemoManifest& one) { return one.yaml.contains("-access-log"); };
+    EXPECT_EQ(std::ranges::any_of(demo_manifests(setup_of(each.engine)), has_flag),
+              each.engine == "plain-vllm");
+  }
+}
+
+TEST(CanaryEngine, IsRealOnlyWhereARealOneCanRun) {
+  EXPECT_EQ(canary_engine(setup_of("dynamo")), "mock");
+  DemoSetup setup = setup_of("vllm");
+  EXPECT_EQ(canary_engine(setup), "plain-vllm");
+  setup.can_mount = false;
+  EXPECT_EQ(canary_engine(setup), "mock");
+}
+
 TEST(Scenarios, SayMockExactlyWhenNoRealModelAnswers) {
   for (const Scenario& each : scenarios())
     EXPECT_EQ(each.label.contains("MOCK"), each.weights != Weights::kReal) << each.engine;

@@ -70,11 +70,15 @@ Result<EngineFlags> read_engine_flags(std::vector<std::string> words) {
   const bool names_format = std::ranges::any_of(words, [](const std::string& word) {
     return word.starts_with("--load-format") || word.starts_with("--load_format");
   });
+  const bool names_access_log = std::ranges::any_of(words, [](const std::string& word) {
+    return word.starts_with("--") && (word.contains("-access-log") || word.contains("_access_log"));
+  });
   EngineFlags flags{
       .words = std::move(words),
       .names_the_model = options.has(Option::kServedName),
       .chooses_the_download = options.has(Option::kDownloadDir) || options.has(Option::kRevision) ||
                               options.has(Option::kConfig) || names_format,
+      .may_set_access_log = names_access_log || options.has(Option::kConfig),
       .config_file = options.has(Option::kConfig) ? ConfigFile::kUnread : ConfigFile::kNone};
   read_sizes(flags, options);
   return flags;

@@ -27,6 +27,7 @@ struct EngineFlags {
   std::int64_t gpus = 1;    // One worker needs this many.
   bool names_the_model = false;
   bool chooses_the_download = false;  // another revision or directory than the hub's default
+  bool may_set_access_log = false;    // with a flag, or in a config file
   ConfigFile config_file = ConfigFile::kNone;
   engines::SlotSettings slots = {};
   engines::CacheSettings cache = {};

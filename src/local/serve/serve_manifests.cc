@@ -11,6 +11,7 @@
 #include "kinds/model/dynamo_model_validation.h"
 #include "kinds/names.h"
 #include "kube/validation.h"
+#include "protocol/engines/polled_paths.h"
 #include "protocol/engines/slot_rules.h"
 #include "ui/plugin/new_model.h"
 
@@ -80,6 +81,7 @@ json::object vllm_pod_spec(const ServePlan& plan) {
   if (flags.rank_limit == 0 || flags.config_file == ConfigFile::kRead)
     words.push_back(fmt::format("--max-lora-rank={}", plan.rank_limit));
   if (plan.machine) words.push_back(fmt::format("--port={}", kEnginePodPort));
+  if (plan.machine && !flags.may_set_access_log) words.emplace_back(engines::kUnloggedPollsFlag);
   words.insert(words.end(), flags.words.begin(), flags.words.end());
   json::object engine{{"name", "main"},
                       {"image", fmt::format("vllm/vllm-openai:v{}", kVllmVersion)},

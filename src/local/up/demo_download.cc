@@ -21,13 +21,23 @@ Async<> DemoDownload::run(local::DemoSetup* setup) {
   CO_CHECK(co_await tools_.look_for_gpus());
   runtime_ = {};
   if (scenario.runtime.empty()) co_return Result<>();
-  CO_TRY(runtime_, tools_.choose(scenario.runtime, UnusableGpus::kUseCpus));
+  notes_.clear();
+  tools_.collect_notes(&notes_);
+  const Result<local::RuntimeSpec> chosen = tools_.choose(scenario.runtime, UnusableGpus::kUseCpus);
+  tools_.collect_notes(nullptr);
+  CO_TRY(runtime_, chosen);
   CO_CHECK(check_system_libraries(runtime_));
   if (scenario.weights == local::Weights::kReal) {
     CO_TRY(setup->workers, count_workers());
     CO_CHECK(co_await check_start(setup));
   }
-  co_return co_await download(scenario);
+  CO_CHECK(co_await download(scenario));
+  print_notes();
+  co_return Result<>();
+}
+
+void DemoDownload::print_notes() {
+  for (const std::string& line : std::exchange(notes_, {})) print_line(line);
 }
 
 std::string DemoDownload::hub_cache() const {
@@ -47,10 +57,10 @@ Result<int> DemoDownload::count_workers() {
   }
   TRY(const int workers, local::plan_workers(capacity));
   if (workers == 1) {
-    print_line(fmt::format("Running one worker instead of two: this machine has {}.",
-                           capacity.gpus == 1
-                               ? "one GPU"
-                               : size_text(capacity.memory_bytes) + " of memory available"));
+    notes_.push_back(fmt::format("Running one worker instead of two: this machine has {}.",
+                                 capacity.gpus == 1
+                                     ? "one GPU"
+                                     : size_text(capacity.memory_bytes) + " of memory available"));
   }
   return workers;
 }
@@ -65,15 +75,16 @@ Async<> DemoDownload::check_start(local::DemoSetup* setup) {
     if (!tools_.has(runtime_) || needs_model(*setup->scenario))
       co_return std::unexpected(*planned.refusal);
     // The engines of a demo that was killed may still hold the GPUs, and the node adopts them.
-    print_line("warning: " + planned.refusal->message);
+    notes_.push_back("warning: " + planned.refusal->message);
     co_return Result<>();
   }
   if (planned.refusal) {
     setup->workers = static_cast<int>(planned.starts.size());
-    print_line("Running one worker instead of two. For the second, " + planned.refusal->message);
+    notes_.push_back("Running one worker instead of two. For the second, " +
+                     planned.refusal->message);
   }
   for (const std::string& line : new_note_lines(planned.starts, printed_notes_))
-    print_line(ui::terminal_line(line));
+    notes_.push_back(ui::terminal_line(line));
   co_return Result<>();
 }
 
@@ -102,10 +113,11 @@ Async<> DemoDownload::download(local::Scenario scenario) {
     const adapter::HubRevision wanted{model};
     auto config = co_await adapter::download_config(hub.get(), doors_.clock.get(), access, wanted);
     if (!config && config.error().kind != Error::Kind::kUnauthorized)
-      co_return std::unexpected(std::move(config).error().within("the model " + model));
+      co_return std::unexpected(std::move(config).error().within("download " + model));
     plan += fmt::format("\n  model {}: {} from {}, into {}", model,
                         size_text(local::kDemoModelBytes), access.endpoint, cache);
   }
+  print_notes();
   print_line(plan + "\nCtrl-C stops; `dynamod demo --engine mock` downloads nothing.");
   if (needs_runtime) CO_CHECK(co_await tools_.install(runtime));
   if (!lacks_model) co_return Result<>();

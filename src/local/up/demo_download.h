@@ -4,6 +4,7 @@
 
 #include <set>
 #include <string>
+#include <vector>
 
 #include "local/demo/scenario.h"
 #include "local/up/runtime_tools.h"
@@ -17,7 +18,7 @@ class DemoDownload {
       : doors_(doors), env_(env), tools_(tools) {}
 
   // Downloads what `setup->scenario` lacks, and sets the number of workers that fit. If the machine
-  // cannot run the scenario, it downloads nothing and the error says why.
+  // cannot run the scenario, it downloads and prints nothing, and the error says why.
   [[nodiscard]] Async<> run(local::DemoSetup* setup);
 
   // Returns the runtime that the last run() has chosen. It is empty if the scenario needs none.
@@ -33,11 +34,13 @@ class DemoDownload {
   Result<int> count_workers();
   Async<> check_start(local::DemoSetup* setup);
   Async<> download(local::Scenario scenario);
+  void print_notes();
 
   ProcessDoors& doors_;
   const Env& env_;
   RuntimeTools& tools_;
   local::RuntimeSpec runtime_;
+  std::vector<std::string> notes_;  // They wait until all checks have passed.
   std::set<std::string> printed_notes_;
 };
 

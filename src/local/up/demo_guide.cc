@@ -9,11 +9,11 @@
 #include "base/document/json_fields.h"
 #include "base/text/hash.h"
 #include "install/install_names.h"
+#include "kinds/graph/graph_deployment.h"
 #include "kube/client/curl_options.h"
 #include "kube/client/port_forward.h"
 #include "kube/wire/merge_difference.h"
 #include "local/demo/on_demand.h"
-#include "ui/terminal_text.h"
 
 namespace dynamod::cli {
 
@@ -75,11 +75,27 @@ Async<> DemoGuide::restore_models() {
   co_return Result<>();
 }
 
+Task<> DemoGuide::keep_gateway_arguments() {
+  constexpr std::string_view kArguments = "dynamod.dev/gateway-args";
+  const kube::ResourceType& type = kinds::DynamoGraphDeployment::kType;
+  for (auto& [file, graph] : instance_.plan.manifests.objects) {
+    if (text_in(graph, "kind") != type.kind || !file.starts_with(setup_.directory)) continue;
+    const kube::ObjectKey key{std::string(kDefaultNamespace),
+                              std::string(text_at(graph, "metadata.name"))};
+    const auto stored = co_await machine_.client().get(type, key);
+    if (!stored) continue;
+    const std::string_view own =
+        text_in(object_at(stored->get_object(), "metadata.annotations"), kArguments);
+    if (!own.empty() && own != local::fixed_port_argument())
+      make_object(make_object(graph, "metadata"), "annotations")[kArguments] = own;
+  }
+}
+
 Async<> DemoGuide::show_answers() {
   Async<> asking = setup_.on_demand ? ask_on_demand() : ask_each_model();
   const Result<> asked = co_await std::move(asking);
   if (!asked && asked.error().kind != Error::Kind::kUnauthorized) co_return asked;
-  screen_.say(asked ? ui::wrapped("", fmt::format("Answered by {}.", setup_.scenario->label))
+  screen_.say(asked ? fmt::format("\nAnswered by {}.", setup_.scenario->label)
                     : "The gateway requires an API key. Put yours into DYNAMOD_API_KEY.");
   const std::string base(setup_.scenario->base_model);
   CO_TRY(const std::string url,
@@ -107,10 +123,8 @@ Async<> DemoGuide::ask_each_model() {
 
 Async<> DemoGuide::ask_on_demand() {
   const std::string model = local::on_demand_name(kFirstAsked);
-  screen_.say(fmt::format(
-      "{} adapters are declared, and none is loaded: TOTAL and READY count only the copies\n"
-      "that are always kept. The first request loads one:",
-      local::kOnDemandAdapters));
+  screen_.say(fmt::format("{} adapters are declared, and none is loaded. A request loads one:",
+                          local::kOnDemandAdapters));
   CO_CHECK(co_await show_answer(model));
   screen_.say("The next request finds it:");
   CO_TRY(const Reply again, co_await show_answer(model));

@@ -1,16 +1,20 @@
 // All checks come before the first download.
 #include "local/up/demo_preparation.h"
 
+#include <algorithm>
+#include <optional>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "adapter/sources/hub_layout.h"
+#include "http/server/listener.h"
 #include "local/bundle/bundle.h"
 #include "local/up/apiserver_folder.h"
 #include "local/up/demo_guide.h"
 #include "local/up/launch.h"
 #include "local/up/node_host.h"
+#include "local/up/pod_network.h"
 #include "ui/console.h"
 
 namespace dynamod::cli {
@@ -25,6 +29,14 @@ constexpr const char* kTinyModelScript =
     "sys.path.insert(0, sys.argv[1])\n"
     "import tiny_model\n"
     "tiny_model.write_model(pathlib.Path(sys.argv[2]), only_words=True)\n";
+
+// Reads the manifests of the previous start.
+bool had_fixed_port(const Files& files, const local::DemoSetup& setup) {
+  return std::ranges::any_of(local::demo_manifests(setup), [&](const local::DemoManifest& one) {
+    const auto text = files.read(setup.directory + "/manifests/" + one.name);
+    return text && text->contains(local::fixed_port_argument());
+  });
+}
 
 }  // namespace
 
@@ -69,8 +81,20 @@ Async<local::DemoSetup> DemoPreparation::prepare(const local::Scenario& scenario
                                                       ? "this machine allows no user namespaces"
                                                       : has_ports.error().message));
   }
-  CO_CHECK(co_await write_files(setup));
   co_return setup;
+}
+
+Async<UniqueFd> DemoPreparation::finish(local::DemoSetup* setup, bool adopts_pods) {
+  // A gateway listens only some seconds after this check, so another demo would pass it too.
+  std::optional<UniqueFd> claim;
+  if (setup->runs_gateway()) claim = claim_name("dynamod-demo-port");
+  setup->has_fixed_port =
+      claim && ((adopts_pods && had_fixed_port(*doors_.files, *setup)) ||
+                http::make_tcp_listener(doors_.executor, local::kDemoHost, local::kDemoPort));
+  if (setup->runs_gateway() && !setup->has_fixed_port)
+    print_line(fmt::format("Port {} is in use, so the demo gets another URL.", local::kDemoPort));
+  CO_CHECK(co_await write_files(*setup));
+  co_return setup->has_fixed_port&& claim ? *std::move(claim) : UniqueFd();
 }
 
 void DemoPreparation::equip(const local::DemoSetup& setup, UpOptions& up) {
@@ -93,6 +117,7 @@ Async<> DemoPreparation::write_files(local::DemoSetup setup) {
   CO_CHECK(folders.make(manifests));
   for (const local::DemoManifest& manifest : local::demo_manifests(setup))
     CO_CHECK(folders.fill(manifests + "/" + manifest.name, manifest.yaml));
+  CO_CHECK(folders.fill(setup.directory + local::kCanaryEngineFile, local::canary_engine(setup)));
   if (scenario.weights == local::Weights::kNone)
     co_return local::extract_bundled(folders, "examples/mock/runtime", setup.directory + "/mock");
   if (scenario.weights == local::Weights::kReal) co_return Result<>();

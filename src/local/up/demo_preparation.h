@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "base/system/unique_fd.h"
 #include "local/demo/scenario.h"
 #include "local/up/demo_download.h"
 #include "local/up/machine_settings.h"
@@ -20,6 +21,9 @@ class DemoPreparation {
   // Downloads nothing if the machine cannot run the scenario; the error says why not.
   [[nodiscard]] Async<local::DemoSetup> prepare(const local::Scenario& scenario,
                                                 std::string data_dir, bool on_demand);
+  // Decides on the fixed port, and writes the demo's files. No other demo takes the port while the
+  // result is open. `adopts_pods` says whether the pods of a killed demo still run.
+  [[nodiscard]] Async<UniqueFd> finish(local::DemoSetup* setup, bool adopts_pods);
 
   // Sets the images and GPUs of `dynamod up`, after prepare().
   void equip(const local::DemoSetup& setup, UpOptions& up);

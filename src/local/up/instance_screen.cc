@@ -75,12 +75,9 @@ std::string InstanceScreen::logs_advice() const {
   return "`" + after_stop.plugin({"logs"}) + "` shows all logs; fix the cause and run it again";
 }
 
-Result<> InstanceScreen::greet() {
+Result<> InstanceScreen::report_options() {
   const ControlPlane& plane = instance_.machine.plane();
   const UpOptions& options = instance_.plan.options;
-  say(version_text() + ", a Kubernetes API on this machine: " + plane.url());
-  say("  export KUBECONFIG=" + ui::shell_quote(plane.kubeconfig()));
-  say("  log: " + log_file(options.data_dir));
   if (!instance_.plan.reused_flags.empty())
     say("  remembered flags: " + instance_.plan.reused_flags);
   if (plane.port() != options.port)
@@ -96,8 +93,27 @@ Result<> InstanceScreen::greet() {
   return {};
 }
 
+Async<> InstanceScreen::apply_quietly() {
+  view().show_phase("");
+  say("To follow the logs: " + commands().plugin({"logs", "-f"}));
+  say("For kubectl:\n  export KUBECONFIG=" +
+      ui::shell_quote(instance_.machine.plane().kubeconfig()));
+  CO_CHECK(report_options());
+  view().show_phase("Starting");
+  for (local::Manifest& manifest : instance_.plan.manifests.objects) {
+    CO_TRY(const client::AppliedManifest applied, co_await instance_.apply(std::move(manifest)));
+    for (const std::string& warning : applied.warnings)
+      say(fmt::format("warning: {}: {}", shown_name(applied.key), warning));
+  }
+  co_return Result<>();
+}
+
 Async<> InstanceScreen::apply_and_follow() {
-  CO_CHECK(greet());
+  const ControlPlane& plane = instance_.machine.plane();
+  say(version_text() + ", a Kubernetes API on this machine: " + plane.url());
+  say("  export KUBECONFIG=" + ui::shell_quote(plane.kubeconfig()));
+  say("  log: " + log_file(instance_.plan.options.data_dir));
+  CO_CHECK(report_options());
   const Clock& clock = *instance_.doors.clock;
   const auto models = std::ranges::count_if(instance_.plan.manifests.objects, is_model);
   const bool lists_models = std::cmp_less_equal(models, kListedModelsMax);
@@ -127,16 +143,20 @@ Async<> InstanceScreen::follow_objects() {
   }
 }
 
+// They are no reason to stop, because repairing one needs the API.
+Task<> InstanceScreen::report_stored_models() {
+  if (!instance_.is_unattended()) co_return;
+  const ObjectKeys stored = co_await instance_.await_stored_models();
+  const std::string unready =
+      unready_report(instance_.watch().objects(), stored, std::string(kDefaultNamespace));
+  if (!unready.empty())
+    say("warning: models of earlier runs are not ready; `dynamod why NAME` has the fix:\n" +
+        unready);
+}
+
 Async<> InstanceScreen::show_models() {
   const std::string ns(kDefaultNamespace);
-  // They are no reason to stop, because repairing one needs the API.
-  if (instance_.is_unattended()) {
-    const ObjectKeys stored = co_await instance_.await_stored_models();
-    const std::string unready = unready_report(instance_.watch().objects(), stored, ns);
-    if (!unready.empty())
-      say("warning: models of earlier runs are not ready; `dynamod why NAME` has the fix:\n" +
-          unready);
-  }
+  co_await report_stored_models();
   view().update();
   OneMachine& machine = instance_.machine;
   const client::ClusterAccess access = machine.plane().access();
@@ -188,9 +208,9 @@ Task<> InstanceScreen::report_crash(ObjectWatch::Key key, NamePart name_part) {
     if (!ended || container.ready) continue;
     const std::string cause =
         ended->reason == "OOMKilled" ? "out of memory" : lora::log_excerpt(ended->message);
-    const std::string subject = name_part(shown_name(key), container.name);
-    say(fmt::format("{} ended with exit code {}, and was started again:\n  {}", subject,
-                    ended->exit_code.value_or(0), cause));
+    say(fmt::format("{} ended with exit code {}, and was started again{}",
+                    name_part(key.second, container.name), ended->exit_code.value_or(0),
+                    cause.empty() ? "." : ":\n  " + cause));
   }
 }
 
@@ -207,7 +227,7 @@ Task<std::optional<Crash>> InstanceScreen::find_crash() {
   const auto log = co_await instance_.machine.container_log(key.second, state.crashing_container);
   // The state's further lines are the end of the same log.
   co_return Crash{
-      state.crashing_container,
+      key.second, state.crashing_container,
       fmt::format("  {}: {}\n", shown_name(key), state.text.substr(0, state.text.find('\n'))),
       crash_excerpt(log.value_or(""))};
 }

@@ -17,6 +17,7 @@ namespace dynamod::cli {
 inline constexpr Duration kDrawPeriod = std::chrono::milliseconds(250);
 
 struct Crash {
+  kube::ObjectKey pod;
   std::string container;
   std::string state;  // This line names the pod and its state.
   std::string excerpt;
@@ -25,7 +26,8 @@ struct Crash {
 class InstanceScreen {
  public:
   // Returns what to call a container of a pod at the start of a sentence.
-  using NamePart = std::function<std::string(const std::string& pod, const std::string& container)>;
+  using NamePart =
+      std::function<std::string(const kube::ObjectKey& pod, const std::string& container)>;
 
   // Both outlive the screen. All methods but close() need a started instance.
   InstanceScreen(Instance& instance, Background& background)
@@ -43,7 +45,12 @@ class InstanceScreen {
 
   // Names the API, applies the plan's manifests, and shows all objects from then on.
   [[nodiscard]] Async<> apply_and_follow();
-  // Prints the table of models, and warns of those from earlier runs that are not ready.
+  // Names the logs and the kubeconfig, and applies the plan's manifests. It prints only their
+  // warnings, and shows phases in place of objects from then on.
+  [[nodiscard]] Async<> apply_quietly();
+  // Warns of the models from earlier runs that are not ready.
+  Task<> report_stored_models();
+  // Does the same, and prints the table of models.
   [[nodiscard]] Async<> show_models();
   // Says so if a ready engine has shortened its context.
   Task<> report_short_contexts();
@@ -62,7 +69,7 @@ class InstanceScreen {
   std::string stop_text = "pods get their grace period; a second Ctrl-C leaves them running";
 
  private:
-  Result<> greet();
+  Result<> report_options();
   Async<> follow_objects();
   Async<> print_engine_notes();
   Task<> report_crash(ObjectWatch::Key key, NamePart name_part);

@@ -20,12 +20,12 @@ namespace {
 constexpr unsigned kFirstNetwork = 16;  // the second byte of the address
 constexpr unsigned kNetworks = 200;
 
-// Nothing if another node has it. A machine that forbids such sockets gets the network unclaimed.
-std::optional<UniqueFd> claim_network(const std::string& prefix) {
+}  // namespace
+
+std::optional<UniqueFd> claim_name(const std::string& name) {
   UniqueFd claim(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
-  const std::string name = "dynamod-pod-network-" + prefix;
   name.copy(address.sun_path + 1, name.size());
   const auto length = static_cast<socklen_t>(sizeof(address.sun_family) + 1 + name.size());
   const bool is_taken =
@@ -34,8 +34,6 @@ std::optional<UniqueFd> claim_network(const std::string& prefix) {
   if (is_taken) return std::nullopt;
   return claim;
 }
-
-}  // namespace
 
 Result<PodNetwork> claim_pod_network(Files& files, const std::string& node_folder) {
   // The file exists only if the node once had to leave the network that its path selects.
@@ -46,7 +44,7 @@ Result<PodNetwork> claim_pod_network(Files& files, const std::string& node_folde
   for (unsigned step = 0; step < kNetworks; ++step) {
     const unsigned index = (preferred + step) % kNetworks;
     std::string prefix = fmt::format("127.{}", kFirstNetwork + index);
-    auto claim = claim_network(prefix);
+    auto claim = claim_name("dynamod-pod-network-" + prefix);
     if (!claim) continue;
     if (step > 0) CHECK_OK(files.write(path, std::to_string(index)));
     return PodNetwork{std::move(prefix), *std::move(claim)};

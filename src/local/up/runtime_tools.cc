@@ -128,10 +128,10 @@ Result<local::RuntimeSpec> RuntimeTools::choose(std::string_view name,
                                                 UnusableGpus unusable) const {
   if (name != local::kVllmRuntime) return local::runtime_spec(name, local::Device::kCpu);
   TRY(const DeviceChoice choice, choose_device(gpu_machine(gpus(), env_), fixed, unusable));
-  print_line(choice.line);
+  note(choice.line);
   const local::RuntimeSpec spec = local::runtime_spec(name, choice.device);
   const std::string warning = glibc_warning(::gnu_get_libc_version());
-  if (!warning.empty() && !has(spec)) print_line(warning);
+  if (!warning.empty() && !has(spec)) note(warning);
   return spec;
 }
 
@@ -139,6 +139,11 @@ Result<local::RuntimeSpec> RuntimeTools::choose(std::string_view name,
                                                 UnusableGpus unusable) const {
   const auto installed = store_.find(name);
   return choose(name, installed ? std::optional(installed->device) : std::nullopt, unusable);
+}
+
+void RuntimeTools::note(std::string line) const {
+  if (notes_ == nullptr) return print_line(line);
+  notes_->push_back(std::move(line));
 }
 
 bool RuntimeTools::has(const local::RuntimeSpec& spec) const {

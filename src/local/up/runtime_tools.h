@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/system/process_doors.h"
 #include "base/system/unique_fd.h"
@@ -66,6 +67,9 @@ class RuntimeTools {
   [[nodiscard]] Result<local::RuntimeSpec> choose(std::string_view name,
                                                   UnusableGpus unusable) const;
 
+  // Collects what choose() would print in `notes`, until it is called with null.
+  void collect_notes(std::vector<std::string>* notes) { notes_ = notes; }
+
   // Whether `spec` is installed with this release's pins.
   [[nodiscard]] bool has(const local::RuntimeSpec& spec) const;
   // What installing `spec` would still have to download; 0 if it is installed.
@@ -79,10 +83,12 @@ class RuntimeTools {
 
  private:
   Result<UniqueFd> lock();
+  void note(std::string line) const;
 
   const Env& env_;
   const Files& files_;
   std::optional<Gpus> gpus_;
+  std::vector<std::string>* notes_ = nullptr;
   std::unique_ptr<Folders> folders_;
   std::unique_ptr<Processes> processes_;
   ProgressPrinter printer_;

@@ -1,9 +1,11 @@
-// Says what `dynamod serve` is waiting for, from its pods and the engine's log.
+// Says what `dynamod serve` or `dynamod demo` is waiting for, from its pods and the engine's log.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
+#include <utility>
 
 #include "kube/pod.h"
 #include "local/serve/serve_manifests.h"
@@ -11,18 +13,29 @@
 
 namespace dynamod::cli {
 
-class ServeNarrator {
+// The graph that a command starts. The pods of other graphs are not described.
+struct NarratedGraph {
+  std::string name = {};
+  int workers = 1;
+  bool is_mock = false;  // Otherwise the engine is vLLM, or the one at `engine_url`.
+  bool has_gateway = true;
+  std::string engine_url = {};
+};
+
+[[nodiscard]] NarratedGraph narrated_graph(const serve::ServePlan& plan);
+
+class StartNarrator {
  public:
-  // All three outlive its use.
-  ServeNarrator(const serve::ServePlan& plan, Instance& instance, InstanceScreen& screen)
-      : plan_(plan), instance_(instance), screen_(screen) {}
+  // The instance and the screen outlive its use.
+  StartNarrator(NarratedGraph graph, Instance& instance, InstanceScreen& screen)
+      : graph_(std::move(graph)), instance_(instance), screen_(screen) {}
 
   // Shows phases and crashes from now on, in words that need no knowledge of Kubernetes.
   void follow();
   // Always fails, with the reason why the start has ended so.
   [[nodiscard]] Async<> explain(WaitEnd end);
 
-  // The adapters are loaded, so only an engine or the gateway can be waited for from now on.
+  // The adapters are loaded, so only pods can be waited for from now on.
   void note_serving() { is_serving_ = true; }
 
  private:
@@ -35,15 +48,16 @@ class ServeNarrator {
 
   Async<> show_phases();
   Async<std::string> phase(OneMachine& machine);
-  [[nodiscard]] std::string part_name(const std::string& container) const;
+  [[nodiscard]] std::string part_name(const std::string& pod, const std::string& container) const;
   EngineRun& run_of(const kube::Pod& worker);
   Task<std::string> worker_phase(OneMachine& machine, kube::Pod worker);
 
-  const serve::ServePlan& plan_;
+  NarratedGraph graph_;
   Instance& instance_;
   InstanceScreen& screen_;
   std::string phase_;
   std::map<std::string, EngineRun> runs_;  // The key is the pod's name.
+  std::set<std::string> frontends_;        // These are the names of pods.
   bool is_serving_ = false;
 };
 

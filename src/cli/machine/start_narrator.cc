@@ -1,5 +1,5 @@
-// The first worker that is not ready decides, then the gateway, then the adapters.
-#include "cli/serve/serve_narrator.h"
+// The first worker that is not ready decides, then the frontend, the gateway and the adapters.
+#include "cli/machine/start_narrator.h"
 
 #include <algorithm>
 #include <utility>
@@ -9,6 +9,7 @@
 
 #include "install/install_names.h"
 #include "kinds/gateway_pod.h"
+#include "kinds/graph/graph_component.h"
 #include "kinds/names.h"
 #include "local/serve/engine_phase.h"
 
@@ -33,16 +34,23 @@ std::string start_obstacle(const kube::Pod& pod) {
 
 }  // namespace
 
-void ServeNarrator::follow() {
+NarratedGraph narrated_graph(const serve::ServePlan& plan) {
+  return {.name = serve::graph_name(plan.base_name),
+          .workers = plan.workers,
+          .is_mock = plan.engine == engines::EngineKind::kMock,
+          .engine_url = plan.engine_url};
+}
+
+void StartNarrator::follow() {
   screen_.spawn("show phases", show_phases());
   screen_.spawn("report crashes",
-                screen_.report_crashes([this](const auto& /*pod*/, const auto& container) {
-                  return "The " + part_name(container);
+                screen_.report_crashes([this](const kube::ObjectKey& pod, const auto& container) {
+                  return "The " + part_name(pod.name, container);
                 }));
 }
 
 // An engine's log changes while no object does.
-Async<> ServeNarrator::show_phases() {
+Async<> StartNarrator::show_phases() {
   for (;;) {
     const std::uint64_t seen = instance_.watch().version();
     const Result<std::string> found = co_await phase(instance_.machine);
@@ -52,31 +60,37 @@ Async<> ServeNarrator::show_phases() {
   }
 }
 
-Async<> ServeNarrator::explain(WaitEnd end) {
+Async<> StartNarrator::explain(WaitEnd end) {
   if (end == WaitEnd::kEngineRefused) co_return co_await screen_.explain(end, "");
   const std::optional<Crash> crash = co_await screen_.find_crash();
   if (!crash && end != WaitEnd::kTimeout)
     co_return co_await screen_.explain(end, screen_.logs_advice());
   const std::string text =
-      crash ? fmt::format("the {} keeps crashing:\n{}", part_name(crash->container), crash->excerpt)
+      crash ? fmt::format("the {} keeps crashing:\n{}",
+                          part_name(crash->pod.name, crash->container), crash->excerpt)
             : fmt::format("the start took longer than --ready-timeout, and got this far:\n  {}\n",
                           phase_);
   co_return fail(Error::Kind::kInvalid, text + screen_.logs_advice());
 }
 
-Async<std::string> ServeNarrator::phase(OneMachine& machine) {
-  const client::ListQuery query{.ns = std::string(kDefaultNamespace),
-                                .label_selector = std::string(kinds::kComponentTypeLabel)};
+Async<std::string> StartNarrator::phase(OneMachine& machine) {
+  const client::ListQuery query{
+      .ns = std::string(kDefaultNamespace),
+      .label_selector = fmt::format("{}={}", kinds::kGraphDeploymentLabel, graph_.name)};
   CO_TRY(const std::vector<kube::Pod> pods, co_await machine.client().list<kube::Pod>(query));
   const kube::Pod* unready = nullptr;
   int ready = 0;
   bool has_gateway = false;
+  bool has_frontend = false;
   for (const kube::Pod& pod : pods) {
     if (kube::terminating(pod)) continue;
     if (const std::string obstacle = start_obstacle(pod); !obstacle.empty())
       co_return "Cannot start: " + obstacle;
     if (pod.metadata.label(kinds::kComponentTypeLabel) == kinds::kGatewayType) {
       has_gateway = has_gateway || kube::is_ready(pod);
+    } else if (pod.metadata.label(kinds::kComponentTypeLabel) == kinds::kFrontend) {
+      frontends_.insert(pod.metadata.name);
+      has_frontend = has_frontend || kube::is_ready(pod);
     } else if (kube::is_ready(pod)) {
       run_of(pod).was_ready = true;
       ++ready;
@@ -86,16 +100,17 @@ Async<std::string> ServeNarrator::phase(OneMachine& machine) {
   }
   if (unready != nullptr) {
     const std::string text = co_await worker_phase(machine, *unready);
-    co_return plan_.workers == 1
+    co_return graph_.workers == 1
         ? text
-        : fmt::format("{} ({} of {} are ready)", text, ready, plan_.workers);
+        : fmt::format("{} ({} of {} are ready)", text, ready, graph_.workers);
   }
   if (ready == 0) co_return is_serving_ ? "No engine runs" : "Starting";
-  if (!has_gateway) co_return "The gateway is starting";
+  if (!frontends_.empty() && !has_frontend) co_return "The frontend is starting";
+  if (graph_.has_gateway && !has_gateway) co_return "The gateway is starting";
   co_return is_serving_ ? "" : "Loading the adapters";
 }
 
-ServeNarrator::EngineRun& ServeNarrator::run_of(const kube::Pod& worker) {
+StartNarrator::EngineRun& StartNarrator::run_of(const kube::Pod& worker) {
   EngineRun& run = runs_[worker.metadata.name];
   const auto& containers = worker.status.container_statuses;
   const auto engine = std::ranges::find(containers, kEngineContainer, &kube::ContainerStatus::name);
@@ -104,10 +119,10 @@ ServeNarrator::EngineRun& ServeNarrator::run_of(const kube::Pod& worker) {
   return run;
 }
 
-Task<std::string> ServeNarrator::worker_phase(OneMachine& machine, kube::Pod worker) {
-  if (!plan_.engine_url.empty()) co_return "Waiting for the engine at " + plan_.engine_url;
+Task<std::string> StartNarrator::worker_phase(OneMachine& machine, kube::Pod worker) {
+  if (!graph_.engine_url.empty()) co_return "Waiting for the engine at " + graph_.engine_url;
   if (run_of(worker).was_ready) co_return "The engine does not answer";
-  if (plan_.engine == engines::EngineKind::kMock) co_return "The mock engine is starting";
+  if (graph_.is_mock) co_return "The mock engine is starting";
   const auto log = co_await machine.container_log(worker.metadata.key(), kEngineContainer);
   // Only the log's last lines are read, and they may begin no phase.
   std::string& known = run_of(worker).phase;
@@ -116,9 +131,10 @@ Task<std::string> ServeNarrator::worker_phase(OneMachine& machine, kube::Pod wor
   co_return "vLLM is " + known;
 }
 
-std::string ServeNarrator::part_name(const std::string& container) const {
+std::string StartNarrator::part_name(const std::string& pod, const std::string& container) const {
+  if (frontends_.contains(pod)) return "frontend";
   if (container == kinds::kGatewayType) return container;
-  return container == kEngineContainer && plan_.engine_url.empty() ? "engine" : "agent";
+  return container == kEngineContainer && graph_.engine_url.empty() ? "engine" : "agent";
 }
 
 }  // namespace dynamod::cli

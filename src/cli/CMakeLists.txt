@@ -14,7 +14,7 @@ dynamod_layer(cli
     machine/apiserver_command.cc machine/apiserver_options.cc machine/demo_command.cc machine/envtest_command.cc
     machine/mock_frontend_command.cc machine/node_command.cc machine/runtime_command.cc machine/status_command.cc
     machine/log_sources.cc machine/logs_command.cc machine/instance_commands.cc machine/up_steps.cc machine/up_options.cc
-    machine/start_narrator.cc plugin/demo_advice.cc plugin/status_extras.cc
+    machine/start_narrator.cc plugin/demo_advice.cc plugin/status_extras.cc serve/request_metrics.cc
     plugin/commands.cc plugin/plugin.cc plugin/session.cc
     plugin/key_commands.cc plugin/rollout_commands.cc plugin/slots_command.cc
     ask_client.cc plugin/ask_command.cc plugin/cluster_names.cc plugin/session_flags.cc
@@ -25,7 +25,7 @@ dynamod_layer(cli
     serve/start_check.cc
   TESTS
     manifests_command_test.cc plugin/plugin_test.cc
-    machine/apiserver_options_test.cc machine/envtest_command_test.cc
+    machine/apiserver_options_test.cc machine/envtest_command_test.cc serve/request_metrics_test.cc
   TEST_USES testing)
 
 # The one binary.

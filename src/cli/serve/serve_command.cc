@@ -14,6 +14,7 @@
 #include "cli/framework/command_line.h"
 #include "cli/framework/flags.h"
 #include "cli/machine/up_options.h"
+#include "cli/serve/request_metrics.h"
 #include "cli/serve/running_engine.h"
 #include "cli/serve/serve_directory.h"
 #include "cli/serve/serve_guide.h"
@@ -74,7 +75,7 @@ void add_serve_flags(Command& command, ServeOptions& options) {
   add_flag(command, "ready-timeout", options.up.ready_timeout, "how long --detach waits")
       .show_default("1h");
   add_flag(command, "metrics-bind-address", options.up.metrics_bind_address,
-           "HOST:PORT of the operator's /metrics; 0 serves none");
+           "HOST:PORT of /metrics, for requests and models; 0 serves none");
   add_log_level_flag(command, options.up.log_level);
 }
 
@@ -147,6 +148,11 @@ Result<> check_address(const ProcessDoors& doors, const ServeOptions& options) {
     return fail(Error::Kind::kUnavailable,
                 fmt::format("port {} is taken: choose another --trainer-port", port));
   CHECK_OK(check_pod_ports(doors, serve::kPodPorts));
+  if (const std::string& address = options.up.metrics_bind_address;
+      address != "0" && !may_show_request_metrics(address, !options.api_keys_file.empty()))
+    print_warning(
+        "--metrics-bind-address asks for no key, so it has the metrics of requests only on a "
+        "loopback address");
   if (options.api_keys_file.empty() && !is_loopback_host(options.host))
     print_warning("every client that reaches " + options.host +
                   " may use the models; --api-keys-file requires a key");
@@ -225,6 +231,7 @@ Async<> serve_steps(const ServeOptions* options, ServeSetup* setup, Instance& in
                     InstanceScreen& screen) {
   auto& guide = instance.own<ServeGuide>(*options, *setup, instance, screen);
   CO_CHECK(co_await instance.start());
+  instance.machine.metrics().read_further = std::bind_front(read_request_metrics, &instance);
   screen.stop_text = "a second Ctrl-C leaves the engine running";
   screen.view().show_phase("");
   screen.say("To follow the logs: " + screen.commands().plugin({"logs", "-f"}));

@@ -22,8 +22,12 @@ constexpr Duration kCallUploadLimit = std::chrono::seconds(10);
 Task<CallResult> carry_out(const Context* context, SharedState* shared, const TrainerRoute* route,
                            Port port, http::Request request) {
   CO_TRY(TenantPtr tenant, identify_caller(*shared, port, request.headers));
-  if (shared->publisher == nullptr && route->action == Action::kMetrics)
-    co_return std::unexpected(unknown_path(route->path));
+  if (shared->publisher == nullptr && route->action == Action::kMetrics) {
+    co_return std::unexpected(
+        ApiError{404, "unknown_url",
+                 "The gateway does not serve `/metrics` to clients. Scrape its --metrics-port, or "
+                 "start `dynamod serve` with --metrics-bind-address 127.0.0.1:9464."});
+  }
   if (shared->publisher == nullptr) {
     co_return std::unexpected(ApiError{
         404, "unknown_url",

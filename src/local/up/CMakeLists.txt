@@ -11,7 +11,7 @@ dynamod_layer(local/up
     engine_command.cc engine_facts.cc engine_launches.cc engine_start.cc worker_starts.cc
     engine_compiler.cc engine_memory.cc engine_outcome.cc start_draft.cc
     device_choice.cc gpus.cc rendered_admission.cc served_kinds.cc
-    directories.cc instance.cc instance_screen.cc launch.cc pod_network.cc remembered_flags.cc
+    directories.cc instance.cc instance_screen.cc launch.cc machine_metrics.cc pod_network.cc remembered_flags.cc
   TESTS
     apiserver_folder_test.cc device_choice_test.cc gpus_test.cc graph_answers_test.cc running_file_test.cc
     engine_outcome_test.cc engine_start_test.cc served_kinds_test.cc pod_network_test.cc remembered_flags_test.cc

@@ -80,8 +80,8 @@ OneMachine::OneMachine(MachineDoors& doors, const UpOptions& options)
       source_policy_({doors.context(), *doors.files}),
       plane_(doors, *doors.offload, plane_flags_,
              extensions(streams_, source_policy_.policy(), &plane_)),
-      observability_(doors.metrics),
-      metrics_server_(doors.executor, *doors.clock, observability_) {}
+      metrics_(doors.metrics),
+      metrics_server_(doors.executor, *doors.clock, metrics_) {}
 
 Async<> OneMachine::start() {
   CO_CHECK(source_policy_.start(operator_options_.source_policy));

@@ -10,13 +10,13 @@
 #include "controllers/operator/operator_settings.h"
 #include "controllers/operator/source_policy_file.h"
 #include "http/client/handler_transport.h"
-#include "http/server/observability.h"
 #include "http/server/server.h"
 #include "local/controllers/controllers.h"
 #include "local/node/engine_hook.h"
 #include "local/up/control_plane.h"
 #include "local/up/graph_answers.h"
 #include "local/up/late_streams.h"
+#include "local/up/machine_metrics.h"
 #include "local/up/machine_settings.h"
 #include "local/up/node_host.h"
 
@@ -44,6 +44,8 @@ class OneMachine {
   Async<> stop();
 
   [[nodiscard]] const ControlPlane& plane() const { return plane_; }
+
+  [[nodiscard]] MachineMetrics& metrics() { return metrics_; }
 
   // After start().
   [[nodiscard]] http::Transport& transport() { return *transport_; }
@@ -73,7 +75,7 @@ class OneMachine {
   SourcePolicyFile source_policy_;
   LateStreams streams_;
   ControlPlane plane_;
-  http::Observability observability_;
+  MachineMetrics metrics_;
   http::Server metrics_server_;
   std::unique_ptr<http::HandlerTransport> transport_;
   std::unique_ptr<client::KubeClient> client_;

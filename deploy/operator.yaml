@@ -318,6 +318,29 @@ spec:
                 - modelName
                 - sourceHash
                 description: The version that gateways serve.
+              adapter:
+                type: object
+                properties:
+                  rank:
+                    type: integer
+                    format: int32
+                    description: The largest rank of its modules. Agents before 0.5.0 do not report it.
+                  warnings:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        message:
+                          type: string
+                          description: The cause, and what to do.
+                        reason:
+                          type: string
+                          description: IgnoredSetting, IgnoredWeights, OtherBaseModel or OwnChatTemplate.
+                      required:
+                      - message
+                      - reason
+                    description: Why it may not answer as it was trained, although it is served.
+                description: What the agents found in the files of the accepted version.
               canary:
                 type: object
                 properties:
@@ -373,6 +396,29 @@ spec:
                     - modelName
                     - sourceHash
                     description: The canary version that gateways serve. Absent until a worker has loaded it.
+                  adapter:
+                    type: object
+                    properties:
+                      rank:
+                        type: integer
+                        format: int32
+                        description: The largest rank of its modules. Agents before 0.5.0 do not report it.
+                      warnings:
+                        type: array
+                        items:
+                          type: object
+                          properties:
+                            message:
+                              type: string
+                              description: The cause, and what to do.
+                            reason:
+                              type: string
+                              description: IgnoredSetting, IgnoredWeights, OtherBaseModel or OwnChatTemplate.
+                          required:
+                          - message
+                          - reason
+                        description: Why it may not answer as it was trained, although it is served.
+                    description: What the agents found in the canary's files.
                   digest:
                     type: string
                     description: Digest of the canary's content; reported by the agent.

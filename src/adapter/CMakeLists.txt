@@ -21,7 +21,8 @@ dynamod_layer(adapter
     sources/address_range.cc sources/confined_tree.cc sources/source_guard.cc
     verify/adapter_config.cc verify/architectures.cc verify/engine_rules.cc verify/findings.cc verify/inspect.cc
     verify/inspector.cc verify/judge.cc verify/lora_options.cc verify/module_match.cc verify/module_rules.cc
-    chat_template.cc verify/python_json.cc verify/safetensors.cc verify/tensor_names.cc verify/weight_scan.cc
+    download/fetch_template.cc verify/base_match.cc verify/chat_template.cc verify/template_files.cc
+    verify/python_json.cc verify/safetensors.cc verify/tensor_names.cc verify/weight_scan.cc
     verify/base_name.cc verify/module_support.cc
     verify/quantized_cache.cc verify/slot_model.cc verify/slot_use.cc
     sources/oci/challenge.cc sources/oci/docker_config.cc sources/oci/manifest.cc sources/oci/oci_source.cc
@@ -45,7 +46,7 @@ dynamod_layer(adapter
     sources/aws/credential_plan_test.cc sources/aws/s3_digest_test.cc sources/aws/s3_source_test.cc
     sources/aws/sigv4_test.cc sources/hf_source_test.cc sources/offered_digest_test.cc sources/source_faults_test.cc
     sources/sources_test.cc verify/adapter_config_test.cc verify/engine_verdicts_test.cc verify/inspector_test.cc
-    chat_template_test.cc verify/judge_test.cc verify/lora_options_test.cc verify/python_json_test.cc verify/safetensors_test.cc
+    verify/chat_template_test.cc store_warnings_test.cc verify/judge_test.cc verify/lora_options_test.cc verify/python_json_test.cc verify/safetensors_test.cc
     verify/base_name_test.cc
     verify/slot_use_test.cc sources/cloud/cloud_identity_test.cc sources/cloud/cloud_source_test.cc
     secrets/source_secret_test.cc store_secrets_test.cc store_terms_test.cc store_cloud_secrets_test.cc

@@ -174,6 +174,7 @@ Async<Snapshot> SourceAccess::look(SourceJob job) {
   if (is_adapter) CO_CHECK(adapter_size(snapshot));
   if (!is_local) co_return snapshot;
   for (const SourceFile& file : snapshot.files) paths.push_back(file.locator);
+  if (snapshot.chat_template) paths.push_back(snapshot.chat_template->locator);
   CO_CHECK(co_await check_outside_cache(std::move(paths)));
   co_return snapshot;
 }

@@ -8,10 +8,12 @@
 #include <boost/asio/post.hpp>
 #include <fmt/format.h>
 
+#include "adapter/download/fetch_template.h"
 #include "adapter/download/layers.h"
 #include "adapter/signature/fetch_signature.h"
 #include "adapter/verify/inspect.h"
 #include "adapter/verify/integrity.h"
+#include "adapter/verify/needed_rank.h"
 #include "base/notifier.h"
 #include "base/task_scope.h"
 #include "base/text/hash.h"
@@ -214,6 +216,7 @@ Async<Fetched> Store::fetch_here(Candidate candidate, Pin pin, std::shared_ptr<W
     std::string& revision = found.copy->adapter.revision;
     if (!pin.revision.empty() || (pin.owner.empty() && is_derived_revision(revision)))
       revision = pin.revision;
+    inspector_.compare_template(found.copy->report);
     co_return *std::move(found.copy);
   }
   readings_.insert(&reading);
@@ -222,6 +225,7 @@ Async<Fetched> Store::fetch_here(Candidate candidate, Pin pin, std::shared_ptr<W
                                    : fetch_pinned(job, pin, watch);
   Result<Fetched> fetched = co_await std::move(work);
   if (!fetched) co_return job.explain(std::move(fetched).error());
+  inspector_.compare_template(fetched->report);
   co_return fetched;
 }
 
@@ -231,12 +235,27 @@ Async<Resolved> Store::resolve_here(std::string uri, Pin pin) {
   const CopyResult found = co_await fetch_copy(job, pin, std::make_shared<Watch>());
   if (const std::optional<Fetched>& copy = found.copy) {
     const bool is_checked = !lora::integrity_hash(job.terms).empty();
-    co_return Resolved{copy->adapter.revision, copy->report.problems,
-                       is_checked ? "sha256:" + copy->adapter.digest : ""};
+    Resolved cached{copy->adapter.revision, {}, is_checked ? "sha256:" + copy->adapter.digest : ""};
+    add_report(copy->report, cached);
+    co_return cached;
   }
   Result<Resolved> resolved = co_await resolve_job(job, pin);
   if (!resolved) co_return job.explain(std::move(resolved).error());
   co_return resolved;
+}
+
+void Store::add_report(AdapterReport report, Resolved& resolved) {
+  inspector_.compare_template(report);
+  resolved.rank = needed_rank(report);
+  resolved.summary = report.summary();
+  resolved.targets = std::move(report.targets);
+  resolved.problems = std::move(report.problems);
+  resolved.notes = std::move(report.notes);
+}
+
+Task<std::optional<ChatTemplate>> Store::read_template(Job job, std::optional<SourceFile> file) {
+  if (!file || !inspector_.compares_templates()) co_return std::nullopt;
+  co_return co_await fetch_template(access_.remote_of(job), std::move(file));
 }
 
 Async<Fetched> Store::fetch_current(Job job, std::optional<Snapshot> known,
@@ -261,12 +280,15 @@ Async<Fetched> Store::fetch_listed(Job job, Snapshot snapshot, std::shared_ptr<W
   }
   const std::string revision = snapshot.revision;
   std::string recorded = revision_of(job.parsed.scheme, snapshot);
+  const std::optional<SourceFile> template_file = snapshot.chat_template;
   CO_TRY(const FlightPtr flight, join_flight(job, std::move(snapshot)));
   const Waiter waiter(flight);
   if (!std::exchange(flight->is_started, true)) tasks_.spawn("fetch " + flight->uri, fly(flight));
   watch->progress = flight->progress;
+  const std::optional<ChatTemplate> chat_template = co_await read_template(job, template_file);
   while (!flight->result) co_await flight->done.wait();
   CO_TRY(Fetched fetched, *flight->result);
+  if (chat_template) fetched.report.chat_template = chat_template;
   fetched.adapter.revision = revision;  // others know this content under theirs
   if (auto problem = check_integrity(job.terms, fetched.adapter.files,
                                      flight->signature.value_or(signature), services_.clock.wall())) {
@@ -277,7 +299,9 @@ Async<Fetched> Store::fetch_listed(Job job, Snapshot snapshot, std::shared_ptr<W
   if (recorded.empty()) recorded = content_revision(fetched.adapter.digest);
   // The operator asks for this revision again after a change of name or placement.
   if (!job.owner.empty()) fetched.adapter.revision = recorded;
-  co_await access_.record_read(job, job.read_of(fetched.adapter.digest, std::move(recorded)));
+  ContentRead read = job.read_of(fetched.adapter.digest, std::move(recorded));
+  read.chat_template = encode_template(chat_template);
+  co_await access_.record_read(job, std::move(read));
   co_return fetched;
 }
 

@@ -54,6 +54,7 @@ struct Resolved {
   unsigned rank = 0;                   // 0 if the header was not read
   std::vector<std::string> notes = {};
   std::set<std::string> targets = {};  // as in AdapterReport
+  lora::AdapterSummary summary = {};
 };
 
 // Whether the content fails its terms. Such a problem is the first one.
@@ -172,6 +173,8 @@ class Store {
   Async<Fetched> give_up(std::shared_ptr<Partial> partial, Error error);
   Result<Fetched> publish(Flight& flight, const Partial& partial, Arrival arrival);
   Async<Fetched> inspect(CachedAdapter adapter);
+  Task<std::optional<ChatTemplate>> read_template(Job job, std::optional<SourceFile> file);
+  void add_report(AdapterReport report, Resolved& resolved);
 
   Services services_;
   StoreOptions options_;

@@ -62,6 +62,14 @@ Task<Store::CopyResult> Store::fetch_copy(Job job, Pin pin, std::shared_ptr<Watc
   const std::optional<ContentRead> permitted = job.permitted_reads(std::move(like), facts);
   if (!permitted) co_return result;
   own = find_own(record, *permitted);
+  // The template is no part of the revision, so it may have changed by itself.
+  if (own && result.snapshot && own->revision == facts.current_revision) {
+    const auto current = co_await read_template(job, result.snapshot->chat_template);
+    const std::string encoded = encode_template(current);
+    const bool is_known = current || !result.snapshot->chat_template;
+    if (is_known && std::exchange(own->chat_template, encoded) != encoded)
+      co_await access_.record_read(job, *own);
+  }
   if (own) result.copy = co_await take_copy(*own);
   const bool is_named = !permitted->digest.empty() || !permitted->revision.empty();
   if (result.copy || !is_named || pin.peers.empty()) co_return result;
@@ -82,6 +90,7 @@ Task<std::optional<Fetched>> Store::take_copy(ContentRead read) {
   (*cached)->revision = read.revision.empty() ? content_revision(read.digest) : read.revision;
   Result<Fetched> fetched = co_await inspect(**std::move(cached));
   if (!fetched) co_return std::nullopt;
+  if (auto recorded = decode_template(read.chat_template)) fetched->report.chat_template = recorded;
   co_return *std::move(fetched);
 }
 
@@ -127,6 +136,7 @@ Async<Fetched> Store::copy_from(Job job, std::shared_ptr<PeerSource> peer,
     co_return fail(Error::Kind::kConflict, "its files do not have the digest that it offered");
   }
   co_await access_.record_read(std::move(job), read);
+  if (auto recorded = decode_template(read.chat_template)) fetched.report.chat_template = recorded;
   fetched.adapter.revision = read.revision.empty() ? content_revision(read.digest) : read.revision;
   co_return fetched;
 }

@@ -10,7 +10,7 @@
 #include "adapter/signature/fetch_signature.h"
 #include "adapter/store.h"
 #include "adapter/verify/integrity.h"
-#include "adapter/verify/needed_rank.h"
+#include "adapter/verify/template_files.h"
 #include "base/text/hash.h"
 #include "base/with_timeout.h"
 
@@ -128,10 +128,7 @@ Async<Resolved> Store::resolve_job(Job job, Pin pin) {
     CO_TRY(Fetched whole,
            co_await fetch_listed(job, std::move(snapshot), std::make_shared<Watch>()));
     if (resolved.revision.empty()) resolved.revision = content_revision(whole.adapter.digest);
-    resolved.rank = needed_rank(whole.report);
-    resolved.targets = whole.report.targets;
-    resolved.problems = std::move(whole.report.problems);
-    resolved.notes = std::move(whole.report.notes);
+    add_report(std::move(whole.report), resolved);
     if (is_checked) resolved.digest = "sha256:" + whole.adapter.digest;
     co_return resolved;
   }
@@ -139,14 +136,15 @@ Async<Resolved> Store::resolve_job(Job job, Pin pin) {
     CO_TRY(resolved, co_await check_listed(job, snapshot));
     if (!resolved.problems.empty()) co_return resolved;
   }
+  std::optional<SourceFile> template_file = snapshot.chat_template;
+  const auto config = std::ranges::find(snapshot.files, kTokenizerConfigFile, &SourceFile::name);
+  if (!template_file && config != snapshot.files.end()) template_file = *config;
   CO_TRY(auto outline, co_await download_outline(access_.remote_of(job), std::move(snapshot)));
   if (!outline) co_return resolved;
   auto work = [this, read = *std::move(outline)] { return inspector_.inspect_outline(read); };
   CO_TRY(AdapterReport report, co_await offload(services_.offload, std::move(work)));
-  resolved.rank = needed_rank(report);
-  resolved.targets = std::move(report.targets);
-  resolved.problems = std::move(report.problems);
-  resolved.notes = std::move(report.notes);
+  report.chat_template = co_await read_template(job, std::move(template_file));
+  add_report(std::move(report), resolved);
   co_return resolved;
 }
 

@@ -94,6 +94,7 @@ class Machine {
     const event::Content& content = *fetched.content;
     Version version{change_.uri, change_.source, content.digest, content.revision};
     version.notes = content.notes;
+    version.summary = content.summary;
     version.terms = change_.terms;
     version.integrity = change_.integrity;
     place(version);

@@ -156,6 +156,7 @@ struct Content {
   std::optional<Refusal> problem = {};  // why the engine could not serve it
   std::vector<std::string> notes = {};
   bool breaks_terms = false;  // `problem` holds even if the engine already has this content
+  lora::AdapterSummary summary = {};
 };
 
 struct Fetched {

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "adapter/sources/hub_config.h"
+#include "adapter/verify/template_files.h"
 #include "base/document/json_fields.h"
 #include "base/with_timeout.h"
 #include "protocol/lora/worker_text.h"
@@ -117,7 +118,11 @@ Async<> BaseConfigFinder::search_places() {
   if (!served && state_ == State::kFound) co_return Result<>();
   const std::vector<BasePlace> places = base_places(served.value_or(""), options_.base_model);
   if (state_ == State::kFound) {
-    if (places == places_) co_return Result<>();
+    if (places == places_) {
+      // The engine may have downloaded the tokenizer since the last search.
+      if (!found_.chat_template) co_await find_template(false);
+      co_return Result<>();
+    }
     options_.on_change(std::nullopt);
   }
   places_ = places;
@@ -133,13 +138,36 @@ Async<> BaseConfigFinder::search_places() {
     }
     services_.log.info("Adapters are compared with the base model's config.json",
                        {{"model", lora::worker_text(place.name)}});
-    options_.on_change(*std::move(base));
+    found_place_ = place;
+    found_ = *std::move(base);
+    options_.on_change(found_);
+    co_await find_template(true);
     co_return Result<>();
   }
   co_return fail(Error::Kind::kNotFound,
                  places.empty()
                      ? "neither the engine nor --base-model names a directory or a repository"
                      : causes);
+}
+
+// The hub is asked only for a model that is not in its cache.
+Task<> BaseConfigFinder::find_template(bool may_download) {
+  const Files& files = services_.files;
+  const adapter::HubAccess access = options_.hub_access();
+  const adapter::HubRevision model{found_place_.name, found_place_.revision};
+  const bool is_directory = found_place_.kind == BasePlace::Kind::kDirectory;
+  auto read = [&files, access, model, is_directory] {
+    if (is_directory) return std::pair(adapter::read_chat_template(files, model.repository), true);
+    return std::pair(adapter::read_cached_template(files, access, model),
+                     adapter::read_cached_config(files, access, model).has_value());
+  };
+  const auto local = co_await offload(services_.offload, std::move(read));
+  found_.chat_template = local.first;
+  if (!local.second && may_download) {
+    found_.chat_template =
+        co_await adapter::download_template(&services_.hub, &services_.clock, access, model);
+  }
+  if (found_.chat_template) options_.on_change(found_);
 }
 
 Async<std::string> BaseConfigFinder::served_model() {

@@ -64,7 +64,8 @@ class BaseConfigFinder {
     Url engine_url = {};
     std::string base_model = {};
     std::function<adapter::HubAccess()> hub_access;
-    // Called with the config, and with nothing when the engine turns out to serve another model.
+    // Called with the config, again once its chat template is known, and with nothing when the
+    // engine turns out to serve another model.
     std::function<void(std::optional<adapter::BaseModel>)> on_change;
   };
 
@@ -88,12 +89,15 @@ class BaseConfigFinder {
   Async<> wait_for_search();
   Async<std::string> served_model();
   Async<std::string> read_config(BasePlace place);
+  Task<> find_template(bool may_download);
 
   Services services_;
   Options options_;
   engine::EngineHttp engine_;
   State state_ = State::kUnknown;
   bool has_had_load_ = false;
+  BasePlace found_place_;
+  adapter::BaseModel found_;       // It is meaningful in State::kFound.
   std::vector<BasePlace> places_;  // The last search used these.
   SteadyTime search_started_{};
   SteadyTime next_search_{};

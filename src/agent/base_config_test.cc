@@ -49,7 +49,10 @@ class BaseConfigFinderTest : public ::testing::Test {
             .engine_url = *parse_url("http://engine"),
             .base_model = std::move(base_model),
             .hub_access = [this] { return access; },
-            .on_change = [this](auto base) { type = base ? base->type : ""; }});
+            .on_change = [this](auto base) {
+              type = base ? base->type : "";
+              chat_template = base ? base->chat_template : std::nullopt;
+            }});
   }
 
   void serve(const std::string& root) {
@@ -74,6 +77,7 @@ class BaseConfigFinderTest : public ::testing::Test {
   adapter::ScriptedWeb hub{loop};
   adapter::HubAccess access{.endpoint = "http://hub", .token = "secret", .cache = directory.path()};
   std::string type;
+  std::optional<adapter::ChatTemplate> chat_template;
   std::optional<BaseConfigFinder> finder;
 };
 
@@ -106,11 +110,33 @@ TEST_F(BaseConfigFinderTest, AsksTheHubOnceUntilTheEngineServesAnotherModel) {
     loop.run_for(1h);
   }
   EXPECT_EQ(type, "gemma");
-  ASSERT_EQ(hub.calls.size(), 1U);
+  EXPECT_THAT(hub.calls, ElementsAre(HasSubstr("/config.json"), HasSubstr("chat_template.jinja"),
+                                     HasSubstr("tokenizer_config.json")));
   EXPECT_EQ(hub.headers.front().get("Authorization"), "Bearer secret");
   serve("org/other");
   refresh();
   EXPECT_EQ(type, "");
+}
+
+TEST_F(BaseConfigFinderTest, FindsTheChatTemplateOnTheHub) {
+  hub.files["hub/org/x/resolve/main/config.json"] = R"({"model_type":"gemma"})";
+  hub.files["hub/org/x/resolve/main/tokenizer_config.json"] = R"({"chat_template":"a"})";
+  start(Api::kNone, "org/x");
+  refresh();
+  EXPECT_EQ(chat_template, adapter::parse_chat_template("a"));
+}
+
+TEST_F(BaseConfigFinderTest, FindsAChatTemplateThatTheEngineDownloadsLater) {
+  const std::string snapshot = directory.path() + "/models--org--x/snapshots/main";
+  adapter::write_text(snapshot + "/config.json", R"({"model_type":"qwen3"})");
+  start(Api::kNone, "org/x");
+  finder->start();
+  loop.run_for(1s);
+  EXPECT_FALSE(chat_template);
+  adapter::write_text(snapshot + "/chat_template.jinja", "a");
+  refresh();
+  EXPECT_EQ(chat_template, adapter::parse_chat_template("a"));
+  EXPECT_TRUE(hub.calls.empty());
 }
 
 TEST_F(BaseConfigFinderTest, FindsTheConfigWithoutALoadOrAnEngine) {
@@ -166,6 +192,7 @@ TEST_F(AgentTest, ListsTheNotesOfAnAdapterAlsoAfterARestart) {
   stop();
   start();
   EXPECT_THAT(list(), HasSubstr(R"("notes":["vLLM ignores init_lora_weights: )"));
+  EXPECT_THAT(list(), HasSubstr(R"("rank":2,"answerWarnings":[{"reason":"IgnoredSetting")"));
 }
 
 }  // namespace

@@ -30,6 +30,7 @@ Result<event::Content> content_of(const Result<adapter::Fetched>& files) {
     content.problem = {problem.reason, problem.message};
     content.breaks_terms = adapter::breaks_integrity(fetched.report.problems);
   }
+  content.summary = fetched.report.summary();
   std::size_t bytes = 0;
   for (const std::string& note : fetched.report.notes) {
     bytes += note.size();

@@ -34,6 +34,7 @@ json::value encode(const std::optional<Version>& version) {
   if (version->moves) object["moves"] = true;
   if (!version->terms.empty()) object["terms"] = version->terms;
   if (!version->integrity.empty()) object["integrity"] = version->integrity;
+  lora::put_summary(version->summary, object);
   return object;
 }
 
@@ -57,7 +58,8 @@ std::optional<Version> decode(const json::object& version) {
   };
   return Version{text("uri"),           text("source"), text("digest"), text("revision"),
                  decode_proof(version), text("proof"),  text("folder"), texts_in(version, "notes"),
-                 text("uid"),           true_in(version, "moves"), text("terms"), text("integrity")};
+                 text("uid"),           true_in(version, "moves"), text("terms"), text("integrity"),
+                 lora::read_summary(version)};
 }
 
 void apply_change(Journal& journal, const std::string& name, const json::object& change) {

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "protocol/lora/adapter_summary.h"
 
 namespace dynamod::agent {
 
@@ -39,6 +40,7 @@ struct Version {
   // Hashes, because keys and prefixes would multiply the journal's size; "" without such terms.
   std::string terms = {};      // of all its source's terms
   std::string integrity = {};  // lora::integrity_hash() of those that its content has met
+  lora::AdapterSummary summary = {};
 
   friend bool operator==(const Version&, const Version&) = default;
 };

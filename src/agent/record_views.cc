@@ -92,6 +92,7 @@ std::optional<worker::AdapterReport> report_of(const std::string& name,
     report.integrity = record.held->integrity;
     if (!record.held->digest.empty()) report.digest = "sha256:" + record.held->digest;
     report.notes = record.held->notes;
+    report.summary = record.held->summary;
     if (!activity) report.message = record.held->proof_message;
   }
   const bool has_failed = activity == worker::AdapterState::kFailed;

@@ -1,6 +1,8 @@
 // The same facts for people and for programs.
 #include "ui/check_report.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "base/document/json.h"
@@ -53,7 +55,10 @@ std::string check_table(const std::string& uri, const adapter::Fetched& fetched)
                                  size_text(report.slot_bytes), report.slot_rank));
   if (report.host_slot_bytes != 0)
     line("HOST", size_text(report.host_slot_bytes) + " of RAM while it is loaded");
-  for (const std::string& note : report.notes) line("NOTE", note);
+  for (const std::string& note : report.notes) {
+    if (std::ranges::count(report.warnings, note, &lora::AnswerWarning::message) == 0) line("NOTE", note);
+  }
+  for (const lora::AnswerWarning& warning : report.warnings) line("WARNING", warning.message);
   for (const adapter::Problem& one : report.problems) {
     line("PROBLEM", fmt::format("{}: {}", to_string(one.reason), one.message));
   }
@@ -74,6 +79,9 @@ std::string check_json(const std::string& uri, const adapter::Fetched& fetched) 
   for (const std::string& dtype : report.dtypes) dtypes.emplace_back(dtype);
   json::array notes;
   for (const std::string& note : report.notes) notes.emplace_back(note);
+  json::array warnings;
+  for (const lora::AnswerWarning& warning : report.warnings)
+    warnings.emplace_back(json::object{{"reason", warning.reason}, {"message", warning.message}});
   json::array problems;
   for (const adapter::Problem& one : report.problems) {
     problems.push_back(problem(one.reason, one.message));
@@ -95,6 +103,7 @@ std::string check_json(const std::string& uri, const adapter::Fetched& fetched) 
                                   {"hostSlotBytes", report.host_slot_bytes},
                                   {"hasEffect", report.has_effect},
                                   {"notes", std::move(notes)},
+                                  {"warnings", std::move(warnings)},
                                   {"problems", std::move(problems)}});
 }
 

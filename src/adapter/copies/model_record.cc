@@ -58,16 +58,19 @@ void add_served(ModelRecord& record, const std::string& digest) {
 }
 
 json::object encode_read(const ContentRead& read) {
-  return {{"source", read.source}, {"digest", read.digest}, {"revision", read.revision},
-          {"trust", read.trust},   {"bounds", read.bounds}, {"secret", read.had_secret}};
+  json::object object{{"source", read.source},     {"digest", read.digest},
+                      {"revision", read.revision}, {"trust", read.trust},
+                      {"bounds", read.bounds},     {"secret", read.had_secret}};
+  if (!read.chat_template.empty()) object["chatTemplate"] = read.chat_template;
+  return object;
 }
 
 std::optional<ContentRead> decode_read(const json::object& object) {
   const auto text = [&object](std::string_view name) { return std::string(text_in(object, name)); };
   ContentRead read{text("source"), text("digest"), text("revision"),
-                   text("trust"),  text("bounds"), true_in(object, "secret")};
+                   text("trust"),  text("bounds"), true_in(object, "secret"), text("chatTemplate")};
   const std::size_t longest =
-      std::max({read.revision.size(), read.trust.size(), read.bounds.size()});
+      std::max({read.revision.size(), read.trust.size(), read.bounds.size(), read.chat_template.size()});
   if (!is_digest(read.source) || !is_digest(read.digest) || longest > kReadMemberBytesMax) {
     return std::nullopt;
   }

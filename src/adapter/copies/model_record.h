@@ -26,6 +26,8 @@ struct ContentRead {
   std::string trust = {};     // a hash of the signers that it has met; "" for none
   std::string bounds = {};    // a hash of the allow-lists that bound its redirects; "" for none
   bool had_secret = false;
+  // The chat_template.jinja that was beside the content, as encode_template() writes it.
+  std::string chat_template = {};
 
   friend bool operator==(const ContentRead&, const ContentRead&) = default;
 };

@@ -12,6 +12,7 @@
 #include "adapter/download/archive_signs.h"
 #include "adapter/sources/confined_tree.h"
 #include "adapter/verify/inspect.h"
+#include "adapter/verify/template_files.h"
 
 namespace dynamod::adapter {
 
@@ -65,6 +66,9 @@ Result<Snapshot> look_at(const ConfinedTree& tree, const std::string& folder) {
     if (name == kSignatureName) {  // one that cannot be read counts as missing
       if (auto file = describe(tree, folder + "/" + name, name)) snapshot.signature = *std::move(file);
     }
+    if (name == kTemplateFile) {
+      if (auto file = describe(tree, folder + "/" + name, name)) snapshot.chat_template = *std::move(file);
+    }
     if (!is_adapter_file(name)) continue;
     TRY(snapshot.files.emplace_back(), describe(tree, folder + "/" + name, name));
   }
@@ -77,6 +81,7 @@ Result<Snapshot> look_at(const ConfinedTree& tree, const std::string& folder) {
   }
   if (has_file(snapshot.files, kWeightsFile)) return snapshot;
   if (std::ranges::any_of(names, is_pickle_file)) return refuse_pickle("file://" + folder);
+  if (std::ranges::count(names, kMlxWeightsFile) > 0) return refuse_mlx("file://" + folder);
   return fail(Error::Kind::kInvalid,
               fmt::format("file://{} has no {}: save the adapter again", folder, kWeightsFile));
 }

@@ -8,6 +8,7 @@
 
 #include "adapter/sources/hub_layout.h"
 #include "adapter/verify/inspect.h"
+#include "adapter/verify/template_files.h"
 #include "base/document/json.h"
 #include "base/document/json_fields.h"
 #include "base/text/hash.h"
@@ -79,7 +80,8 @@ Result<> add_entry(const json::value& value, const EntryWords& words, HubListing
   if (listing.scope == HubScope::kTree) {
     if (text_in(entry, "type") == "directory") return {};
     if (listing.files.size() > kTreeFilesMax) return {};
-  } else if (is_folder || (!is_adapter_file(name) && name != kSignatureName) ||
+  } else if (is_folder ||
+             (!is_adapter_file(name) && name != kSignatureName && name != kTemplateFile) ||
              has_file(listing.files, name)) {
     return {};
   }
@@ -97,6 +99,8 @@ Result<> add_entry(const json::value& value, const EntryWords& words, HubListing
   }
   if (name == kSignatureName) {
     listing.signature = std::move(file);
+  } else if (name == kTemplateFile && listing.scope != HubScope::kTree) {
+    listing.chat_template = std::move(file);
   } else {
     listing.files.push_back(std::move(file));
   }
@@ -241,10 +245,12 @@ Async<Snapshot> HfSource::look_at_hub(lora::SourceUri uri, HubScope scope) {
   if (listing->files.size() > kTreeFilesMax) co_return refuse_large_tree(what);
   std::ranges::sort(listing->files, {}, &SourceFile::name);
   if (scope == HubScope::kAdapter) CO_CHECK(check_listing(what, *listing));
-  Snapshot snapshot{.revision = listing->commit, .signature = std::move(listing->signature)};
+  Snapshot snapshot{.revision = listing->commit, .signature = std::move(listing->signature),
+                    .chat_template = std::move(listing->chat_template)};
   const std::string directory = fmt::format("/{}/resolve/{}{}/", repository, listing->commit,
                                             directory_target(listing->directory));
   if (snapshot.signature) snapshot.signature->locator = directory + snapshot.signature->name;
+  if (snapshot.chat_template) snapshot.chat_template->locator = directory + snapshot.chat_template->name;
   for (SourceFile& file : listing->files) {
     file.locator = directory + percent_encode(file.name, "/");
     if (file.size == 0 && scope == HubScope::kAdapter) {
@@ -371,6 +377,7 @@ Async<Snapshot> HfSource::look_in_cache(lora::SourceUri uri, HubScope scope) {
   CO_TRY(Snapshot found, co_await std::move(looking));
   for (SourceFile& file : found.files) file.locator.insert(0, kCachedMark);
   if (found.signature) found.signature->locator.insert(0, kCachedMark);
+  if (found.chat_template) found.chat_template->locator.insert(0, kCachedMark);
   found.revision = name;
   co_return found;
 }

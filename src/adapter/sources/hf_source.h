@@ -23,6 +23,7 @@ struct HubListing {
   std::string directory = {};      // "" for the top
   std::optional<SourceFile> signature = {};
   HubScope scope = HubScope::kAdapter;
+  std::optional<SourceFile> chat_template = {};
 };
 
 // The answer of /api/models/<repository>/revision/<revision>?expand=sha: of the hub it is the

@@ -9,6 +9,7 @@
 #include "adapter/download/archive.h"
 #include "adapter/download/archive_signs.h"
 #include "adapter/verify/inspect.h"
+#include "adapter/verify/template_files.h"
 
 namespace dynamod::adapter {
 
@@ -20,13 +21,15 @@ constexpr std::size_t kObjectNamesKept = 100;
 constexpr std::size_t kObjectNameBytesMax = 4096;
 
 bool belongs_to_snapshot(std::string_view name) {
-  return name == kSignatureName || is_adapter_file(name);
+  return name == kSignatureName || name == kTemplateFile || is_adapter_file(name);
 }
 
 // A server that repeats an object cannot make the snapshot grow.
 void add_to_snapshot(Snapshot& snapshot, SourceFile file) {
   if (file.name == kSignatureName) {
     snapshot.signature = std::move(file);
+  } else if (file.name == kTemplateFile) {
+    snapshot.chat_template = std::move(file);
   } else if (!has_file(snapshot.files, file.name)) {
     snapshot.files.push_back(std::move(file));
   }

@@ -123,6 +123,13 @@ std::unexpected<Error> refuse_pickle(std::string_view place) {
                           place));
 }
 
+std::unexpected<Error> refuse_mlx(std::string_view place) {
+  return fail(Error::Kind::kInvalid,
+              fmt::format("{} is in MLX's format ({}), and engines read only PEFT's: convert it, "
+                          "or merge it with `mlx_lm.fuse` and serve the result as a base model",
+                          place, kMlxWeightsFile));
+}
+
 Result<> check_names(const std::string& place, const std::vector<SourceFile>& files,
                      const std::vector<std::string>& all) {
   const std::string seen = names_text(all);
@@ -133,6 +140,7 @@ Result<> check_names(const std::string& place, const std::vector<SourceFile>& fi
   }
   if (has_file(files, kWeightsFile)) return {};
   if (std::ranges::any_of(all, is_pickle_file)) return refuse_pickle(place);
+  if (std::ranges::count(all, kMlxWeightsFile) > 0) return refuse_mlx(place);
   return fail(Error::Kind::kInvalid,
               fmt::format("{} has no {}; there is {}", place, kWeightsFile, seen));
 }

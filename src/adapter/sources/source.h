@@ -63,6 +63,7 @@ struct Snapshot {
   std::vector<SourceFile> files = {};  // those that belong to an adapter, by name
   // kSignatureName beside them, if the source has one. It is no part of the revision or the digest.
   std::optional<SourceFile> signature = {};
+  std::optional<SourceFile> chat_template = {};  // The same holds for chat_template.jinja.
 };
 
 // An adapter to fetch, and what a list of many has shown of it, where that is all there is to know.
@@ -133,6 +134,9 @@ class Source {
 [[nodiscard]] std::string names_text(const std::vector<std::string>& names);
 
 [[nodiscard]] bool has_file(const std::vector<SourceFile>& files, std::string_view name);
+
+// Error kInvalid, for an adapter that mlx-lm has saved.
+[[nodiscard]] std::unexpected<Error> refuse_mlx(std::string_view place);
 
 // Both kInvalid, for list_tree().
 [[nodiscard]] std::unexpected<Error> refuse_large_tree(std::string_view place);

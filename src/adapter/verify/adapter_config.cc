@@ -113,6 +113,8 @@ Result<AdapterConfig> parse_adapter_config(std::string_view text) {
   config.has_float_rank = object.at("r").is_double();
   config.alpha = *number_in(object, "lora_alpha");
   config.base_model = text_in(object, "base_model_name_or_path");
+  config.is_from_unsloth = lower(config.base_model).contains("unsloth") ||
+                           true_in(object_in(object, "auto_mapping"), "unsloth_fixed");
   config.task_type = text_in(object, "task_type");
   config.target_modules = texts_in(object, "target_modules");
   config.target_pattern = text_in(object, "target_modules");

@@ -4,10 +4,12 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "adapter/verify/chat_template.h"
 #include "base/result.h"
 
 namespace dynamod::adapter {
@@ -36,6 +38,7 @@ struct AdapterConfig {
   std::string peft_type = "LORA";    // "" if the file has none
   std::string task_type;             // "CAUSAL_LM"
   std::vector<std::string> options;  // see options_in_use() in lora_options.h
+  bool is_from_unsloth = false;
 
   // Also without a peft_type.
   [[nodiscard]] bool is_lora() const;
@@ -62,6 +65,7 @@ struct BaseModel {
   std::map<std::string, std::uint64_t, std::less<>> sizes = {};  // all of the decoder's, by key
   std::string name = {};  // its repository or directory, if the caller knows it
   unsigned weight_bits = 16;  // of its linear layers; fewer if they are quantized
+  std::optional<ChatTemplate> chat_template = {};  // It is in other files than config.json.
 };
 
 [[nodiscard]] Result<BaseModel> parse_base_config(std::string_view text,

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "adapter/sources/hub_layout.h"
 #include "base/text/ascii.h"
@@ -35,12 +36,26 @@ constexpr auto kFormatWords = std::to_array<std::string_view>(
      "int4",    "int8",    "marlin",       "mlx",   "mxfp",        "nf4",     "nvfp",
      "q4",      "q8",      "qat",          "quant", "safetensors", "sharded", "smoothquant",
      "torchao", "unsloth", "w4a",          "w8a"});
+// A whole word of these does the same.
+constexpr auto kCopyWords = std::to_array<std::string_view>(
+    {"16bit", "backup", "bfloat16", "clone", "compressed", "copy", "duplicate", "dynamic", "f16",
+     "fixed", "float16", "float32", "fork", "mirror", "re", "repack", "resharded", "reup",
+     "reupload", "reuploaded", "ungated", "vllm"});
+// Unsloth's copies whose names leave out a part of the original's.
+constexpr auto kShortenedNames = std::to_array<std::pair<std::string_view, std::string_view>>({
+    {"mistral7b", "mistral7bv01"},
+    {"solar107b", "solar107bv10"},
+    {"tinyllama", "tinyllama11bintermediatestep1431k3t"},
+    {"tinyllama", "tinyllama11bv10"},
+    {"zephyrsft", "mistral7bsftbeta"},
+});
 constexpr auto kTuningWords =
     std::to_array<std::string_view>({"base", "chat", "instruct", "it", "pt", "thinking"});
 
 struct ModelName {
   std::string text;  // It omits the owner and the parent directories.
   bool is_repository = false;
+  std::string repository;  // It is in lower case, with its owner.
   std::string family;  // its words in lower case, joined
   std::string tuning;  // Joins its words that are in kTuningWords.
   std::size_t first_word_size = 0;
@@ -57,8 +72,9 @@ void split_into_words(ModelName& name) {
     const std::string word = lower(rest.substr(0, size));
     rest.remove_prefix(std::min(size + 1, rest.size()));
     const auto starts_word = [&word](std::string_view format) { return word.starts_with(format); };
-    is_format =
-        is_format || (!name.family.empty() && std::ranges::any_of(kFormatWords, starts_word));
+    const bool names_copy =
+        std::ranges::any_of(kFormatWords, starts_word) || is_listed(kCopyWords, word);
+    is_format = is_format || (!name.family.empty() && names_copy);
     if (is_listed(kTuningWords, word)) {
       name.tuning += word;
     } else if (!is_format) {
@@ -74,6 +90,7 @@ ModelName model_name_in(std::string_view text) {
   if (const std::optional<HubRevision> cached = parse_hub_path(text)) {
     name.text = cached->repository.substr(cached->repository.find('/') + 1);
     name.is_repository = true;
+    name.repository = lower(cached->repository);
   } else {
     const std::size_t slash = text.rfind('/');
     const std::string_view owner = text.substr(0, slash == std::string_view::npos ? 0 : slash);
@@ -81,6 +98,7 @@ ModelName model_name_in(std::string_view text) {
     name.is_repository = !owner.empty() && is_alphanumeric(owner.front()) && !owner.contains('/') &&
                          !is_listed(kUsualDirectories, lower(owner)) &&
                          !name.text.starts_with("checkpoint-");
+    name.repository = lower(text);
   }
   split_into_words(name);
   return name;
@@ -92,7 +110,12 @@ bool have_same_family(const ModelName& first, const ModelName& second) {
     return !shorter.family.empty() &&
            longer.family.substr(longer.first_word_size) == shorter.family;
   };
-  return first.family == second.family || adds_maker(first, second) || adds_maker(second, first);
+  const auto is_pair = [&](const auto& names) {
+    return (names.first == first.family && names.second == second.family) ||
+           (names.first == second.family && names.second == first.family);
+  };
+  return first.family == second.family || adds_maker(first, second) || adds_maker(second, first) ||
+         std::ranges::any_of(kShortenedNames, is_pair);
 }
 
 // People shorten the names of directories, so "llama-3-8b" may well hold the Instruct model.
@@ -117,6 +140,18 @@ bool are_different_models(std::string_view first, std::string_view second) {
   };
   return !is_vague(one) && !is_vague(other) && states_tuning(one, other) &&
          states_tuning(other, one);
+}
+
+bool are_variants_of_one_model(std::string_view first, std::string_view second) {
+  return are_different_models(first, second) &&
+         have_same_family(model_name_in(first), model_name_in(second));
+}
+
+bool are_different_repositories(std::string_view first, std::string_view second) {
+  if (std::max(first.size(), second.size()) > kModelNameMax) return false;
+  const ModelName one = model_name_in(first);
+  const ModelName other = model_name_in(second);
+  return one.is_repository && other.is_repository && one.repository != other.repository;
 }
 
 }  // namespace dynamod::adapter

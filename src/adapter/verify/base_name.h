@@ -10,4 +10,10 @@ namespace dynamod::adapter {
 // a difference: a directory can have any name.
 [[nodiscard]] bool are_different_models(std::string_view first, std::string_view second);
 
+// Returns true only for different models of one family and size, such as Base and Instruct.
+[[nodiscard]] bool are_variants_of_one_model(std::string_view first, std::string_view second);
+
+// Returns true if both name a repository, and not the same one. One may be a copy of the other.
+[[nodiscard]] bool are_different_repositories(std::string_view first, std::string_view second);
+
 }  // namespace dynamod::adapter

@@ -23,6 +23,7 @@ TEST(BaseName, SeesAnotherModelOrVariant) {
   expect_different({{"HuggingFaceTB/SmolLM2-135M", "HuggingFaceTB/SmolLM2-135M-Instruct"},
                     {"HuggingFaceTB/SmolLM2-135M", "openai-community/gpt2"},
                     {"acme/base", "acme/base-instruct"},
+                    {"unsloth/tinyllama-bnb-4bit", "TinyLlama/TinyLlama-1.1B-Chat-v1.0"},
                     {"Qwen/Qwen3-0.6B-Base", "Qwen/Qwen3-0.6B"},
                     {"meta-llama/Llama-3.1-8B", "meta-llama/Meta-Llama-3-8B"},
                     {"Qwen/Qwen2.5-7B", "deepseek-ai/DeepSeek-R1-Distill-Qwen-7B"},
@@ -41,6 +42,9 @@ TEST(BaseName, TakesMirrorsAndQuantizedCopiesForTheSameModel) {
        {"RedHatAI/Qwen3-8B-quantized.w4a16", "Qwen/Qwen3-8B-AWQ"},
        {"Qwen/Qwen2.5-7B-Instruct-GPTQ-Int4", "Qwen/Qwen2.5-7B-Instruct"},
        {"meta-llama/Llama-2-7b-chat-hf", "TheBloke/Llama-2-7B-Chat-AWQ"},
+       {"acme/Qwen3-8B-copy", "Qwen/Qwen3-8B"},
+       {"unsloth/tinyllama-chat-bnb-4bit", "TinyLlama/TinyLlama-1.1B-Chat-v1.0"},
+       {"unsloth/mistral-7b-bnb-4bit", "mistralai/Mistral-7B-v0.1"},
        {"Qwen/Qwen3-8B", "/hub/models--Qwen--Qwen3-8B/snapshots/0a1b/"}},
       false);
 }

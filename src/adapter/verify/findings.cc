@@ -40,6 +40,12 @@ void Findings::note(std::string_view message) {
   if (std::ranges::find(notes, text) == notes.end()) notes.push_back(std::move(text));
 }
 
+void Findings::warn(std::string_view reason, std::string_view message) {
+  note(message);
+  if (report_.warnings.size() == kFindingsMax) return;
+  report_.warnings.push_back({std::string(reason), lora::worker_text(message, {}, kFindingBytesMax)});
+}
+
 std::string Findings::later_versions(engines::Behavior behavior, std::string_view effect) const {
   const engines::EngineKind kind = engine_.kind();
   if (!engines::has_behavior(kind, engines::traits_of(kind).versions.newest, behavior)) return "";

@@ -24,6 +24,9 @@ class Findings {
   // the engine is known to have default flags, and otherwise adds a note.
   void refuse_by_default(std::string_view message);
   void note(std::string_view message);
+  // Adds a note that is shown wherever the adapter is called ready. It is only for what certainly
+  // changes the answers: users learn to ignore warnings that healthy adapters get.
+  void warn(std::string_view reason, std::string_view message);
 
   [[nodiscard]] const EngineLimits& engine() const { return engine_; }
 

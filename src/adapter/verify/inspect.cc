@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "adapter/cache/disk.h"
+#include "adapter/verify/template_files.h"
 
 namespace dynamod::adapter {
 
@@ -48,6 +49,7 @@ Result<BaseModel> read_base_config(const std::string& path) {
   const auto directory = std::filesystem::absolute(file, ignored).lexically_normal().parent_path();
   auto base = parse_base_config(text, directory.string());
   if (!base) return std::unexpected(std::move(base).error().within(file));
+  base->chat_template = read_chat_template(*make_real_files(), directory.string());
   return base;
 }
 

@@ -12,6 +12,7 @@ namespace dynamod::adapter {
 
 inline constexpr std::string_view kWeightsFile = "adapter_model.safetensors";
 inline constexpr std::string_view kPickleFile = "adapter_model.bin";  // PEFT's older form of them
+inline constexpr std::string_view kMlxWeightsFile = "adapters.safetensors";
 inline constexpr std::string_view kNewEmbeddingsFile = "new_embeddings.safetensors";
 inline constexpr std::string_view kAddedTokensFile = "added_tokens.json";
 
@@ -22,7 +23,7 @@ inline constexpr std::string_view kAddedTokensFile = "added_tokens.json";
 // Weights as pickle: code that runs when it is read.
 [[nodiscard]] bool is_pickle_file(std::string_view name);
 
-// The base model's config.json, given itself or its folder. Blocking.
+// The base model's config.json, given itself or its folder, and its chat template. Blocking.
 [[nodiscard]] Result<BaseModel> read_base_config(const std::string& path);
 
 }  // namespace dynamod::adapter

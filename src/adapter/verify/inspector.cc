@@ -5,9 +5,11 @@
 #include <fmt/format.h>
 
 #include "adapter/cache/disk.h"
+#include "adapter/verify/base_match.h"
 #include "adapter/verify/findings.h"
 #include "adapter/verify/inspect.h"
 #include "adapter/verify/python_json.h"
+#include "adapter/verify/template_files.h"
 #include "adapter/verify/weight_scan.h"
 #include "base/memory/allocator.h"
 #include "protocol/lora/worker_text.h"
@@ -162,6 +164,15 @@ Result<AdapterReport> Inspector::inspect_outline(const AdapterOutline& outline) 
   return report;
 }
 
+bool Inspector::compares_templates() {
+  const std::scoped_lock lock(mutex_);
+  return served_template(expected_) != nullptr;
+}
+
+void Inspector::compare_template(AdapterReport& report) {
+  if (report.chat_template) check_chat_template(expected(), report);
+}
+
 void Inspector::set_base(std::optional<BaseModel> base) {
   const std::scoped_lock lock(mutex_);
   expected_.base = std::move(base);
@@ -198,6 +209,10 @@ Result<AdapterReport> Inspector::read_and_judge(const std::string& directory,
   if (expected.engine.loader == Loader::kSglang && expected.base) {
     const auto text = read_json_text(directory, kAddedTokensFile, known);
     if (text) check_added_tokens(*text, *expected.base, findings);
+  }
+  if (served_template(expected) != nullptr) {
+    const auto text = read_json_text(directory, kTokenizerConfigFile, known);
+    if (text) report.chat_template = template_in_file(kTokenizerConfigFile, *text);
   }
   return report;
 }

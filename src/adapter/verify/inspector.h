@@ -48,6 +48,11 @@ class Inspector {
   // Runs the checks of inspect() that do not need the weights' values.
   [[nodiscard]] Result<AdapterReport> inspect_outline(const AdapterOutline& outline);
 
+  // Whether an adapter's chat template is worth reading.
+  [[nodiscard]] bool compares_templates();
+  // Adds to `report` what its chat template shows. Call it once, when all its files are known.
+  void compare_template(AdapterReport& report);
+
  private:
   [[nodiscard]] Expected expected();
   [[nodiscard]] Result<AdapterReport> read_and_judge(const std::string& directory,

@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "adapter/verify/base_name.h"
+#include "adapter/verify/base_match.h"
 #include "adapter/verify/engine_rules.h"
 #include "adapter/verify/lora_options.h"
 #include "adapter/verify/module_rules.h"
@@ -61,7 +61,7 @@ void report_option(const LoraOption& option, const AdapterConfig& config, Findin
     }
     versions = findings.later_versions(Behavior::kReadsPeftOptions, is_honoured ? "honour it" : "refuse it");
   }
-  findings.note(fmt::format("{} ignores {}: {}{}", findings.engine_name(), option.key, option.consequence, versions));
+  findings.warn(lora::kIgnoredSetting, fmt::format("{} ignores {}: {}{}", findings.engine_name(), option.key, option.consequence, versions));
 }
 
 void check_options(const AdapterConfig& config, const SortedTensors& tensors, Findings& findings) {
@@ -71,8 +71,11 @@ void check_options(const AdapterConfig& config, const SortedTensors& tensors, Fi
     if (const LoraOption* option = find_lora_option(key)) {
       report_option(*option, config, findings);
     } else {
-      findings.note(fmt::format("{} ignores {}: if it changes the computation, the adapter is not "
-                                "served as it was trained", findings.engine_name(), excerpt(key)));
+      const std::string message =
+          fmt::format("{} ignores {}: if it changes the computation, the adapter is not "
+                      "served as it was trained", findings.engine_name(), excerpt(key));
+      // Most keys that end in _config only concern training.
+      key.ends_with("_config") ? findings.note(message) : findings.warn(lora::kIgnoredSetting, message);
     }
   }
   constexpr std::string_view kInit = "init_lora_weights";
@@ -97,14 +100,6 @@ void note_other_targets(const AdapterConfig& config, const SortedTensors& tensor
       "none of its modules ({}, ...) is one of target_modules ({}): weights and "
       "adapter_config.json may belong to different adapters",
       excerpt(tensors.modules.begin()->first), excerpt(fmt::format("{}", fmt::join(targets, ", ")))));
-}
-
-// Fine-tuned variants of a model have its shapes, so only the name shows this mistake.
-void note_other_base(const AdapterConfig& config, const BaseModel& base, Findings& findings) {
-  if (!are_different_models(config.base_model, base.name)) return;
-  findings.note(fmt::format("it was trained on {} (base_model_name_or_path), and the base model is "
-                            "{}: on other weights it does not answer as it was trained",
-                            excerpt(config.base_model), excerpt(base.name)));
 }
 
 void check_base_class(const BaseModel& base, Findings& findings) {
@@ -143,6 +138,12 @@ void note_limits_of_check(const Architecture* model, Findings& findings) {
 }
 
 }  // namespace
+
+lora::AdapterSummary AdapterReport::summary() const {
+  lora::AdapterSummary all{.rank = rank};
+  for (const lora::AnswerWarning& warning : warnings) all.warn(warning.reason, warning.message);
+  return all;
+}
 
 std::optional<std::string> base_model_refusal(const BaseModel& base, const EngineLimits& engine) {
   const engines::EngineVersion version = engine.version_or_assumed();
@@ -183,10 +184,8 @@ AdapterReport judge_adapter(AdapterConfig config, const std::vector<Tensor>& ten
   const auto renames = engines::module_renames(expected.engine.kind(), types_of(model));
   const SortedTensors sorted = sort_tensors(tensors, expected.engine.loader, renames);
 
-  if (expected.base) {
-    note_other_base(report.config, *expected.base, findings);
-    check_base_class(*expected.base, findings);
-  }
+  check_base_name(report.config, expected, findings);
+  if (expected.base) check_base_class(*expected.base, findings);
   if (report.config.use_dora) {
     findings.refuse_unsupported("it is a DoRA adapter, which the engine cannot serve: train with use_dora=False");
   }

@@ -14,6 +14,7 @@
 #include "adapter/verify/safetensors.h"
 #include "protocol/engines/engine_traits.h"
 #include "protocol/engines/slot_settings.h"
+#include "protocol/lora/adapter_summary.h"
 #include "protocol/lora/endpoint_reason.h"
 
 namespace dynamod::adapter {
@@ -48,6 +49,7 @@ struct EngineLimits {
 struct Expected {
   EngineLimits engine = {};
   std::optional<BaseModel> base = {};
+  std::string base_name = {};  // what the user calls the base model; it counts only without `base`
 };
 
 struct Problem {
@@ -73,6 +75,11 @@ struct AdapterReport {
   bool has_effect = false;         // the engine applies some weight that is not zero
   std::vector<Problem> problems;   // none: an engine can serve it
   std::vector<std::string> notes;  // worth knowing, no reason to refuse
+  // Those of the notes that say why it will not answer as it was trained.
+  std::vector<lora::AnswerWarning> warnings;
+  std::optional<ChatTemplate> chat_template;  // It is read only if the base model's is known.
+
+  [[nodiscard]] lora::AdapterSummary summary() const;
 };
 
 // Why the engine can serve no adapter at all on this base model; empty if it can, or if that is

@@ -262,7 +262,8 @@ class ModuleRules {
           fmt::format("{} would load it and apply nothing: no module is named like {}; {}", engine,
                       excerpt(unmatched_.first), renaming_advice()));
     } else if (unmatched_.count != 0) {
-      findings_.note(fmt::format("{} skips {} of its {} modules: none is named like {}; {}", engine,
+      findings_.warn(lora::kIgnoredWeights,
+                     fmt::format("{} skips {} of its {} modules: none is named like {}; {}", engine,
                                  unmatched_.count, total, excerpt(unmatched_.first),
                                  renaming_advice()));
     }
@@ -273,7 +274,7 @@ class ModuleRules {
           "and up_proj only with gate_proj",
           unstacked_.count, total, excerpt(unstacked_.first));
       if (applied_ == 0) return findings_.refuse_unsupported(message);
-      findings_.note(message);
+      findings_.warn(lora::kIgnoredWeights, message);
     }
     if (towers_.count != 0) report_towers(total);
     if (embeddings_.count != 0) report_embeddings();
@@ -300,7 +301,7 @@ class ModuleRules {
         engines::first_version_with(Behavior::kSkipsEmbeddings).text(),
         embeddings_.count == 1 ? leaf_of(embeddings_.first) : "embed_tokens and lm_head");
     if (applied_ == 0) return findings_.refuse_by_default(message);
-    findings_.note(message);
+    is_skipped ? findings_.warn(lora::kIgnoredWeights, message) : findings_.note(message);
   }
 
   void report_towers(std::size_t total) {

@@ -84,7 +84,10 @@ void ModuleSupport::report_skips(std::size_t applied) {
     } else if (handling == Handling::kSkipped && applied == 0) {
       findings_.refuse_unsupported(describe(*rule, hits));
     } else if (handling == Handling::kSkipped || handling == Handling::kPromptOnly) {
-      findings_.note(describe(*rule, hits));
+      // Weights of an encoder do not change the answers to text.
+      rule->part == engines::ModelPart::kEncoders
+          ? findings_.note(describe(*rule, hits))
+          : findings_.warn(lora::kIgnoredWeights, describe(*rule, hits));
     }
   }
 }

@@ -122,7 +122,7 @@ void report_left_out(const std::set<std::string>& names, bool has_others,
   if (fails || !has_others) {
     findings.refuse_unsupported(message);
   } else {
-    findings.note(message);
+    findings.warn(lora::kIgnoredWeights, message);
   }
 }
 

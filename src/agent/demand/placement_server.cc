@@ -181,6 +181,7 @@ Async<http::Response> PlacementServer::resolve(http::Request request) {
   }
   json::object answer{{"status", "success"}, {"revision", resolved->revision}};
   if (!resolved->digest.empty()) answer["digest"] = resolved->digest;
+  lora::put_summary(resolved->summary, answer);
   co_return http::json_response(200, encode_json(answer));
 }
 

@@ -217,7 +217,7 @@ TEST_F(PlacementRoutesTest, ResolvesWithoutLoading) {
     return call("POST", "/v1/resolve", R"({"source":{"uri":")" + uri(name) + "\"}}").second;
   };
   const std::string revision = model("a").version.revision;
-  EXPECT_EQ(resolve("a"), R"({"status":"success","revision":")" + revision + "\"}");
+  EXPECT_EQ(resolve("a"), R"({"status":"success","revision":")" + revision + R"(","rank":2})");
   write_adapter(folder.path() + "/big", {.rank = 64});
   EXPECT_THAT(resolve("big"), HasSubstr(R"("reason":"RankTooHigh")"));
   EXPECT_THAT(resolve("none"), HasSubstr(R"("reason":"SourceNotFound")"));

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 
 #include "adapter/cache/sharing.h"
+#include "adapter/verify/template_files.h"
 #include "cli/adapters/agent_auth.h"
 
 namespace dynamod::cli {
@@ -74,6 +75,7 @@ void AgentWeights::read_config(const std::string& directory, const std::string& 
     return services_.log.warning("Adapters are not compared with the base model",
                                  {{"model", model_name}, {"cause", base.error().message}});
   }
+  base->chat_template = adapter::read_chat_template(*doors_.files, directory);
   net::post(services_.executor, [this, config = *std::move(base)] { services_.on_config(config); });
 }
 

@@ -8,7 +8,6 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "adapter/chat_template.h"
 #include "adapter/download/archive.h"
 #include "adapter/verify/slot_use.h"
 #include "base/system/process_doors.h"
@@ -66,18 +65,6 @@ void add_integrity_flag(Command& command, const std::string& flag,
     return Result<>();
   };
   add_option(command, flag, set, help);
-}
-
-// chat_template.jinja is not among the fetched files, so it is seen only in a local directory.
-void compare_chat_templates(const CheckFlags& flags, adapter::Fetched& fetched) {
-  if (flags.base_dir.empty()) return;
-  std::string directory = fetched.adapter.folder;
-  const auto uri = lora::parse_source_uri(flags.uri);
-  std::error_code ignored;
-  if (uri && flags.uri.starts_with("file:") && std::filesystem::is_directory(uri->path, ignored))
-    directory = uri->path;
-  if (auto note = adapter::chat_template_note(directory, flags.base_dir))
-    fetched.report.notes.push_back(*std::move(note));
 }
 
 // Unless the engine's flags say otherwise, it has the slots that it gets behind a gateway.
@@ -146,7 +133,6 @@ Async<> check(AdapterDoors* doors, const CheckFlags* flags,
     if (is_json) fmt::print("{}\n", check_json(flags->uri, fetched.error()));
     co_return fail(fetched.error().kind, report_line(fetched.error().message));
   }
-  compare_chat_templates(*flags, *fetched);
   if (base) note_slot_cost(*base, engine, fetched->report);
   if (!terms.trust.empty() && !adapter::breaks_integrity(fetched->report.problems)) {
     fetched->report.notes.emplace_back("model.sig is valid, and from a trusted signer");

@@ -46,6 +46,11 @@ Task<> ask_pods(Session& session, view::ObserverOptions options, Facts* facts) {
   const auto view = co_await start_observer(session, std::move(options)).complete_view();
   facts->attention = view->attention;
   facts->unasked_frontend = view->unasked_frontend;
+  if constexpr (std::is_same_v<Facts, diagnosis::ModelFacts>) {
+    const view::Model* row =
+        facts->model ? view->find_model(facts->ns, facts->model->metadata.name) : nullptr;
+    if (row != nullptr) facts->digest = row->digest;
+  }
 }
 
 Async<> run_why(Session& session, Arguments arguments) {

@@ -19,6 +19,13 @@ Result<> first_problem(const std::vector<adapter::Problem>& problems) {
   return fail(Error::Kind::kInvalid, report_line(problems.front().message));
 }
 
+CheckedAdapter with_warnings(CheckedAdapter checked, const lora::AdapterSummary& summary) {
+  std::erase_if(checked.notes, [&](const std::string& note) { return summary.has_warning(note); });
+  for (const lora::AnswerWarning& warning : summary.warnings)
+    checked.warnings.push_back(warning.message);
+  return checked;
+}
+
 }  // namespace
 
 struct AdapterChecker::Parts {
@@ -42,15 +49,17 @@ Async<CheckedAdapter> AdapterChecker::check(std::string uri, CheckDepth depth) {
     CO_CHECK(first_problem(resolved.problems));
     // An archive, or a server without ranges, shows its header only with the whole file.
     if (resolved.rank != 0)
-      co_return CheckedAdapter{
-          .rank = resolved.rank, .notes = resolved.notes, .targets = resolved.targets};
+      co_return with_warnings(
+          {.rank = resolved.rank, .notes = resolved.notes, .targets = resolved.targets},
+          resolved.summary);
   }
   CO_TRY(adapter::Fetched fetched,
          co_await parts_->store.fetch(std::move(uri), std::make_shared<adapter::Watch>()));
   CO_CHECK(co_await thread_.run(release(fetched.adapter.digest)));
   CO_CHECK(first_problem(fetched.report.problems));
-  co_return CheckedAdapter{adapter::needed_rank(fetched.report), "sha256:" + fetched.adapter.digest,
-                           std::move(fetched.report.notes), std::move(fetched.report.targets)};
+  co_return with_warnings({adapter::needed_rank(fetched.report), "sha256:" + fetched.adapter.digest,
+                           std::move(fetched.report.notes), std::move(fetched.report.targets)},
+                          fetched.report.summary());
 }
 
 Task<> AdapterChecker::stop() {

@@ -74,7 +74,9 @@ ModelHub::ModelHub(ProcessDoors& doors, const Env& env)
 
 Result<adapter::BaseModel> ModelHub::cached_config(const std::string& model) const {
   TRY(const std::string text, adapter::read_cached_config(*doors_.files, access_, {model}));
-  return adapter::parse_base_config(text, model);
+  TRY(adapter::BaseModel base, adapter::parse_base_config(text, model));
+  base.chat_template = adapter::read_cached_template(*doors_.files, access_, {model});
+  return base;
 }
 
 Async<adapter::BaseModel> ModelHub::read_config(std::string model) {
@@ -82,6 +84,9 @@ Async<adapter::BaseModel> ModelHub::read_config(std::string model) {
   const Result<std::string> text = co_await download_config(model);
   auto base = text ? adapter::parse_base_config(*text, model) : std::unexpected(text.error());
   if (!base) co_return std::unexpected(std::move(base).error().within("the base model " + model));
+  const adapter::HubRevision revision{model};
+  base->chat_template =
+      co_await adapter::download_template(transport_.get(), doors_.clock.get(), access_, revision);
   co_return base;
 }
 

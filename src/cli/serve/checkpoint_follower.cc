@@ -105,6 +105,10 @@ Async<> CheckpointFollower::update_model(serve::FoundAdapter adapter, CheckedAda
   suspected_.erase(adapter.name);
   retried_.erase(adapter.name);
   loading_[adapter.name] = {std::move(object), checked.digest.substr(0, kDigestShown)};
+  for (const std::string& warning : checked.warnings) {
+    const std::string line = adapter.name + ": warning: " + warning;
+    if (setup_.notes.insert(line).second) report(line);
+  }
   for (const std::string& note : checked.notes) {
     if (setup_.notes.insert(note).second) report(adapter.name + ": note: " + report_line(note));
   }

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <sstream>
 #include <utility>
 
 #include <fmt/format.h>
@@ -252,6 +253,8 @@ Async<> ServePreparation::check_adapters(ServeSetup* setup) {
   (void)setup->tracker.update(search, doors_.clock->now());
   setup->refusals = search.problems;
   if (!search.adapters.empty() || !search.problems.empty()) say("Checking the adapters:");
+  std::size_t healthy = 0;
+  std::size_t warned = 0;
   for (serve::FoundAdapter adapter : search.adapters) {
     const bool is_watched = options_.watch && !adapter.path.empty();
     const bool reads_weights = is_watched || (manifests.is_kept(adapter.name) && !options_.dry_run);
@@ -277,14 +280,23 @@ Async<> ServePreparation::check_adapters(ServeSetup* setup) {
     setup->models.push_back(*std::move(model));
     needed_rank_ = std::max(needed_rank_, checked->rank);
     needed_targets_.insert(checked->targets.begin(), checked->targets.end());
-    if (setup->models.size() > kListedAdaptersMax) continue;
-    say(fmt::format("  ok       {}, rank {}", adapter.name, checked->rank));
+    const bool has_warning = !checked->warnings.empty();
+    if (++(has_warning ? warned : healthy) > kListedAdaptersMax) continue;
+    say(fmt::format("  {:<8} {}, rank {}", has_warning ? "WARNING" : "ok", adapter.name,
+                    checked->rank));
+    for (const std::string& warning : checked->warnings) {
+      setup->notes.insert(adapter.name + ": warning: " + warning);
+      std::istringstream lines(ui::wrapped("           ", warning));
+      for (std::string line; std::getline(lines, line);) say(line);
+    }
     for (const std::string& note : checked->notes) {
       if (setup->notes.insert(note).second) say("           note: " + report_line(note));
     }
   }
-  if (setup->models.size() > kListedAdaptersMax)
-    say(fmt::format("  ok       {} more", setup->models.size() - kListedAdaptersMax));
+  if (healthy > kListedAdaptersMax)
+    say(fmt::format("  ok       {} more", healthy - kListedAdaptersMax));
+  if (warned > kListedAdaptersMax)
+    say(fmt::format("  WARNING  {} more, which `dynamod list` shows", warned - kListedAdaptersMax));
   for (const std::string& refusal : setup->refusals) say("  REFUSED  " + refusal);
   if (setup->models.empty() && !setup->refusals.empty() && !options_.watch)
     co_return fail(Error::Kind::kInvalid, "none of the adapters can be served");

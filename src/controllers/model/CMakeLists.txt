@@ -9,6 +9,7 @@ dynamod_layer(controllers/model
     planning/accepted.cc planning/accepted_copies.cc planning/annotation.cc planning/canary_plan.cc planning/check.cc planning/copy_rules.cc
     planning/desire.cc planning/diff.cc planning/handover.cc planning/inspect.cc planning/model_plan.cc planning/pace.cc
     planning/peers.cc planning/source_plan.cc planning/tracking.cc planning/trial_round.cc
+    status/adapter_status.cc
     status/canary_report.cc status/degraded.cc status/endpoint_status.cc status/events.cc status/model_gauges.cc
     status/model_status.cc status/pruned_status.cc status/readiness.cc status/source_status.cc status/spares.cc
     status/status_pacing.cc status/status_size.cc status/writes.cc
@@ -26,6 +27,7 @@ dynamod_layer(controllers/model
     workers/worker_pool_test.cc workers/worker_port_test.cc workers/worker_queue_test.cc
     planning/canary_plan_test.cc planning/handover_test.cc planning/last_good_test.cc planning/peers_test.cc
     planning/plan_test.cc planning/source_plan_test.cc planning/tracking_test.cc planning/trials_test.cc
+    status/adapter_status_test.cc
     status/degraded_test.cc status/model_gauges_test.cc status/pruned_status_test.cc status/report_test.cc
     status/status_pacing_test.cc status/status_size_test.cc status/writes_test.cc
     placement/copies_test.cc placement/extra_copies_test.cc placement/substitutes_test.cc placement/fleet_test.cc

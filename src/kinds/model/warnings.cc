@@ -8,15 +8,18 @@
 namespace dynamod::kinds {
 
 std::vector<std::string> warnings_of(const DynamoModel& model) {
+  return model.metadata.deleting() ? std::vector<std::string>() : warnings_of(model.status);
+}
+
+std::vector<std::string> warnings_of(const DynamoModelStatus& status) {
   std::vector<std::string> texts;
-  if (model.metadata.deleting()) return texts;
   const auto add = [&texts](const std::optional<AdapterStatus>& adapter, std::string_view start) {
     if (!adapter) return;
     for (const AdapterWarning& warning : adapter->warnings)
       texts.push_back(std::string(start) + lora::worker_text(warning.message));
   };
-  add(model.status.adapter, "");
-  if (model.status.canary) add(model.status.canary->adapter, "canary: ");
+  add(status.adapter, "");
+  if (status.canary) add(status.canary->adapter, "canary: ");
   return texts;
 }
 

@@ -14,5 +14,6 @@ namespace dynamod::kinds {
 // period and does not name the model, so "Warning: NAME: TEXT" reads well. A model that is being
 // deleted has none.
 [[nodiscard]] std::vector<std::string> warnings_of(const DynamoModel& model);
+[[nodiscard]] std::vector<std::string> warnings_of(const DynamoModelStatus& status);
 
 }  // namespace dynamod::kinds

@@ -25,7 +25,9 @@ constexpr Spelling kVllmSpellings[] = {
     {"--api-key", Option::kApiKey},
     {"--api-server-count", Option::kApiServerCount},
     {"-asc", Option::kApiServerCount},
+    {"--chat-template", Option::kChatTemplate},
     {"--config", Option::kConfig},
+    {"--custom-jinja-template", Option::kChatTemplate},  // This flag belongs to dynamo.vllm.
     {"--data-parallel-address", Option::kDataParallelAddress},
     {"-dpa", Option::kDataParallelAddress},
     {"--data-parallel-backend", Option::kDataParallelBackend},
@@ -112,8 +114,10 @@ constexpr Spelling kSglangSpellings[] = {
     {"--api-key", Option::kApiKey},
     {"--attention-data-parallel-size", Option::kAttentionDataParallelSize},
     {"--attn-dp-size", Option::kAttentionDataParallelSize},
+    {"--chat-template", Option::kChatTemplate},
     {"--config", Option::kConfig},
     {"--context-length", Option::kContextLength},
+    {"--custom-jinja-template", Option::kChatTemplate},  // This flag belongs to dynamo.sglang.
     {"--data-parallel-size", Option::kDataParallelSize},
     {"--dp-size", Option::kDataParallelSize},
     {"--disagg-config", Option::kConfig},  // This flag belongs to dynamo.sglang.

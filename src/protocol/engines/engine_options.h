@@ -28,6 +28,7 @@ enum class Option : std::uint8_t {
   kCacheReport,  // answers count their cached tokens
   kCacheType,
   kCertificate,
+  kChatTemplate,
   kConfig,
   kContextLength,
   kDataParallelAddress,

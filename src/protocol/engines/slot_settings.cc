@@ -98,7 +98,8 @@ SlotSettings read_slot_settings(const Options& options, EngineKind engine) {
                         .is_fully_sharded = options.is_on(Option::kFullyShardedLoras),
                         .has_vocabulary_flag = options.is_on(Option::kLoraEmbeddings),
                         .shares_expert_factors = options.is_on(Option::kSharedExpertLoras),
-                        .splits_fused_experts = options.is_on(Option::kMixedExpertFormat)};
+                        .splits_fused_experts = options.is_on(Option::kMixedExpertFormat),
+                        .has_template_flag = options.has(Option::kChatTemplate)};
   if (options.is_on(Option::kExpertParallel)) {
     settings.expert_ranks = static_cast<std::uint32_t>(
         std::min(std::int64_t{settings.tensor_ranks} * settings.data_ranks, kSettingMax));
@@ -122,6 +123,8 @@ std::string slot_settings_text(const Options& options, EngineKind engine) {
     if (form == SettingForm::kType && !word.empty() && bytes_per_weight_of(options) != 2)
       flags.push_back(fmt::format("{}={}", name, word));
   }
+  // The value may be a whole template, and the agent only needs to know that there is one.
+  if (options.has(Option::kChatTemplate)) flags.emplace_back("--chat-template=custom");
   if (const std::vector<std::string> targets = listed_targets(options); !targets.empty())
     flags.push_back(fmt::format("--lora-target-modules {}", fmt::join(targets, " ")));
   return fmt::format("{}", fmt::join(flags, " "));

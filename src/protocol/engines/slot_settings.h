@@ -38,6 +38,7 @@ struct SlotSettings {
   bool splits_fused_experts = false;
   // The engine uses this share of a GPU's memory. 0.9 is the lowest default.
   double gpu_share = 0.9;
+  bool has_template_flag = false;  // The engine does not use the base model's chat template.
 
   [[nodiscard]] std::uint64_t processes() const {
     return std::uint64_t{tensor_ranks} * pipeline_ranks * data_ranks;

@@ -26,6 +26,8 @@ TEST(SlotSettingsText, HasOnlyReadableFlagsThatChangeTheCost) {
        "--tensor-parallel-size=8 --pipeline-parallel-size=2 --enable-expert-parallel"},
       {"vllm, serve, m, --lora_target_modules, q_proj, o_proj, --dtype, float32",
        "--dtype=float32 --lora-target-modules q_proj o_proj"},
+      {"vllm, serve, m, --chat-template, '{{ a }} b'", "--chat-template=custom"},
+      {"vllm, serve, m, --chat-template-content-format, string", ""},
       {"vllm, serve, m, -tp=$(UNKNOWN), --lora-target-modules, q_proj, 'a b'", ""},
       {"vllm, serve, m, --lora-target-modules, q_proj, $(UNKNOWN)", ""},
       {"vllm, serve, m, --lora-target-modules, $$(SECRET)", ""},

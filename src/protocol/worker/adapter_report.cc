@@ -72,12 +72,19 @@ json::array encode_adapters(const std::vector<AdapterReport>& adapters) {
   json::array array;
   array.reserve(adapters.size());
   std::size_t notes_bytes = 0;
+  std::size_t warnings_bytes = 0;
   for (const AdapterReport& adapter : adapters) {
     json::object object = encode_adapter(adapter);
     for (const std::string& note : adapter.notes) notes_bytes += note.size();
     if (!adapter.notes.empty() && notes_bytes <= kListedNotesBytesMax) {
       object["notes"] = json::array(adapter.notes.begin(), adapter.notes.end());
     }
+    lora::AdapterSummary summary = adapter.summary;
+    for (lora::AnswerWarning& warning : summary.warnings) {
+      warnings_bytes += warning.message.size();
+      if (warnings_bytes > kListedNotesBytesMax) warning.message.clear();
+    }
+    lora::put_summary(summary, object);
     array.emplace_back(std::move(object));
   }
   return array;
@@ -106,7 +113,8 @@ std::vector<AdapterReport> read_adapters(const json::object& answer) {
                         .uid = std::string(text_in(*object, "uid")),
                         .moves = true_in(*object, "moves"),
                         .integrity = std::string(text_in(*object, "integrity")),
-                        .is_busy = true_in(*object, "busy")});
+                        .is_busy = true_in(*object, "busy"),
+                        .summary = lora::read_summary(*object)});
   }
   std::ranges::sort(adapters, {}, &AdapterReport::name);
   return adapters;

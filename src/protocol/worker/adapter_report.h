@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/document/json.h"
+#include "protocol/lora/adapter_summary.h"
 
 namespace dynamod::worker {
 
@@ -44,6 +45,7 @@ struct AdapterReport {
   // agent has placement::kCanSupersede, and its list has no busy report for a name, then every load
   // of that name that has reached it has ended. Loads on demand do not count.
   bool is_busy = false;
+  lora::AdapterSummary summary = {};
 
   friend bool operator==(const AdapterReport&, const AdapterReport&) = default;
 };

@@ -186,7 +186,8 @@ Result<LoraAnswer> parse_lora_answer(std::string_view body) {
                     .digest = text_of(object, "digest"),
                     .resident = resident_of(object),
                     .progress = placement::parse_progress(text_of(object, "progress")),
-                    .failures = read_failures(object)};
+                    .failures = read_failures(object),
+                    .summary = lora::read_summary(object)};
 }
 
 Result<Health> parse_health(std::string_view body) {

@@ -105,6 +105,7 @@ struct LoraAnswer {
   std::vector<ResidentCopy> resident = {};  // of an agent's list
   placement::EngineProgress progress = placement::EngineProgress::kNormal;  // likewise
   std::vector<VersionFailure> failures = {};  // likewise; sorted by version
+  lora::AdapterSummary summary = {};          // of POST /v1/resolve
 };
 
 // Error kBadRequest when it is no JSON object.

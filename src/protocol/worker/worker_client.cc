@@ -85,6 +85,8 @@ Task<ResolveOutcome> WorkerClient::resolve(WorkerAddress worker, std::string uri
   std::string revision = answer && answer->said ? answer->said->revision : "";
   const bool is_checked = !terms.digest.empty() || !terms.trust.empty();
   std::string digest = is_checked && answer && answer->said ? answer->said->digest : "";
+  lora::AdapterSummary summary;
+  if (answer && answer->said) summary = answer->said->summary;
   const bool has_digest =
       lora::is_content_digest(digest) && (terms.digest.empty() || digest == terms.digest);
   Outcome outcome = co_await outcome_of(std::move(worker), question, std::move(answer));
@@ -93,7 +95,7 @@ Task<ResolveOutcome> WorkerClient::resolve(WorkerAddress worker, std::string uri
   if (outcome.ok() && is_checked && !has_digest)
     outcome = {.message = "the agent resolved the source, but did not confirm its digest"};
   if (!outcome.ok()) co_return ResolveOutcome{std::move(outcome), ""};
-  co_return ResolveOutcome{std::nullopt, std::move(revision), std::move(digest)};
+  co_return ResolveOutcome{std::nullopt, std::move(revision), std::move(digest), std::move(summary)};
 }
 
 Task<EnsureOutcome> WorkerClient::ensure(WorkerAddress worker, EnsureRequest wanted) {

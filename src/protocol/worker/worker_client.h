@@ -49,6 +49,7 @@ struct ResolveOutcome {
   std::optional<Outcome> failure;
   std::string revision;     // not empty unless it failed
   std::string digest = {};  // likewise, if the terms have a digest or trust
+  lora::AdapterSummary summary = {};
 };
 
 struct HealthOutcome {

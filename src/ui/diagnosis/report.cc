@@ -126,7 +126,13 @@ std::string report_text(const Report& report, std::size_t columns) {
   std::istringstream starts(ui::aligned_table(std::move(rows)));
   for (std::string start; const Finding& finding : report.findings) {
     std::getline(starts, start);
-    text += ui::wrapped(start, ui::terminal_line(finding.message), columns);
+    const std::string message = ui::terminal_line(finding.message);
+    // A digest or a path that does not fit gets a line of its own, so that it can be copied.
+    if (!message.contains(' ') && start.size() + message.size() > columns) {
+      text += start.substr(0, start.find_last_not_of(' ') + 1) + "\n";
+      start = "    ";
+    }
+    text += ui::wrapped(start, message, columns);
   }
   return text + remedies;
 }

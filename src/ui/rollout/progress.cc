@@ -5,6 +5,7 @@
 
 #include "kinds/model/assessment.h"
 #include "kinds/model/wait.h"
+#include "protocol/lora/plain_message.h"
 #include "protocol/lora/source_uri.h"
 
 namespace dynamod::rollout {
@@ -12,12 +13,12 @@ namespace dynamod::rollout {
 namespace {
 
 std::string text_of(const kube::Condition& condition) {
-  return fmt::format("{}: {}", condition.reason, condition.message);
+  return fmt::format("{}: {}", condition.reason, lora::plain_message(condition.message));
 }
 
 Progress failed_progress(const kinds::Assessment& found) {
   return {Stage::kFailed, fmt::format("{}{}{}: {}", found.pod, found.pod.empty() ? "" : ": ",
-                                      found.reason, found.message)};
+                                      found.reason, lora::plain_message(found.message))};
 }
 
 Progress unready_progress(const kinds::DynamoModel& model, const kinds::Assessment& found) {

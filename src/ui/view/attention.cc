@@ -9,9 +9,11 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "kinds/model/assessment.h"
 #include "kinds/model/reasons.h"
+#include "kinds/worker/worker_port.h"
 #include "ui/view/graph_items.h"
 #include "ui/view/model_health.h"
 #include "ui/view/pod_start.h"
@@ -29,7 +31,7 @@ using NameInNamespace = std::pair<std::string_view, std::string_view>;
 
 // The reasons of agents and gateways, and what each means.
 constexpr auto kSicknesses = std::to_array<std::pair<std::string_view, std::string_view>>({
-    {"down", "Start it again if it runs outside the pod. Otherwise read its log."},
+    {"down", "The engine runs outside the pod, so start it again yourself."},
     {"stalled", "Its engine has stopped making progress. Read its log, or delete the pod."},
     {"suspect", "Its engine has work and shows no progress: it hangs, or is in a long prefill."},
     {"paused", "Its engine is asleep or paused, and takes no requests until it is resumed."},
@@ -97,6 +99,20 @@ void add_models(const View& view, const CommandStyle& style, std::vector<Attenti
   }
 }
 
+void add_answer_warnings(const View& view, const CommandStyle& style,
+                         std::vector<Attention>& items) {
+  for (const Model& model : view.models) {
+    if (model.warnings.empty()) continue;
+    items.push_back({.severity = Severity::kWarning,
+                     .ns = model.ns,
+                     .name = model.name,
+                     .summary = "It may not answer as it was trained.",
+                     .message = fmt::format("{}", fmt::join(model.warnings, "; also, ")),
+                     .command = why_command(model, style),
+                     .reason = kAnswerWarning});
+  }
+}
+
 // `pod` is a Worker or a Gateway.
 std::optional<Attention> pod_item(const auto& pod, Subject subject, const Readings& readings,
                                   const CommandStyle& style) {
@@ -146,22 +162,41 @@ std::string sickness_summary(const Worker& worker, const Reading& reading) {
       reading.engine->refuses_connections ? "refuses connections" : "is not healthy");
 }
 
+// A pod with nothing but the agent drives an engine elsewhere.
+bool runs_its_engine(const Observation& observation, const Worker& worker) {
+  return observation.workers && std::ranges::any_of(*observation.workers, [&](const auto& pod) {
+           return pod->metadata.name == worker.name && pod->metadata.ns == worker.ns &&
+                  !std::ranges::all_of(pod->spec.containers, kinds::is_agent);
+         });
+}
+
+std::string sickness_advice(const Observation& observation, const Worker& worker) {
+  if (worker.sickness == "down" && runs_its_engine(observation, worker)) {
+    return fmt::format(
+        "{} an engine that has ended, and it answers again once it has loaded its weights. Its "
+        "log says why it ended.",
+        observation.commands.is_serve ? "`dynamod serve` restarts" : "The pod restarts");
+  }
+  const auto* known =
+      std::ranges::find(kSicknesses, worker.sickness, [](const auto& row) { return row.first; });
+  return std::string(known == kSicknesses.end() ? "" : known->second);
+}
+
 // It is an error if no other worker of the base model takes requests.
 Attention sick_item(const View& view, const Worker& worker, const Reading& reading,
-                    const CommandStyle& style) {
+                    const Observation& observation) {
+  const CommandStyle& style = observation.commands;
   const bool has_server = std::ranges::any_of(view.workers, [&worker](const Worker& other) {
     return other.is_ready && other.sickness != "stalled" && other.sickness != "paused" &&
            other.sickness != "down" && other.sickness != "unreachable" && other.ns == worker.ns &&
            other.base == worker.base;
   });
-  const auto* known =
-      std::ranges::find(kSicknesses, worker.sickness, [](const auto& row) { return row.first; });
   return {.severity = has_server ? Severity::kWarning : Severity::kError,
           .subject = Subject::kWorker,
           .ns = worker.ns,
           .name = worker.name,
           .summary = sickness_summary(worker, reading),
-          .message = std::string(known == kSicknesses.end() ? "" : known->second),
+          .message = sickness_advice(observation, worker),
           .command = fmt::format("kubectl logs {} --all-containers --tail=50 -n {}{}", worker.name,
                                  worker.ns, style.cluster_flags),
           .reason = kSickWorker};
@@ -282,7 +317,7 @@ void add_pods(const View& view, const Observation& observation, const Readings& 
     if (worker.sickness == "down" && starting.contains({worker.ns, worker.name})) continue;
     if (!worker.sickness.empty()) {
       items.push_back(
-          sick_item(view, worker, reading_of(readings, {worker.ns, worker.name}), style));
+          sick_item(view, worker, reading_of(readings, {worker.ns, worker.name}), observation));
     } else if (auto item = pod_item(worker, Subject::kWorker, readings, style)) {
       if (!starting.contains({worker.ns, worker.name})) items.push_back(*std::move(item));
     }
@@ -338,6 +373,7 @@ std::vector<Attention> attention_of(const View& view, const Observation& observa
   add_models(view, observation.commands, items);
   add_weights_items(view, observation, items);
   add_symptom_items(view, observation.commands, items);
+  add_answer_warnings(view, observation.commands, items);
   if (observation.missing_operator) items.push_back(*observation.missing_operator);
   add_pods(view, observation, readings, items);
   add_failing_loaders(observation, items);
@@ -361,7 +397,8 @@ std::vector<Attention> attention_of(const View& view, const Observation& observa
   std::ranges::sort(items, {}, [&rates](const Attention& item) {
     const NameInNamespace name(item.ns, item.name);
     const auto rate = rates.find(name);
-    return std::tuple(item.severity, item.reason != kRequestTrouble, item.subject,
+    return std::tuple(item.severity, item.reason != kRequestTrouble,
+                      item.reason == kAnswerWarning, item.subject,
                       rate == rates.end() ? 0 : -rate->second, name);
   });
   return items;

@@ -22,6 +22,32 @@ TEST(Attention, NamesAWorkerThatLacksAPublishedVersionWhichOthersHave) {
   }
 }
 
+TEST(Attention, PutsWarningsAboutAnswersAfterOtherProblems) {
+  View view;
+  view.models = {{.name = "a", .health = Health::kReady, .warnings = {"one", "canary: two"}},
+                 {.name = "b", .health = Health::kDegraded},
+                 {.name = "c", .health = Health::kReady}};
+  const std::vector<Attention> items = attention_of(view, {}, {}, {});
+  ASSERT_EQ(items.size(), 2);
+  EXPECT_EQ(items[1].name, "a");
+  EXPECT_EQ(items[1].message, "one; also, canary: two");
+}
+
+TEST(Attention, AsksForAStartOnlyOfAnEngineOutsideThePod) {
+  View view;
+  view.workers = {{.name = "w", .sickness = "down"}};
+  for (const bool has_engine : {false, true}) {
+    const auto pod = std::make_shared<kube::Pod>();
+    pod->metadata.name = "w";
+    pod->spec.containers.push_back({.name = "dynamod-agent"});
+    if (has_engine) pod->spec.containers.push_back({.name = "main"});
+    Observation seen;
+    seen.workers.emplace().push_back(pod);
+    const std::string advice = attention_of(view, seen, {}, {}).at(0).message;
+    EXPECT_EQ(advice.contains("start it again yourself"), !has_engine) << advice;
+  }
+}
+
 TEST(Attention, NamesAWorkerWhoseDiskFailsWhileItsModelIsReady) {
   using enum kube::ConditionStatus;
   for (const auto& [reason, ready, items] :

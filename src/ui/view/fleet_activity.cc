@@ -156,7 +156,34 @@ void add_worker(const Worker& worker, const Reading& reading, BaseSums& sums) {
       std::ranges::count(loads, CopyState::kFetching, &ListedCopy::state));
 }
 
-void describe_use(const Sums& sums, const BaseSums& base, Model& model) {
+// Refusals for want of the model are over if it has become ready within the time that the reports
+// cover, and nothing suggests that requests still find no worker.
+void note_end(const BaseSums& base, const RecentRequests& recent, WallTime now, Model& model) {
+  static constexpr Duration kCovered = telemetry::kRecentWindow + std::chrono::seconds(10);
+  const auto is_covered = [now](std::optional<WallTime> time) {
+    return time && now - *time <= kCovered;
+  };
+  if (!model.symptom || !model.symptom->lacked_model || !is_covered(model.ready_since) ||
+      !base.sick.empty() || base.workers.workers == 0 || recent.measures[Measure::kHeld] > 0)
+    return;
+  model.symptom = as_ended(*std::move(model.symptom),
+                           is_covered(model.created) ? Earlier::kMissing : Earlier::kUnready);
+}
+
+// A gateway counts the requests for a model that it does not know yet as its own.
+void note_end(const telemetry::Activity& activity, const View& view, Gateway& gateway) {
+  if (!gateway.symptom || !gateway.symptom->lacked_model || activity.unknown.empty()) return;
+  const auto is_served_now = [&](const ModelActivity& unknown) {
+    return std::ranges::any_of(view.models, [&](const Model& model) {
+      return model.symptom && model.symptom->has_ended && model.ns == gateway.ns &&
+             model.model_name == unknown.name;
+    });
+  };
+  if (std::ranges::all_of(activity.unknown, is_served_now))
+    gateway.symptom = as_ended(*std::move(gateway.symptom), Earlier::kMissing);
+}
+
+void describe_use(const Sums& sums, const BaseSums& base, WallTime now, Model& model) {
   if (!sums.half_watched.contains(model.ns)) model.watched_since = base.watched_since;
   const ModelActivity activity =
       activity_of(sums, {model.ns, model.is_lora ? model.model_name : model.base}, model.base);
@@ -170,6 +197,8 @@ void describe_use(const Sums& sums, const BaseSums& base, Model& model) {
       model.copies, [&base](const Copy& copy) { return base.sick.contains(copy.worker); }));
   if (model.is_lora)
     model.symptom = find_symptom(activity.recent, base.engines(sick_holders, model.copies.size()));
+  note_end(base, activity.recent, now, model);
+  if (model.symptom && model.symptom->has_ended) return;
   // Otherwise its status already says what is wrong.
   if (!model.symptom || model.health <= Health::kDegraded || !model.serves) return;
   model.health = Health::kDegraded;
@@ -187,7 +216,12 @@ void add_activity(const Readings& readings, View& view) {
     add_worker(worker, reading_of(readings, {worker.ns, worker.name}),
                sums.bases[{worker.ns, worker.base}]);
   }
-  for (Model& model : view.models) describe_use(sums, sums.bases[{model.ns, model.base}], model);
+  for (Model& model : view.models)
+    describe_use(sums, sums.bases[{model.ns, model.base}], view.time, model);
+  for (Gateway& gateway : view.gateways) {
+    if (const auto& activity = reading_of(readings, {gateway.ns, gateway.name}).activity)
+      note_end(*activity, view, gateway);
+  }
   for (const auto& [key, tenant] : sums.tenants) {
     if (auto symptom = find_symptom(tenant.recent, Engines::kWorking)) {
       view.tenants.push_back({std::string(key.first), message_text(key.second),

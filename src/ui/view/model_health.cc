@@ -6,6 +6,7 @@
 
 #include "kinds/model/reasons.h"
 #include "kinds/names.h"
+#include "protocol/lora/plain_message.h"
 #include "protocol/lora/worker_text.h"
 
 namespace dynamod::view {
@@ -48,6 +49,7 @@ void describe_health(const kinds::DynamoModel& model, WallTime now, Model& row) 
   const kinds::Assessment found = kinds::assess(model);
   row.health = found.health;
   row.serves = found.serves;
+  if (found.is_ready()) row.ready_since = found.ready->last_transition_time;
   row.reason = message_text(found.reason);
   row.summary = summary_of(model, found);
   row.message = message_text(found.pod.empty() ? std::string(found.message)
@@ -108,7 +110,7 @@ ConditionText describe_condition(const kube::Condition& condition) {
 
 std::string message_text(std::string_view message) {
   constexpr std::size_t kMessageBytesMax = 1024;
-  return message.empty() ? "" : lora::worker_text(message, {}, kMessageBytesMax);
+  return message.empty() ? "" : lora::worker_text(lora::plain_message(message), {}, kMessageBytesMax);
 }
 
 }  // namespace dynamod::view

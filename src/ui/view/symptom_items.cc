@@ -61,7 +61,11 @@ void add_base_items(const Base& base, std::vector<const Model*> models, const Co
     if (!shares_item) continue;
     item.subject = Attention::Subject::kBase;
     item.name = base.name;
-    item.summary = fmt::format("Clients fail, give up or wait for {} of its adapters: {}.",
+    const bool has_ended =
+        std::ranges::all_of(models, [](const Model* one) { return one->symptom->has_ended; });
+    item.summary = fmt::format("{} {} of its adapters: {}.",
+                               has_ended ? "Until they were ready, requests were refused for"
+                                         : "Clients fail, give up or wait for",
                                models.size(), names_text(models));
     item.message = fmt::format("{}: {} {}", message_text(model->shown_name()),
                                model->symptom->summary, item.message);

@@ -27,7 +27,7 @@ constexpr auto kAdvice = std::to_array<std::pair<Outcome, std::string_view>>({
     {Outcome::kLoadFailed, "Workers cannot load the adapter."},
     {Outcome::kWorkerError, "Engines answer with errors, which their logs explain."},
     {Outcome::kInterrupted, "Answers break off, as they do when a worker ends."},
-    {Outcome::kUnavailable, "No worker is ready to take the requests."},
+    {Outcome::kUnavailable, "No worker was ready to take the requests when they came."},
     {Outcome::kBusy,
      "Gateways shed load: workers are full, or clients give up before their answers end."},
     {Outcome::kCancelled, "Clients close their connections before they have the answer."},
@@ -80,6 +80,12 @@ std::string_view advice_for(const RecentRequests& recent) {
   return "Requests wait for a worker, a load or their first token.";
 }
 
+bool lacked_model(const RecentRequests& recent) {
+  const std::uint64_t refused =
+      recent.ended[Outcome::kUnavailable] + recent.ended[Outcome::kNotFound];
+  return exceeds(refused, kMost, recent.troubled() + recent.rejected());
+}
+
 std::string_view reason_for(const RecentRequests& recent) {
   const std::uint64_t errors = recent.failed() + recent.refused() + recent.rejected();
   const std::uint64_t abandoned = recent.ended[Outcome::kCancelled];
@@ -96,7 +102,7 @@ std::optional<Symptom> find_symptom(RecentRequests recent, Engines engines) {
   if (is_suffering(recent)) {
     return Symptom{exceeds(recent.troubled(), kMost, recent.total()), reason_for(recent),
                    fmt::format("Of {}, {}.", requests_text(recent.total()), counts_text(recent)),
-                   advice_for(recent)};
+                   advice_for(recent), lacked_model(recent)};
   }
   // Its share may be small, and the stable version answers some of the requests that it fails.
   if (!exceeds(measures[Measure::kCanaryFailed], kErrorsMax, measures[Measure::kCanaryEnded]))
@@ -106,6 +112,16 @@ std::optional<Symptom> find_symptom(RecentRequests recent, Engines engines) {
       fmt::format("Of {} for its canary, {} failed.",
                   requests_text(measures[Measure::kCanaryEnded]), measures[Measure::kCanaryFailed]),
       "`canary abort` sends all requests to the stable version."};
+}
+
+Symptom as_ended(Symptom symptom, Earlier earlier) {
+  symptom.is_severe = false;
+  symptom.has_ended = true;
+  symptom.summary += earlier == Earlier::kMissing
+                         ? " They came before the new model was ready. That has ended."
+                         : " They came while the model was not ready. That has ended.";
+  symptom.advice = "The model is ready now, and this warning goes within half a minute.";
+  return symptom;
 }
 
 std::optional<Symptom> find_unnamed_symptom(RecentRequests unnamed, std::uint64_t named) {

@@ -20,6 +20,9 @@ struct Symptom {
   std::string_view reason = {};
   std::string summary = {};      // one sentence, with the counts
   std::string_view advice = {};  // what the most frequent result usually means
+  // Most were refused because their model was unknown, or had no ready worker.
+  bool lacked_model = false;
+  bool has_ended = false;  // see as_ended()
 
   friend bool operator==(const Symptom&, const Symptom&) = default;
 };
@@ -32,7 +35,13 @@ enum class Engines : std::uint8_t { kWorking, kStuck };
 [[nodiscard]] std::optional<Symptom> find_symptom(telemetry::RecentRequests recent,
                                                   Engines engines);
 
-// Does the same for a gateway's requests that ended without a model. `named` counts its other
+// What a model was before it became ready.
+enum class Earlier : std::uint8_t { kMissing, kUnready };
+
+// Rewrites a symptom with `lacked_model` for a model that has become ready since its requests.
+[[nodiscard]] Symptom as_ended(Symptom symptom, Earlier earlier);
+
+// Does the same as find_symptom() for a gateway's requests that ended without a model. `named` counts its other
 // requests.
 [[nodiscard]] std::optional<Symptom> find_unnamed_symptom(telemetry::RecentRequests unnamed,
                                                           std::uint64_t named);

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
+#include "base/text/timestamp.h"
 #include "protocol/telemetry/agent_reports.h"
 #include "ui/view/cluster_fixture.h"
 
@@ -124,6 +125,27 @@ TEST_F(ReportedFleet, SumsTheGatewaysAndNamesTheModel) {
   EXPECT_EQ(view.models[0].last_used, later + 5s);
   EXPECT_EQ(view.models[2].watched_since, later);
   EXPECT_EQ(view.bases[0].unused_adapters, 3);
+}
+
+TEST_F(ReportedFleet, SaysThatRefusalsHaveEndedOnlyIfTheModelHasJustBecomeReady) {
+  const telemetry::RecentRequests refused = recent(R"("ended":{"unavailable":9})");
+  report("g0", later, {{"a", later, refused}, {"b", later, refused}, {"c", later, failing}});
+  for (const char* name : {"a", "c"}) {
+    put_model(name, decode_json(fmt::format(R"({{"observedGeneration":1,"readyEndpoints":1,
+        "totalEndpoints":1,"endpoints":[{{"podName":"w0","ready":true}}],"conditions":[
+        {{"type":"Ready","status":"True","reason":"Ready","lastTransitionTime":"{}"}}]}})",
+                                            format_time(later + 40s)))
+                        .value());
+  }
+  const View view = look();
+  EXPECT_EQ(view.models[0].health, Health::kReady);
+  EXPECT_EQ(view.models[1].health, Health::kDegraded);
+  EXPECT_EQ(view.models[2].health, Health::kDegraded);
+  ASSERT_EQ(view.attention.size(), 3);
+  EXPECT_EQ(view.attention[2].severity, Attention::Severity::kWarning);
+  EXPECT_EQ(view.attention[2].summary,
+            "Of 9 recent requests, 9 were refused. They came while the model was not ready. That "
+            "has ended.");
 }
 
 TEST_F(ReportedFleet, NamesManyModelsInOneItem) {

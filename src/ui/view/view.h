@@ -95,6 +95,7 @@ struct Model {
   std::optional<Weights> weights = {};     // Only a base model with a source has them.
   std::int32_t rank = 0;                   // 0 unless an agent reported it
   std::vector<std::string> warnings = {};  // See kinds::warnings_of().
+  std::optional<WallTime> ready_since = {};  // absent while it is not ready
 
   // Several objects may hold one base model, and clients call none of them.
   [[nodiscard]] const std::string& shown_name() const {

@@ -240,6 +240,7 @@ void Resolver::record_success(Job& job, worker::ResolveOutcome outcome) {
   Resolution& resolution = job.resolution;
   resolution.revision = std::move(outcome.revision);
   resolution.digest = std::move(outcome.digest);
+  resolution.summary = std::move(outcome.summary);
   resolution.failure.reset();
   resolution.answered_request = resolution.asked_request;
   job.failures = 0;

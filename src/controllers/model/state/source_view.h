@@ -9,6 +9,7 @@
 
 #include "controllers/model/state/placement_view.h"
 #include "controllers/model/state/version.h"
+#include "protocol/lora/adapter_summary.h"
 
 namespace dynamod::controllers::model {
 
@@ -24,6 +25,7 @@ struct Resolution {
   // It copies asked_request once a revision or a failure is known.
   std::string answered_request = {};
   bool is_running = false;  // an attempt is queued or in flight
+  lora::AdapterSummary summary = {};  // The last success returned it.
 };
 
 // A request that an agent find the revision to which a source currently points.

@@ -8,6 +8,7 @@
 #include "controllers/model/planning/copy_rules.h"
 #include "controllers/model/status/report.h"
 #include "kinds/model/reasons.h"
+#include "kinds/model/warnings.h"
 #include "protocol/lora/load_failure.h"
 #include "protocol/lora/worker_text.h"
 
@@ -115,6 +116,16 @@ class Announcer {
                        "their requests wait for each other: raise --max-loras (vLLM, default 1) or "
                        "--max-loras-per-batch (SGLang)",
                        world_.model->spec.base_model_name));
+    }
+  }
+
+  // New warnings are written at once, so the next reconcile does not repeat their events.
+  void announce_warnings() {
+    const std::vector<std::string> before = kinds::warnings_of(world_.status());
+    for (std::string& text : kinds::warnings_of(report_.status)) {
+      if (std::ranges::count(before, text) > 0) continue;
+      warn("AnswerWarning", std::move(text));
+      report_.just_began = false;
     }
   }
 
@@ -270,6 +281,7 @@ void announce(const ModelWorld& world, const ModelPlan& plan, const Readiness& r
   Announcer announcer(world, plan, ready, now, report);
   if (plan.goal.mode == Mode::kDeleting) return announcer.announce_deletion();
   announcer.announce_problems();
+  announcer.announce_warnings();
   announcer.announce_revision();
   announcer.announce_readiness();
   if (!world.model->spec.canary && !world.status().canary) return;

@@ -5,12 +5,14 @@
 #include <fmt/format.h>
 
 #include "base/text/utf8.h"
+#include "controllers/model/status/adapter_status.h"
 #include "controllers/model/status/report.h"
 #include "controllers/model/status/spares.h"
 #include "controllers/model/status/status_pacing.h"
 #include "controllers/model/status/status_size.h"
 #include "kinds/model/assessment.h"
 #include "kinds/model/reasons.h"
+#include "kinds/model/warnings.h"
 
 namespace dynamod::controllers::model {
 
@@ -69,6 +71,7 @@ kinds::DynamoModelStatus status_fields(const ModelWorld& world, const ModelPlan&
   status.accepted = plan.accepted;
   status.weights = model.status.weights;
   if (plan.canary.state != CanaryState::kNone) status.canary = plan.canary.status;
+  put_adapter_status(world, status);
   if (world.placement) {
     status.selector = fmt::format("{}={}", kScaleSelectorLabel, model.metadata.uid);
     status.replicas = world.discovery_failure ? model.status.replicas : scale_replicas(world);
@@ -216,6 +219,7 @@ ModelReport report_model(const ModelWorld& world, const ModelPlan& plan, PlanTim
       plan.awaits_witness || plan.awaits_status || plan.goal.handles_request ||
       stored.accepted != status.accepted || !routes_alike(stored.canary, status.canary) ||
       stored.served_by_spares != status.served_by_spares ||
+      kinds::warnings_of(stored) != kinds::warnings_of(status) ||
       stored.observed_generation != status.observed_generation || has_turned(stored, status);
   if (world.is_lora() && !world.discovery_failure) {
     report.recheck_at = awaits_agent(world, plan, now.steady);

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "kinds/model/reasons.h"
+#include "kinds/model/warnings.h"
 #include "kube/condition.h"
 
 namespace dynamod::controllers::model {
@@ -70,6 +71,7 @@ bool is_paced(const kinds::DynamoModel& model, const kinds::DynamoModelStatus& n
   if (stored.observed_generation != next.observed_generation) return false;
   if (stored.accepted != next.accepted) return false;  // gateways wait for it
   if (!routes_alike(stored.canary, next.canary)) return false;
+  if (kinds::warnings_of(stored) != kinds::warnings_of(next)) return false;
   if (stored.last_handled_reconcile_at != next.last_handled_reconcile_at) return false;
   const int change = std::abs(next.ready_endpoints - stored.ready_endpoints);
   return change * kLargeChangeDivisor < next.total_endpoints && keeps_conditions(stored, next);

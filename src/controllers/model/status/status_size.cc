@@ -38,6 +38,8 @@ void shorten_messages(kinds::DynamoModelStatus& status, std::span<const std::str
 void fit_on_demand_status(kinds::DynamoModelStatus& status) {
   kinds::DynamoModelStatus counted = status;
   counted.endpoints.clear();
+  if (counted.adapter) counted.adapter->warnings.clear();
+  if (counted.canary && counted.canary->adapter) counted.canary->adapter->warnings.clear();
   const auto leave_out_prefixes = [](std::optional<kinds::AcceptedVersion>& accepted) {
     if (accepted) accepted->allowed_prefixes = accepted->within = {};
   };

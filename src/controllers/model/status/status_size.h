@@ -7,7 +7,7 @@
 
 namespace dynamod::controllers::model {
 
-// This limits the status as JSON, without its endpoints and prefixes.
+// This limits the status as JSON, without its endpoints, prefixes and warnings.
 inline constexpr std::size_t kOnDemandStatusBytesMax = 1999;
 
 // Shortens the conditions' messages as far as needed, that of Ready last.

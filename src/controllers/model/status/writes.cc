@@ -44,8 +44,11 @@ json::value status_patch(const kinds::DynamoModelStatus& status) {
   // A merge patch merges nested objects, so the last revision would stay beside a new source.
   remove_absent_fields<kinds::AcceptedVersion>(document["accepted"]);
   remove_absent_fields<kinds::CanaryStatus>(document["canary"]);
-  if (json::object* canary = document["canary"].if_object())
+  remove_absent_fields<kinds::AdapterStatus>(document["adapter"]);
+  if (json::object* canary = document["canary"].if_object()) {
     remove_absent_fields<kinds::AcceptedVersion>((*canary)["accepted"]);
+    remove_absent_fields<kinds::AdapterStatus>((*canary)["adapter"]);
+  }
   document.erase("weights");  // its own reconciler writes it
   return {{"status", std::move(document)}};
 }

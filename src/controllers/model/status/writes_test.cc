@@ -34,11 +34,17 @@ TEST(StatusPatch, RemovesTheRevisionOfAModelThatIsNoLongerOnDemand) {
             R"("revision":null,"secretName":null,"signersHash":null,"within":null})");
 }
 
+TEST(StatusPatch, RemovesTheWarningsOfAnEarlierVersion) {
+  const kinds::DynamoModelStatus status{.adapter = kinds::AdapterStatus{.rank = 8}};
+  EXPECT_EQ(encode_json(status_patch(status).at("status").at("adapter")),
+            R"({"rank":8,"warnings":null})");
+}
+
 TEST(StatusPatch, TakesAwayWhatTheNewStatusLeavesOut) {
   kinds::DynamoModelStatus status;
   status.observed_generation = 2;
   EXPECT_EQ(encode_json(status_patch(status)),
-            R"({"status":{"accepted":null,"canary":null,"conditions":null,)"
+            R"({"status":{"accepted":null,"adapter":null,"canary":null,"conditions":null,)"
             R"("endpoints":null,"lastHandledReconcileAt":null,"loraFallbackCoveredEndpoints":null,)"
             R"("observedGeneration":2,"outdatedEndpoints":null,"readyEndpoints":0,)"
             R"("replicas":null,"selector":null,"servedBySpares":null,"sourceCause":null,"totalEndpoints":0}})");

@@ -11,12 +11,14 @@
 #include <fmt/ranges.h>
 
 #include "kinds/model/reasons.h"
+#include "protocol/lora/plain_message.h"
 #include "protocol/lora/source_uri.h"
 #include "ui/diagnosis/redactor.h"
 #include "ui/diagnosis/why/base_model.h"
 #include "ui/diagnosis/why/pods.h"
 #include "ui/diagnosis/why/remedies.h"
 #include "ui/diagnosis/why/status_message.h"
+#include "ui/diagnosis/why/version.h"
 #include "ui/diagnosis/why/weights.h"
 
 namespace dynamod::diagnosis {
@@ -33,7 +35,7 @@ bool is_lora(const Scene& scene) {
 Finding as_finding(const Scene& scene, std::string check, const Problem& problem) {
   const std::string where = problem.pod.empty() ? "" : " on " + problem.pod;
   return {std::move(check), Verdict::kBroken, problem.reason,
-          problem.reason + where + (problem.message.empty() ? "" : ": " + problem.message),
+          problem.reason + where + (problem.message.empty() ? "" : ": " + lora::plain_message(problem.message)),
           remedy_for(scene, problem)};
 }
 
@@ -339,7 +341,10 @@ Step adapter_link(const Scene& scene) {
     return problem;
   }
   if (!is_lora(scene) || !scene.assessment.is_ready()) return std::nullopt;
-  return passed("adapter", status.total_endpoints == 0 ? "loaded when a request needs it" : count);
+  if (status.total_endpoints == 0) count = "loaded when a request needs it";
+  if (status.adapter && status.adapter->rank > 0)
+    count = fmt::format("rank {}, {}", status.adapter->rank, count);
+  return passed("adapter", count);
 }
 
 Step rollout_link(const Scene& scene) {
@@ -421,8 +426,9 @@ constexpr LinkCheck kChain[] = {
     model_link,    operator_link,         deletion_link,   checkpoint_link,
     spec_link,     check_unnamed_weights, base_model_link, pods_link,
     sickness_link, worker_api_link,       gateway_link,    placement_link,
-    source_link,   adapter_link,          rollout_link,    canary_link,
-    graph_link,    frontend_link,         requests_link};
+    source_link,   adapter_link,          check_content,   check_answers,
+    rollout_link,  canary_link,           graph_link,      frontend_link,
+    requests_link};
 // This chain checks a base model that pods start from.
 constexpr LinkCheck kWeightsChain[] = {
     model_link,         operator_link, deletion_link,      spec_link,         check_pin,

@@ -645,6 +645,30 @@ TEST(Why, AdvisesOnEveryFailureOfBaseWeightsWithoutSpeakingOfAdapters) {
   }
 }
 
+TEST(Why, DescribesTheVersionAndWarnsOfItsAnswers) {
+  World world;
+  world.facts.digest = "sha256:" + std::string(64, 'a');
+  world.model().status.accepted = {.model_name = "my-custom-lora"};
+  world.model().status.adapter = {.rank = 8};
+  EXPECT_EQ(world.report().verdict(), kOk);
+  EXPECT_THAT(report_text(world.report(), 80),
+              ::testing::AllOf(HasSubstr("rank 8, loaded on 2"), HasSubstr("s3://bucket/lora"),
+                               HasSubstr("digest\n    " + world.facts.digest + "\n")));
+  world.model().status.adapter->warnings = {{"IgnoredSetting", "vLLM ignores alpha_pattern"}};
+  EXPECT_EQ(world.report().verdict(), kWarning);
+  EXPECT_EQ(world.report().worst()->message, "vLLM ignores alpha_pattern");
+}
+
+TEST(Why, AdvisesARestartOfServeForAHighRank) {
+  World world;
+  world.endpoint("RankTooHigh", "Failed to add LoRA 'x': LoRA rank 48 is greater than 16");
+  const std::string text =
+      report_text(diagnose_model(world.facts, {.logs_command = "dynamod logs"}));
+  EXPECT_THAT(text, HasSubstr("RankTooHigh on w-0: LoRA rank 48"));
+  EXPECT_THAT(text, HasSubstr("--max-lora-rank 64"));
+  EXPECT_THAT(text, Not(HasSubstr("their pods")));
+}
+
 TEST(Why, NeedsNoKubectlUnderServe) {
   for (const std::string& reason : documented_reasons()) {
     World world;

@@ -36,6 +36,7 @@ struct ModelFacts {
   std::vector<view::Attention> attention = {};
   std::string unasked_frontend = {};  // It comes from the same view.
   Listing weights_pods = {};          // the namespace's pods with managed weights
+  std::string digest = {};            // It comes from the model's row in that view.
 };
 
 // Waits a few seconds for the operator to catch up with a recent change. What cannot be read is

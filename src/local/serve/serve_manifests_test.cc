@@ -36,6 +36,19 @@ TEST(EngineFlags, ThatStopVllmWithLoraAreRefused) {
   EXPECT_THAT(read_engine_flags({"-pcp", "2"}).error().message, HasSubstr("does not start"));
 }
 
+TEST(ServeGraph, QuietsPollsOnlyOnThisMachineAndIfTheUserHasNotChosen) {
+  const auto is_quiet = [](std::vector<std::string> words, bool is_local) {
+    ServePlan plan{.base_name = "base", .engine_flags = *read_engine_flags(std::move(words))};
+    if (is_local) plan.machine.emplace();
+    return encode_json(engine_of(plan)).contains("endpoints=/health,");
+  };
+  EXPECT_TRUE(is_quiet({"--served-model-name", "my-access-log"}, true));
+  EXPECT_FALSE(is_quiet({}, false));
+  for (const char* flag : {"--disable-access-log-for-endpoints=/x", "--disable_uvicorn_access_log",
+                           "--config=own.yaml"})
+    EXPECT_FALSE(is_quiet({flag}, true)) << flag;
+}
+
 TEST(ServeGraph, PassesTheUsersFlagsLiterallyAndRequestsTheirGpus) {
   const ServePlan plan{
       .base_name = "o/m",

@@ -1,6 +1,7 @@
 """`dynamod demo` with the mock engine, `dynamod ask`, and the reasons for not running the real engine."""
 
 import json
+import re
 import shlex
 import signal
 import socket
@@ -80,7 +81,8 @@ def test_the_steps_that_the_demo_suggests_work(machine):
 def test_without_a_hub_the_demo_says_why_downloads_nothing_and_uses_the_mock(machine):
     done = machine.dynamod("demo", "--exit-when-ready", f"--data-dir={machine.data}", f"--port={machine.port}")
     assert done.returncode == 0, done.stdout + done.stderr
-    assert done.stdout.count("The real engine cannot run here: ") == 1
+    assert done.stdout.count("The real engine cannot run here") == 1
+    assert "vLLM runs" not in done.stdout and "vLLM gets" not in done.stdout
     assert "Downloading" not in done.stdout
     assert done.stdout.count("This is a mock answer") == 3
     assert "Answered by a MOCK engine" in done.stdout
@@ -116,7 +118,7 @@ def test_workers_that_keep_crashing_stop_the_demo_with_their_error(machine):
         "demo", "--engine=mock", f"--image-map={images}", f"--data-dir={machine.data}", f"--port={machine.port}"
     )
     assert done.returncode == 1
-    assert "a pod keeps crashing" in done.stderr
+    assert re.search("the (engine|frontend) keeps crashing", done.stderr)
     assert "ImportError: no such kernel" in done.stderr
     machine.assert_no_pod_runs()
 

@@ -229,8 +229,8 @@ def test_the_demo_loads_one_of_a_thousand_adapters_and_finds_it(machine):
     machine.start("--engine=mock", "--on-demand", verb="demo")
     eventually(lambda: "Ctrl-C stops everything" in machine.printed(), "next steps", 3 * START_SECONDS)
     printed = machine.printed()
-    assert "dynamomodel/*: ready, all 1000 models" in printed
-    assert len(printed.splitlines()) < 150
+    assert "1000 adapters are declared, and none is loaded" in printed
+    assert len(printed.splitlines()) < 40
     notes = [line.partition(":")[0] for line in printed.splitlines() if line.startswith(("(hit", "(miss"))]
     assert notes == ["(miss", "(hit", "(miss"]
 

@@ -258,8 +258,7 @@ def test_a_refused_checkpoint_is_reported_until_a_good_one_comes(served):
         shutil.copytree(served.folder / "spare", served.folder / "out" / name, dirs_exist_ok=True)
         eventually(lambda name=name: "was cut" in served.dynamod("kubectl", "why", name).stdout, "the refusal")
     assert served.dynamod("kubectl", "status").stdout.count("checkpoint was refused") == 2
-    unready, attention = served.dynamod("status", "--data-dir", served.data).stdout.split("Needs attention")
-    assert unready.count("checkpoint was refused") == attention.count("checkpoint was refused") == 2
+    assert served.dynamod("status", "--data-dir", served.data).stdout.count("checkpoint was refused") == 2
     assert (served.ask("old"), served.ask("new"), served.health()) == (old, "502", 200)
 
     answers = served.save("out/old"), served.save("out/new", seed=2)  # the first has the weights that serve

@@ -75,29 +75,23 @@ Result<> run_inject(const InjectFlags& flags) {
   TRY(const std::string yaml, make_real_files()->read(path, kManifestBytesMax));
   auto injected = install::inject_agent(yaml, flags.options);
   if (!injected) return std::unexpected(std::move(injected).error().within(path));
-  for (const std::string& note : injected->notes) std::fprintf(stderr, "%s\n", note.c_str());
-  for (const std::string& reason : injected->skipped)
-    std::fprintf(stderr, "Skipped %s\n", reason.c_str());
-  for (const std::string& warning : injected->warnings)
-    std::fprintf(stderr, "Warning: %s\n", warning.c_str());
-  std::fputs(
+  for (const std::string& note : injected->notes) print_note(note);
+  for (const std::string& reason : injected->skipped) print_note("Skipped " + reason);
+  for (const std::string& warning : injected->warnings) print_note("Warning: " + warning);
+  print_note(
       "Credentials for adapter sources (AWS_*, HF_TOKEN) go into the env of container "
-      "dynamod-agent.\n",
-      stderr);
+      "dynamod-agent.");
   for (const std::string& account : injected->operator_accounts) {
-    std::fprintf(stderr,
-                 "The agent accepts only the operator %s and gateways (--operator-account, "
-                 "--gateway-account).\n",
-                 account.c_str());
+    print_note("The agent accepts only the operator " + account +
+               " and gateways (--operator-account, --gateway-account).");
   }
   if (injected->has_weights) {
-    std::fputs(
+    print_note(
         "The engines start when the operator has sent their agents the base DynamoModels of "
-        "dynamod.dev/weights.\n",
-        stderr);
+        "dynamod.dev/weights.");
   }
   if (injected->is_for_gateway)
-    std::fputs("Clients must call the gateway, not a Service of these pods.\n", stderr);
+    print_note("Clients must call the gateway, not a Service of these pods.");
   return write_output(injected->yaml);
 }
 

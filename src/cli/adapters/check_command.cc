@@ -138,7 +138,7 @@ Async<> check(AdapterDoors* doors, const CheckFlags* flags,
     fetched->report.notes.emplace_back("model.sig is valid, and from a trusted signer");
   }
   if (is_json) fmt::print("{}\n", check_json(flags->uri, *fetched));
-  if (!is_json) fmt::print("{}", check_table(flags->uri, *fetched));
+  if (!is_json) (void)write_text(check_table(flags->uri, *fetched));
   if (fetched->report.problems.empty()) co_return Result<>();
   co_return fail(Error::Kind::kInvalid, report_line(fetched->report.problems.front().message));
 }

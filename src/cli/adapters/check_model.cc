@@ -9,6 +9,7 @@
 #include "base/text/size.h"
 #include "protocol/weights/layout_advice.h"
 #include "ui/check_report.h"
+#include "ui/console.h"
 
 namespace dynamod::cli {
 namespace {
@@ -30,7 +31,7 @@ std::vector<std::string> model_notes(const weights::Selection& selection) {
 
 void print_model(const std::string& uri, const weights::Pin& pin) {
   const auto line = [](std::string_view name, const std::string& value) {
-    if (!value.empty()) fmt::print("{:<9} {}\n", name, report_line(value));
+    if (!value.empty()) print_line(fmt::format("{:<9} {}", name, report_line(value)));
   };
   line("MODEL", uri);
   line("REVISION", pin.revision);

@@ -161,7 +161,7 @@ Async<> push(AdapterDoors* doors, const PushFlags* flags) {
   lora::SourceUri pinned = target;
   pinned.revision = content.manifest_digest();
   CO_TRY(const json::object model, pushed_model(*flags, pinned, content, report));
-  for (const std::string& note : report.notes) fmt::print(stderr, "Note: {}\n", report_line(note));
+  for (const std::string& note : report.notes) print_note("Note: " + report_line(note));
 
   const auto progress = std::make_shared<adapter::Progress>();
   const auto watch = std::make_shared<adapter::Watch>();

@@ -384,7 +384,7 @@ Async<> ServePreparation::stop() {
 
 void ServePreparation::say(const std::string& line) const {
   if (!options_.dry_run) return print_line(ui::terminal_line(line));
-  std::fprintf(stderr, "%s\n", ui::terminal_line(line).c_str());
+  print_note(ui::terminal_line(line));
 }
 
 }  // namespace dynamod::cli

@@ -121,6 +121,17 @@ std::vector<std::string> served_names(const json::object& container,
   return names;
 }
 
+std::string engine_warning(const json::object& container) {
+  const auto is_grpc = [](const std::string& word) {
+    return is_one_of(word, {"vllm.entrypoints.grpc_server", "--grpc", "--grpc-mode"});
+  };
+  if (std::ranges::any_of(graph::words_of(container), is_grpc)) {
+    return "its engine serves gRPC, and the agent loads adapters through HTTP, so the pod will not "
+           "become ready: start the engine's HTTP server instead";
+  }
+  return has_accelerator(container) ? "" : engines::cpu_image_warning(text_in(container, "image"));
+}
+
 Evidence evidence_of(const json::object& container, const engines::CommandLine& line,
                      std::string_view stated_engine) {
   const bool is_named = graph::runs_plain_engine(container) || graph::runs_dynamo(container);
@@ -146,9 +157,7 @@ EngineFacts read_engine_facts(const json::object& container, std::string_view st
           .model = model != nullptr && model->word.is_known ? model->word.text : "",
           .served_names = served_names(container, line),
           .startup_conflict = engines::startup_conflict(line),
-          .warning = has_accelerator(container)
-                         ? ""
-                         : engines::cpu_image_warning(text_in(container, "image"))};
+          .warning = engine_warning(container)};
 }
 
 std::string model_source(const json::object& workload, const json::object& container,

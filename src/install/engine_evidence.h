@@ -25,7 +25,7 @@ struct EngineFacts {
   std::string model = {};  // a name or a path; "" if the container does not show it
   std::vector<std::string> served_names = {};
   std::string startup_conflict = {};  // why it would not start with LoRA, if that is certain
-  std::string warning = {};           // Warns of a known fault in the engine's image.
+  std::string warning = {};           // Warns of a known fault in its image or program.
 };
 
 // `stated_engine` is the engine of a container that names none, or "".

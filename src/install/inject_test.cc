@@ -60,6 +60,19 @@ TEST(Inject, WarnsOfAnImageForCpusUnlessTheContainerHasAGpu) {
   EXPECT_THAT(warnings("nvidia.com/gpu: 1"), ::testing::Not(has_warning));
 }
 
+TEST(Inject, WarnsOfAnEngineThatServesOnlyGrpc) {
+  const std::pair<const char*, bool> rows[] = {
+      {"[python3, -m, vllm.entrypoints.grpc_server, --model, org/base]", true},
+      {"[sh, -c, 'vllm serve org/base --grpc']", true},
+      {"[vllm, serve, org/grpc, --otlp-traces-endpoint, 'grpc://collector']", false}};
+  for (const auto& [command, is_warned] : rows) {
+    const auto container = fmt::format("{{name: server, image: vllm, command: {}}}", command);
+    EXPECT_THAT(inject_agent(workload(container), options()).value().warnings,
+                ::testing::Contains(HasSubstr("serves gRPC")).Times(is_warned ? 1 : 0))
+        << command;
+  }
+}
+
 TEST(Inject, AddsTheAgentTheLabelAndWhatTheEngineNeeds) {
   for (const char* kind : {"Deployment", "StatefulSet"}) {
     const json::object pod = pod_of(inject_agent(

@@ -54,6 +54,8 @@ class KeyCommand {
     }
     auto file = gateway::parse_keys_file(*text);
     if (!file) co_return std::unexpected(std::move(file).error().within(store_->name()));
+    for (const std::string& warning : file->warnings)
+      Session::note("Warning: " + store_->name() + ": " + warning);
     if (session_.wants_document()) co_return session_.print_document(keys::key_document(*file));
     if (!file->unnamed.empty() || !file->tenants.empty())
       co_return Session::print(

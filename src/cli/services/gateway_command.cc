@@ -254,7 +254,10 @@ class GatewayProcess {
   }
 
   Result<> apply_keys(const std::string& text) {
-    TRY(const std::size_t count, gateway_.shared().keys.replace(text));
+    std::vector<std::string> warnings;
+    TRY(const std::size_t count, gateway_.shared().keys.replace(text, &warnings));
+    for (const std::string& warning : warnings)
+      doors_.log.warning("In the file of API keys, " + warning, {{"file", flags_.api_keys_file}});
     if (count == 0) {
       doors_.log.warning("The file has no API key, so every request is refused",
                          {{"file", flags_.api_keys_file}});

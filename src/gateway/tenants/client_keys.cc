@@ -9,8 +9,9 @@
 
 namespace dynamod::gateway {
 
-Result<std::size_t> ClientKeys::replace(std::string_view text) {
+Result<std::size_t> ClientKeys::replace(std::string_view text, std::vector<std::string>* warnings) {
   TRY(KeysFile file, parse_keys_file(text));
+  if (warnings != nullptr) *warnings = std::move(file.warnings);
   auto tenants = std::make_shared<Tenants>();
   for (const KeyEntry& key : file.unnamed) {
     Tenant tenant{.name = "key:" + key_id(key.digest)};

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <vector>
 
 #include "base/result.h"
 #include "gateway/tenants/accounts.h"
@@ -34,8 +35,10 @@ class ClientKeys {
  public:
   // Replaces all keys with those of the keys file `text`, and returns their number. With none,
   // every request is refused. If the file is invalid, the previous keys stay. A tenant keeps its
-  // account, and running requests keep the Tenant with which they began.
-  [[nodiscard]] Result<std::size_t> replace(std::string_view text);
+  // account, and running requests keep the Tenant with which they began. `warnings` gets those of
+  // the file, unless it is null.
+  [[nodiscard]] Result<std::size_t> replace(std::string_view text,
+                                            std::vector<std::string>* warnings = nullptr);
 
   // Returns the tenant of the key in `Authorization: Bearer` or else in `x-api-key`, or nothing if
   // the request must be refused. Before the first replace() no key is needed, and the tenant is

@@ -30,6 +30,7 @@ namespace {
 constexpr std::size_t kTenantNameBytesMax = 63;
 constexpr std::size_t kKeyBytesMax = 4096;
 constexpr std::size_t kSelectorBytesMax = 1024;
+constexpr std::size_t kOddLinesMax = 5;  // The lines of one file share their mistake.
 constexpr std::size_t kKeysFileDepthMax = 8;
 // Together they bound the mappings that one tenant can make the reader visit.
 constexpr std::size_t kMergedMax = 4;
@@ -52,8 +53,23 @@ bool starts_like_yaml(std::string_view line) {
   return false;
 }
 
+// Returns how a line looks if it was probably not meant as one key, or else "". Base64 ends with
+// "=", and may begin with capitals.
+std::string_view odd_key_form(std::string_view line) {
+  const std::size_t equals = line.find('=');
+  const auto is_name_part = [](char c) { return is_alphanumeric(c) || c == '_'; };
+  if (equals != 0 && line.find_first_not_of('=', equals) != std::string_view::npos &&
+      std::ranges::all_of(line.substr(0, equals), is_name_part))
+    return "looks like NAME=KEY, and the name is part of the key: remove it";
+  if (line.contains(',')) return "has a comma, and is one key: write one key on each line";
+  if (line.size() > 1 && line.front() == line.back() && (line.back() == '"' || line.back() == '\''))
+    return "is in quotes, which are part of the key: remove them";
+  return "";
+}
+
 struct Lines {
   std::vector<KeyEntry> keys = {};
+  std::vector<std::string> warnings = {};
   int first_other = 0;  // the first line that is no key
   bool has_mapping = false;
 };
@@ -67,6 +83,9 @@ Lines read_lines(std::string_view text) {
     if (line.empty() || line.starts_with('#')) continue;
     if (is_key_text(line) && !(line.contains(':') && starts_like_yaml(line))) {
       lines.keys.push_back({sha256(line), number});
+      const std::string_view form = odd_key_form(line);
+      if (!form.empty() && lines.warnings.size() < kOddLinesMax)
+        lines.warnings.push_back(fmt::format("line {} {}", number, form));
       continue;
     }
     if (lines.first_other == 0) lines.first_other = number;
@@ -339,7 +358,8 @@ Result<KeysFile> parse_keys_file(std::string_view bytes) {
   const bool is_decoded = lines.first_other != 0 || has_cr_endings;
   const std::string text = is_decoded ? decode_text_file(bytes) : "";
   if (is_decoded) lines = read_lines(text);
-  if (lines.first_other == 0) return KeysFile{.unnamed = std::move(lines.keys)};
+  if (lines.first_other == 0)
+    return KeysFile{.unnamed = std::move(lines.keys), .warnings = std::move(lines.warnings)};
   if (!lines.has_mapping) {
     return fail(Error::Kind::kInvalid,
                 fmt::format("line {} has a space or a character that is not printable ASCII, or is "

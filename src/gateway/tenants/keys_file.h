@@ -51,6 +51,9 @@ struct KeysFile {
   Form form = Form::kLines;
   std::vector<KeyEntry> unnamed = {};  // they may use every model, and are not isolated
   std::vector<TenantEntry> tenants = {};
+  // Each names a line of the plain form that was probably not meant as one key, and never quotes
+  // it.
+  std::vector<std::string> warnings = {};
 
   friend bool operator==(const KeysFile&, const KeysFile&) = default;
 };

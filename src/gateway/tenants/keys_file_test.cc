@@ -80,6 +80,19 @@ TEST(KeysFile, TheReleasedFormMeansWhatItMeant) {
           {sha256("a:b"), 1}, {sha256("sha256:00"), 3}, {sha256("---"), 4}, {sha256("a:b"), 5}}));
 }
 
+TEST(KeysFile, AnOddLineIsAKeyAndGetsAWarningWithoutIt) {
+  for (const std::string line :
+       {"KEY=sk-a", "api_key=\"sk-a\"", "\"sk-a\"", "'sk-a'", "sk-a,sk-b"}) {
+    const KeysFile file = parse_keys_file("sk-first\n" + line).value();
+    EXPECT_EQ(file.unnamed.at(1).digest, sha256(line));
+    EXPECT_THAT(file.warnings, ::testing::ElementsAre(
+                                   ::testing::AllOf(::testing::StartsWith("line 2 "),
+                                                    ::testing::Not(::testing::HasSubstr("sk-")))));
+  }
+  EXPECT_THAT(parse_keys_file("QUJD+/8=\nQUJDRA==\nsk-a_b.c\n# a=b, \"c\"\n").value().warnings,
+              ::testing::IsEmpty());
+}
+
 TEST(KeysFile, AnErrorNamesItsLineAndQuotesNoValue) {
   const std::string head = "version: 1\ntenants:\n";
   for (const auto& [text, expected] : std::initializer_list<std::pair<std::string, std::string>>{

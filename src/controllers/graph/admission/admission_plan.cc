@@ -11,6 +11,7 @@
 #include "controllers/graph/admission/pod_rules.h"
 #include "controllers/graph/apply/pod_upkeep.h"
 #include "controllers/graph/gateway/dynamo_gateway.h"
+#include "controllers/graph/gateway/gateway_args.h"
 #include "controllers/graph/gateway/render_gateway.h"
 #include "controllers/graph/generations/edit_review.h"
 #include "controllers/graph/picker/endpoint_picker.h"
@@ -177,6 +178,11 @@ void review_workers(const kube::AdmissionRequest& request, const std::vector<Par
     verdict.problems.push_back(
         kinds::forbidden(fmt::format("metadata.annotations[{}]", kWorkerGenerations),
                          R"(it must be "true" or "false")"));
+  }
+  if (const auto args = parse_gateway_args(graph.metadata.annotation(kGatewayArgs))) {
+    for (const std::string& warning : unknown_flag_warnings(*args))
+      verdict.warnings.push_back(
+          fmt::format("metadata.annotations[{}]: {}", kGatewayArgs, warning));
   }
   std::vector<EditFinding> findings = request.old_object.is_object()
                                           ? review_edit(read_graph(request.old_object), graph)

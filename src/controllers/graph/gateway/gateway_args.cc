@@ -9,6 +9,7 @@
 
 #include "base/document/json.h"
 #include "base/text/duration.h"
+#include "base/text/edit_distance.h"
 #include "base/text/host_names.h"
 #include "kube/validation.h"
 
@@ -18,6 +19,44 @@ namespace {
 
 constexpr std::int64_t kGatewayPortMax = 65'535;
 constexpr std::int64_t kBodyMemoryMibMax = 1 << 20;
+
+constexpr std::string_view kGatewayFlagNames[] = {"--access-log",
+                                                  "--agent-token-file",
+                                                  "--answer-limit",
+                                                  "--api-keys-file",
+                                                  "--await-models",
+                                                  "--base-model",
+                                                  "--body-limit-mib",
+                                                  "--body-memory-mib",
+                                                  "--context",
+                                                  "--cors-origin",
+                                                  "--drain-delay",
+                                                  "--drain-limit",
+                                                  "--extra-address",
+                                                  "--forward-header",
+                                                  "--frontend-router-mode",
+                                                  "--frontend-url",
+                                                  "--frontend-version",
+                                                  "--graph",
+                                                  "--hold-limit",
+                                                  "--host",
+                                                  "--idle-limit",
+                                                  "--kubeconfig",
+                                                  "--log-level",
+                                                  "--metrics-port",
+                                                  "--namespace",
+                                                  "--no-fair-queue",
+                                                  "--no-stream-usage",
+                                                  "--port",
+                                                  "--publish-expiry",
+                                                  "--publish-from",
+                                                  "--publish-limit",
+                                                  "--stream-keep-alive",
+                                                  "--threads",
+                                                  "--tls-cert-file",
+                                                  "--tls-key-file",
+                                                  "--trainer-port",
+                                                  "--trainer-tenant"};
 
 std::string_view flag_name(std::string_view flag) {
   return flag.substr(0, flag.find('='));
@@ -103,6 +142,31 @@ Result<GatewayArgs> parse_gateway_args(std::string_view text) {
                 fmt::format("--port and --metrics-port are both {}: change one", args.port));
   }
   return args;
+}
+
+std::span<const std::string_view> gateway_flag_names() {
+  return kGatewayFlagNames;
+}
+
+std::vector<std::string> unknown_flag_warnings(const GatewayArgs& args) {
+  constexpr std::size_t kWarningsMax = 5;
+  constexpr std::size_t kNameBytesMax = 64;
+  constexpr std::size_t kTypoDistanceMax = 3;
+  std::vector<std::string> warnings;
+  for (const std::string& flag : args.flags) {
+    const std::string_view name = flag_name(flag).substr(0, kNameBytesMax);
+    if (std::ranges::count(kGatewayFlagNames, name) > 0) continue;
+    const auto distance = [name](std::string_view known) {
+      return base::edit_distance(name, known);
+    };
+    const std::string_view nearest = std::ranges::min(kGatewayFlagNames, {}, distance);
+    warnings.push_back(fmt::format(
+        "the gateway has no flag {}, so its new pods will not start: {}", kube::quote(name),
+        distance(nearest) <= kTypoDistanceMax ? fmt::format("did you mean {}?", nearest)
+                                              : "`dynamod gateway --help` lists the flags"));
+    if (warnings.size() == kWarningsMax) break;
+  }
+  return warnings;
 }
 
 }  // namespace dynamod::controllers::graph

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -34,5 +35,12 @@ struct GatewayArgs {
 // `text` is words separated by white space, or a JSON list of them. Error kInvalid names the flag
 // and what to write.
 [[nodiscard]] Result<GatewayArgs> parse_gateway_args(std::string_view text);
+
+// Returns the names of the flags of this release's gateway. A test compares them with its command.
+[[nodiscard]] std::span<const std::string_view> gateway_flag_names();
+
+// Returns a warning for each flag that is not among them. It is no error, because the gateway's
+// image may be newer.
+[[nodiscard]] std::vector<std::string> unknown_flag_warnings(const GatewayArgs& args);
 
 }  // namespace dynamod::controllers::graph

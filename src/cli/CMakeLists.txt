@@ -17,14 +17,14 @@ dynamod_layer(cli
     machine/start_narrator.cc plugin/demo_advice.cc plugin/status_extras.cc serve/request_metrics.cc
     plugin/commands.cc plugin/plugin.cc plugin/session.cc
     plugin/key_commands.cc plugin/rollout_commands.cc plugin/slots_command.cc
-    ask_client.cc plugin/ask_command.cc plugin/cluster_names.cc plugin/session_flags.cc
-    plugin/add_command.cc plugin/apply_command.cc plugin/overview_commands.cc plugin/quit_key.cc
+    ask_client.cc plugin/ask_command.cc plugin/typed_prompt.cc plugin/cluster_names.cc plugin/session_flags.cc
+    plugin/add_command.cc plugin/apply_command.cc plugin/model_follower.cc plugin/namespace_workers.cc plugin/overview_commands.cc plugin/quit_key.cc
     plugin/diagnosis_commands.cc plugin/source_argument.cc
     serve/adapter_checker.cc serve/base_model.cc serve/running_engine.cc serve/serve_command.cc serve/serve_directory.cc
     serve/between_saves.cc serve/checkpoint_follower.cc serve/serve_guide.cc serve/served_models.cc serve/serve_preparation.cc
     serve/start_check.cc
   TESTS
-    manifests_command_test.cc plugin/plugin_test.cc
+    gateway_flags_test.cc manifests_command_test.cc plugin/namespace_workers_test.cc plugin/plugin_test.cc
     machine/apiserver_options_test.cc machine/envtest_command_test.cc serve/request_metrics_test.cc
   TEST_USES testing)
 

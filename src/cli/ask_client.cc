@@ -3,7 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/format.h>
+
 #include "cli/plugin/session.h"
+#include "cli/plugin/typed_prompt.h"
 #include "local/up/directories.h"
 #include "ui/console.h"
 
@@ -53,28 +56,44 @@ std::string advice_for(const Error& error, const AskRequest& request) {
   return "";
 }
 
-Async<> print_answer(http::Transport& transport, Clock& clock, ui::ModelRoutes routes,
-                     AskRequest request) {
+Async<ui::Answer> print_answer(http::Transport& transport, Clock& clock, ui::ModelRoutes routes,
+                               AskRequest request) {
   AnswerPrinter printer;
   const ui::AnswerSink print = [&printer](const std::string& text) { return printer.print(text); };
   auto asked = co_await ui::ask(transport, clock, std::move(routes), request.question, print);
   if (!asked) asked.error().message += advice_for(asked.error(), request);
-  CO_TRY(const ui::Answer answer, std::move(asked));
-  printer.end_line();
-  if (const std::string origin = ui::origin_text(answer); !origin.empty())
+  co_return asked;
+}
+
+// `last_origin` is that of the previous answer, which is not repeated.
+void note_answer_end(ui::Answer answer, std::string& last_origin) {
+  if (answer.load == "hit") answer.load.clear();  // Only a wait for a load is news.
+  const std::string origin = ui::origin_text(answer);
+  if (std::exchange(last_origin, origin) != origin && !origin.empty())
     plugin::Session::note(origin);
   if (answer.finish_reason == "length")
     plugin::Session::note("(the answer was cut off; --max-tokens allows a longer one)");
-  co_return Result<>();
 }
 
-Async<ui::ModelRoutes> routes_in_cluster(plugin::Session& session, std::string model) {
+// Returns the transport that reaches the peers of routes_of().
+Async<http::Transport*> connect_for(plugin::Session& session, std::string url) {
+  if (!url.empty()) {
+    auto server = parse_url(url);
+    if (!server) co_return std::unexpected(std::move(server).error().within("--url"));
+    co_return &session.direct(*server);
+  }
   Result<> opened = co_await session.connect();
-  if (!opened) {
-    if (opened.error().kind != Error::Kind::kConflict)
-      opened.error().message +=
-          "\nStart `dynamod demo` or `dynamod serve`, or name a server with --url.";
-    co_return std::unexpected(opened.error());
+  if (opened) co_return &session.pods(session.ns());
+  if (opened.error().kind != Error::Kind::kConflict)
+    opened.error().message +=
+        "\nStart `dynamod demo` or `dynamod serve`, or name a server with --url.";
+  co_return std::unexpected(opened.error());
+}
+
+Async<ui::ModelRoutes> routes_of(plugin::Session& session, std::string url, std::string model) {
+  if (!url.empty()) {
+    CO_TRY(const Url server, parse_url(url));
+    co_return ui::ModelRoutes{.model = model, .peers = {{server, model}}};
   }
   auto routes = co_await ui::find_routes(session.client(), session.ns(), std::move(model));
   if (routes) co_return routes;
@@ -86,6 +105,19 @@ Async<ui::ModelRoutes> routes_in_cluster(plugin::Session& session, std::string m
       message += "\nto ask another running instance, add --data-dir " + ui::shell_quote(other);
   }
   co_return routes;
+}
+
+void note_base_instead(const ui::ModelRoutes& routes, const std::string& word) {
+  if (!routes.is_base_instead) return;
+  plugin::Session::note("The modelType of " + word + " is not lora, so the base model " +
+                        routes.model + " answers.");
+}
+
+// Pods may have been replaced since the last turn.
+Async<ui::Answer> print_turn(plugin::Session& session, http::Transport* transport,
+                             AskRequest request) {
+  CO_TRY(const ui::ModelRoutes routes, co_await routes_of(session, request.url, request.model));
+  co_return co_await print_answer(*transport, session.clock(), routes, request);
 }
 
 }  // namespace
@@ -107,18 +139,43 @@ Result<> complete_question(ui::Question& question) {
 }
 
 Async<> ask_and_print(plugin::Session& session, AskRequest request) {
-  if (request.url.empty()) {
-    CO_TRY(const ui::ModelRoutes routes, co_await routes_in_cluster(session, request.model));
-    if (routes.is_base_instead)
-      plugin::Session::note("The modelType of " + request.model +
-                            " is not lora, so the base model " + routes.model + " answers.");
-    co_return co_await print_answer(session.pods(session.ns()), session.clock(), routes, request);
+  CO_TRY(http::Transport* const transport, co_await connect_for(session, request.url));
+  CO_TRY(const ui::ModelRoutes routes, co_await routes_of(session, request.url, request.model));
+  note_base_instead(routes, request.model);
+  CO_TRY(const ui::Answer answer,
+         co_await print_answer(*transport, session.clock(), routes, request));
+  std::string origin;
+  note_answer_end(answer, origin);
+  co_return Result<>();
+}
+
+Async<> chat_on_terminal(plugin::Session& session, AskRequest request) {
+  CO_TRY(http::Transport* const transport, co_await connect_for(session, request.url));
+  CO_TRY(const ui::ModelRoutes routes, co_await routes_of(session, request.url, request.model));
+  note_base_instead(routes, request.model);
+  ui::Question& question = request.question;
+  // During a canary, the whole chat then stays on one version.
+  if (question.session.empty())
+    question.session = fmt::format("chat-{:016x}", session.context().rng.next());
+  plugin::Session::note("Chatting with " + routes.model + ". Ctrl-D ends the chat.");
+  session.on_interrupt(Result<>());
+  std::string origin;
+  while (true) {
+    std::optional<std::string> prompt = co_await plugin::read_typed_prompt(&session.clock());
+    if (!prompt) break;
+    question.prompt = *std::move(prompt);
+    const Result<ui::Answer> answer = co_await print_turn(session, transport, request);
+    if (!answer && question.history.empty()) co_return std::unexpected(answer.error());
+    if (answer) {
+      note_answer_end(*answer, origin);
+      question.history.push_back({question.prompt, answer->text});
+    } else {
+      plugin::Session::note("error: " + answer.error().message);
+    }
+    plugin::Session::note("");
   }
-  auto url = parse_url(request.url);
-  if (!url) co_return std::unexpected(std::move(url).error().within("--url"));
-  http::Transport& transport = session.direct(*url);
-  const ui::ModelRoutes routes{.model = request.model, .peers = {*url}};
-  co_return co_await print_answer(transport, session.clock(), routes, request);
+  plugin::Session::note("");
+  co_return Result<>();
 }
 
 }  // namespace dynamod::cli

@@ -31,4 +31,8 @@ struct AskRequest {
 // Connects `session` if it needs a cluster, and prints the answer as it arrives.
 [[nodiscard]] Async<> ask_and_print(plugin::Session& session, AskRequest request);
 
+// Asks each prompt that the user types, with the earlier turns, until Ctrl-D or Ctrl-C. A turn that
+// fails is reported and forgotten, unless it is the first: its error ends the chat.
+[[nodiscard]] Async<> chat_on_terminal(plugin::Session& session, AskRequest request);
+
 }  // namespace dynamod::cli

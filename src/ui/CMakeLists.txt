@@ -1,7 +1,7 @@
 dynamod_layer(ui
-  USES adapter base http kinds kube kube/client kube/runtime protocol/engines protocol/lora protocol/placement
+  USES adapter base http kinds kinds/worker kube kube/client kube/runtime protocol/engines protocol/lora protocol/placement
   SOURCES
-    ask.cc chat_stream.cc check_report.cc console.cc model_routes.cc object_state.cc object_watch.cc readiness.cc
+    ask.cc chat_stream.cc check_report.cc console.cc engine_names.cc model_routes.cc object_state.cc object_watch.cc readiness.cc
     model_summary.cc table_text.cc tables.cc terminal_text.cc up_view.cc view_text.cc
     shell_command.cc target_choice.cc plugin/model_lookup.cc plugin/output_text.cc plugin/base_models.cc plugin/new_model.cc
   TESTS

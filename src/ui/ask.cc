@@ -20,9 +20,18 @@ http::Request chat_request(const Url& peer, const std::string& model, const Ques
   std::string prefix = peer.target;
   if (prefix.ends_with('/')) prefix.pop_back();
   if (!prefix.ends_with("/v1")) prefix += "/v1";
-  const json::object message{{"role", "user"}, {"content", replace_invalid_utf8(question.prompt)}};
+  json::array messages;
+  const auto add = [&messages](const char* role, const std::string& content) {
+    messages.emplace_back(json::object{{"role", role}, {"content", replace_invalid_utf8(content)}});
+  };
+  if (!question.system.empty()) add("system", question.system);
+  for (const ChatTurn& turn : question.history) {
+    add("user", turn.prompt);
+    add("assistant", turn.answer);
+  }
+  add("user", question.prompt);
   const json::object body{{"model", replace_invalid_utf8(model)},
-                          {"messages", json::array{message}},
+                          {"messages", std::move(messages)},
                           {"max_tokens", question.max_tokens},
                           {"temperature", question.temperature},
                           {"stream", true}};
@@ -72,8 +81,8 @@ Async<http::Response> start_answer(http::Transport& transport, Clock& clock, Url
   co_return fail(kind, fmt::format("HTTP {}: {}", status, refusal_text(body.value_or(""))));
 }
 
-Async<std::string> read_answer(Clock& clock, Duration limit, http::Response response,
-                               AnswerSink sink) {
+Async<Answer> read_answer(Clock& clock, Duration limit, http::Response response, AnswerSink sink) {
+  Answer answer = origin_of(response.headers);
   ChatStream chat;
   if (!response.headers.get("Content-Type").contains("text/event-stream")) {
     CO_TRY(const std::string document, co_await read_whole(clock, limit, std::move(response)));
@@ -81,7 +90,9 @@ Async<std::string> read_answer(Clock& clock, Duration limit, http::Response resp
     if (text.empty() && !chat.finished())
       co_return fail(Error::Kind::kInternal, "not a chat completion: " + refusal_text(document));
     CO_CHECK(sink(terminal_text(text)));
-    co_return chat.finish_reason();
+    answer.text = text;
+    answer.finish_reason = chat.finish_reason();
+    co_return answer;
   }
   while (response.body) {
     CO_TRY(const auto bytes,
@@ -89,8 +100,10 @@ Async<std::string> read_answer(Clock& clock, Duration limit, http::Response resp
     if (!bytes) break;
     CO_TRY(const std::string text, chat.put(*bytes));
     if (!text.empty()) CO_CHECK(sink(terminal_text(text)));
+    if (answer.text.size() < kAnswerTextBytesMax) answer.text += text;
   }
-  if (chat.finished()) co_return chat.finish_reason();
+  answer.finish_reason = chat.finish_reason();
+  if (chat.finished()) co_return answer;
   co_return fail(Error::Kind::kMayHaveArrived, "the answer ended before it was complete");
 }
 
@@ -101,7 +114,6 @@ std::string origin_text(const Answer& answer) {
   if (answer.load == "hit") parts.emplace_back("hit: already loaded");
   if (answer.load == "disk") parts.emplace_back("miss: loaded from the worker's disk");
   if (answer.load == "fetch") parts.emplace_back("miss: fetched from its source and loaded");
-  if (!answer.worker.empty()) parts.push_back("worker " + answer.worker);
   if (!answer.version.empty()) parts.push_back(answer.version + " version");
   if (!answer.digest.empty()) parts.push_back(answer.digest);
   return parts.empty() ? "" : fmt::format("({})", fmt::join(parts, "; "));
@@ -112,20 +124,19 @@ Async<Answer> ask(http::Transport& transport, Clock& clock, ModelRoutes routes, 
   DYN_ASSERT(!routes.peers.empty());
   const Duration limit = question.silence_limit;
   Error last;
-  for (const Url& peer : routes.peers) {
-    const std::string what = fmt::format("ask {} at {}", routes.model, peer.host);
-    http::Request request = chat_request(peer, routes.model, question);
-    auto response = co_await start_answer(transport, clock, peer, std::move(request), limit);
+  for (const Peer& peer : routes.peers) {
+    const std::string what = fmt::format("ask {} at {}", peer.model, peer.url.host);
+    http::Request request = chat_request(peer.url, peer.model, question);
+    auto response = co_await start_answer(transport, clock, peer.url, std::move(request), limit);
     if (response) {
-      Answer answer = origin_of(response->headers);
       // An engine or a frontend ignores the header, and would pass for the canary.
-      if (question.version == placement::kCanaryVersion && answer.version != question.version) {
+      if (question.version == placement::kCanaryVersion &&
+          origin_of(response->headers).version != question.version) {
         co_return fail(Error::Kind::kInvalid,
                        what + ": no canary answered. Only a gateway serves an adapter's canary");
       }
-      auto finished = co_await read_answer(clock, limit, *std::move(response), std::move(sink));
-      if (!finished) co_return std::unexpected(std::move(finished).error().within(what));
-      answer.finish_reason = *std::move(finished);
+      auto answer = co_await read_answer(clock, limit, *std::move(response), std::move(sink));
+      if (!answer) co_return std::unexpected(std::move(answer).error().within(what));
       co_return answer;
     }
     last = std::move(response).error().within(what);

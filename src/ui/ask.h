@@ -4,12 +4,18 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "base/system/clock.h"
 #include "http/transport.h"
 #include "ui/model_routes.h"
 
 namespace dynamod::ui {
+
+struct ChatTurn {
+  std::string prompt = {};
+  std::string answer = {};
+};
 
 struct Question {
   std::string prompt = {};
@@ -20,7 +26,12 @@ struct Question {
   std::string api_key = {};  // "" for none
   std::string version = {};  // "stable" or "canary"; "" lets the gateway choose
   std::string session = {};  // the gateway keeps the requests of one session on one version
+  std::string system = {};   // "" sends no system message
+  std::vector<ChatTurn> history = {};
 };
+
+// No model has a context that would take a longer answer as history.
+inline constexpr std::size_t kAnswerTextBytesMax = std::size_t{4} << 20;
 
 struct Answer {
   std::string finish_reason = {};
@@ -30,9 +41,11 @@ struct Answer {
   std::string digest = {};
   std::string load = {};     // hit, disk or fetch
   std::string version = {};  // stable or canary
+  std::string text = {};     // It is not escaped, and is cut after kAnswerTextBytesMax.
 };
 
-// One line that says who answered and whether the adapter was loaded; "" without a gateway.
+// One short line that names the weights that answered, and says whether they were already loaded.
+// It is "" without a gateway, and for a base model.
 [[nodiscard]] std::string origin_text(const Answer& answer);
 
 // Receives each piece of the answer, escaped for a terminal. An error ends the answer.

@@ -36,7 +36,8 @@ class AskTest : public ::testing::Test, public http::Handler {
   }
 
   Result<Answer> ask_both() {
-    const ModelRoutes routes{"m", {{"http", "a", 80, "/"}, {"http", "b", 80, "/x/v1/"}}, "a hint"};
+    const ModelRoutes routes{
+        "m", {{{"http", "a", 80, "/"}, "m"}, {{"http", "b", 80, "/x/v1/"}, "m"}}, "a hint"};
     return loop.await(ask(net, loop, routes, question, [this](const std::string& piece) {
       text += piece;
       return Result<>();
@@ -85,7 +86,16 @@ TEST_F(AskTest, SaysWhoAnsweredOnlyIfAGatewayDid) {
              {"x-dynamod-digest", "sha256:0123456789abcdef"},
              {"x-dynamod-load", "disk"}};
   EXPECT_EQ(origin_text(ask_both().value()),
-            "(miss: loaded from the worker's disk; worker w-1; sha256:0123456789ab)");
+            "(miss: loaded from the worker's disk; sha256:0123456789ab)");
+}
+
+TEST_F(AskTest, SendsTheSystemPromptAndTheEarlierTurnsAsTheyWere) {
+  question.system = "Be brief.";
+  question.history = {{"First", ask_both().value().text}};
+  ASSERT_TRUE(ask_both());
+  EXPECT_THAT(received, HasSubstr(R"("messages":[{"role":"system","content":"Be brief."},)"
+                                  R"({"role":"user","content":"First"},)"
+                                  R"({"role":"assistant","content":"Arr\u001b"},{"role":"user",)"));
 }
 
 TEST_F(AskTest, AddsTheHintWhenNoPeerKnowsTheModel) {

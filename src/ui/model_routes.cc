@@ -3,41 +3,34 @@
 
 #include <algorithm>
 #include <charconv>
+#include <iterator>
 #include <optional>
 #include <set>
 
 #include <fmt/format.h>
 
-#include "base/document/json_fields.h"
 #include "kinds/gateway_pod.h"
 #include "kinds/group_pod.h"
 #include "kinds/model/assessment.h"
 #include "kinds/names.h"
+#include "kinds/worker/dynamo_pod.h"
 #include "kube/validation.h"
 #include "protocol/engines/engine_traits.h"
+#include "ui/engine_names.h"
 #include "ui/plugin/model_lookup.h"
 
 namespace dynamod::ui {
 
 namespace {
 
-constexpr std::uint16_t kFrontendPort = 8000;
 constexpr std::size_t kPeersMax = 8;  // each attempt costs a connection to the API server
 
 bool serves(const kube::Pod& pod) {
   return kube::is_ready(pod) && !kube::terminating(pod);
 }
 
-Url peer_of(const kube::Pod& pod, std::uint16_t port) {
+Url url_of_port(const kube::Pod& pod, std::uint16_t port) {
   return {.scheme = "http", .host = pod.metadata.name, .port = port, .target = "/"};
-}
-
-std::uint16_t frontend_port(const kube::Pod& pod) {
-  for (const kube::Container& container : pod.spec.containers) {
-    const auto port = std::ranges::find(container.ports, "http", &kube::ContainerPort::name);
-    if (port != container.ports.end()) return static_cast<std::uint16_t>(port->container_port);
-  }
-  return kFrontendPort;
 }
 
 // Returns the value in "--flag value" or "--flag=value", or "" if the flag is absent.
@@ -62,8 +55,14 @@ bool serves_only_gateways(const kube::Pod& pod) {
           std::ranges::any_of(pod.spec.init_containers, requires_tokens));
 }
 
+struct PlainEngine {
+  std::uint16_t port = 0;
+  // It is empty if the agent takes the requests, under the names of the objects.
+  std::optional<engines::EngineKind> kind = {};
+};
+
 // The agent's flags say where its engine listens. Nothing for a pod that needs a frontend.
-std::optional<std::uint16_t> plain_engine_port(const kube::Pod& pod) {
+std::optional<PlainEngine> plain_engine_of(const kube::Pod& pod) {
   std::vector<kube::Container> containers = pod.spec.containers;
   containers.insert(containers.end(), pod.spec.init_containers.begin(),
                     pod.spec.init_containers.end());  // the agent may be a native sidecar
@@ -73,23 +72,103 @@ std::optional<std::uint16_t> plain_engine_port(const kube::Pod& pod) {
     if (std::ranges::find(words, "agent") == words.end()) continue;
     const auto* engine = engines::find_engine(flag_value(words, "--engine"));
     if (engine == nullptr || engine->kind == engines::EngineKind::kDynamo) continue;
-    // The engine then knows adapters by other names.
-    if (pod.metadata.annotation(kinds::kGatewayAnnotation) == "true") return engines::kSystemPort;
-    if (const auto url = parse_url(flag_value(words, "--engine-url"))) return url->port;
+    // With a gateway, the engine knows adapters by other names.
+    if (pod.metadata.annotation(kinds::kGatewayAnnotation) == "true")
+      return PlainEngine{engines::kSystemPort};
+    const auto kind = engine->is_standalone ? std::optional(engine->kind) : std::nullopt;
+    if (const auto url = parse_url(flag_value(words, "--engine-url")))
+      return PlainEngine{url->port, kind};
     const std::string text = flag_value(words, "--engine-port");
     std::uint16_t port = 0;
     std::from_chars(text.data(), text.data() + text.size(), port);
-    return port != 0 ? port : engine->port;
+    return PlainEngine{port != 0 ? port : engine->port, kind};
   }
   return std::nullopt;
 }
 
-// A gateway without --base-model serves all.
-bool is_gateway_for(const kube::Container& container, const std::string& base) {
-  const std::vector<std::string>& args = container.args;
-  if (args.empty() || args.front() != "gateway") return false;
-  return flag_value(args, "--base-model").empty() ||
-         std::ranges::find(args, "--base-model=" + base) != args.end();
+// Returns the names of the base model at the worker's engine, which may be unknown.
+std::vector<std::string> engine_names_of(const kube::Pod& worker) {
+  const auto engine = plain_engine_of(worker);
+  return served_names_of(worker, engine ? engine->kind.value_or(engines::EngineKind::kVllm)
+                                        : engines::EngineKind::kVllm);
+}
+
+// `names` are those of the base model at the peer. The user's own choice among them is kept.
+Peer peer_with_names(Url url, const NamedModel& model, const std::vector<std::string>& names,
+                     engines::EngineKind engine) {
+  const bool is_known = names.empty() || std::ranges::count(names, model.name) > 0;
+  const std::string base = is_known && model.adapter == nullptr ? model.name
+                           : names.empty()                      ? model.base
+                                                                : names.front();
+  const std::string prefix = adapter_prefix_of(engine, base);
+  return {std::move(url), model.adapter == nullptr ? base : prefix + model.name, prefix};
+}
+
+std::vector<const kube::Pod*> workers_of_base(const std::string& base, const ServingPods& pods) {
+  const std::string hash = lora::base_model_hash(base);
+  std::vector<const kube::Pod*> workers;
+  for (const kube::Pod& pod : pods.workers) {
+    if (pod.metadata.label(kinds::kBaseModelHashLabel) == hash) workers.push_back(&pod);
+  }
+  return workers;
+}
+
+// An empty `base` takes the gateways of every base model.
+std::vector<Peer> gateway_peers(const NamedModel& model, const std::string& base,
+                                const ServingPods& pods, Schemes schemes) {
+  std::vector<Peer> peers;
+  for (const kube::Pod& pod : pods.gateways) {
+    for (const kube::Container& container : pod.spec.containers) {
+      const std::vector<std::string>& args = container.args;
+      if (!serves(pod) || args.empty() || args.front() != "gateway") continue;
+      // A gateway without --base-model serves all.
+      if (!base.empty() && !flag_value(args, "--base-model").empty() &&
+          std::ranges::count(args, "--base-model=" + base) == 0)
+        continue;
+      Url url = url_of_port(pod, kinds::frontend_port_of(pod.spec));
+      if (!flag_value(args, "--tls-cert-file").empty()) url.scheme = "https";
+      if (url.scheme == "http" || schemes == Schemes::kHttpOrHttps)
+        peers.push_back({std::move(url), model.name});
+    }
+  }
+  return peers;
+}
+
+std::string_view graph_of_pod(const kube::Pod* pod) {
+  return pod->metadata.label(kinds::kGraphDeploymentLabel);
+}
+
+Peer frontend_peer(const kube::Pod& frontend, const NamedModel& model,
+                   const std::vector<const kube::Pod*>& workers) {
+  std::vector<std::string> names;
+  for (const kube::Pod* worker : workers) {
+    if (names.empty() && serves(*worker) && graph_of_pod(worker) == graph_of_pod(&frontend))
+      names = engine_names_of(*worker);
+  }
+  return peer_with_names(url_of_port(frontend, kinds::frontend_port_of(frontend.spec)), model,
+                         names, engines::EngineKind::kDynamo);
+}
+
+std::vector<Peer> engine_peers(const NamedModel& model,
+                               const std::vector<const kube::Pod*>& workers) {
+  std::set<std::string_view> holders;
+  if (model.adapter != nullptr) {
+    for (const auto& endpoint : model.adapter->status.endpoints) {
+      // During an update, an endpoint that is not ready may serve the previous source.
+      if (endpoint.ready || !endpoint.source.empty()) holders.insert(endpoint.pod_name);
+    }
+  }
+  std::vector<Peer> peers;
+  for (const kube::Pod* pod : workers) {
+    const auto engine = plain_engine_of(*pod);
+    const bool holds = model.adapter == nullptr || holders.contains(pod->metadata.name);
+    if (!engine || !holds || !serves(*pod) || serves_only_gateways(*pod)) continue;
+    const Url url = url_of_port(*pod, engine->port);
+    peers.push_back(engine->kind ? peer_with_names(url, model, engine_names_of(*pod), *engine->kind)
+                                 : Peer{url, model.name});
+    if (peers.size() == kPeersMax) break;
+  }
+  return peers;
 }
 
 bool is_on_demand(const NamedModel& model) {
@@ -105,27 +184,37 @@ std::string hint_for(const NamedModel& model) {
   return fmt::format("DynamoModel {} {}", model.adapter->metadata.name, state);
 }
 
-std::string why_no_peer(const NamedModel& model, const std::vector<kube::Pod>& workers,
+std::string why_no_peer(const NamedModel& model, const std::vector<const kube::Pod*>& workers,
                         const std::vector<const kube::Pod*>& frontends) {
   if (!frontends.empty()) {
     return fmt::format("frontend {} is not ready: {}", frontends.front()->metadata.name,
                        kube::unready_text(*frontends.front()));
   }
   if (workers.empty()) return "no pod serves base model " + model.base;
-  if (std::ranges::none_of(workers, serves)) {
-    return fmt::format("worker {} is not ready: {}", workers.front().metadata.name,
-                       kube::unready_text(workers.front()));
+  if (std::ranges::none_of(workers, [](const kube::Pod* pod) { return serves(*pod); })) {
+    return fmt::format("worker {} is not ready: {}", workers.front()->metadata.name,
+                       kube::unready_text(*workers.front()));
   }
   if (is_on_demand(model))
     return "only a gateway loads it, and none without TLS is ready; name one with --url";
-  if (serves_only_gateways(workers.front()) && plain_engine_port(workers.front()))
+  if (serves_only_gateways(*workers.front()) && plain_engine_of(*workers.front()))
     return "its workers serve only a gateway, and none without TLS is ready; name one with --url";
-  if (plain_engine_port(workers.front())) return "no worker has loaded it";
+  if (plain_engine_of(*workers.front())) return "no worker has loaded it";
   return "its workers have no frontend; add one to the graph, or name one with --url";
 }
 
+bool targets_port(const kube::ServicePort& port, const kube::Pod& pod, std::uint16_t number) {
+  const json::string* name = port.target_port.if_string();
+  if (name == nullptr) return port.target_port == json::value(std::int64_t{number});
+  return std::ranges::any_of(pod.spec.containers, [&](const kube::Container& container) {
+    return std::ranges::any_of(container.ports, [&](const kube::ContainerPort& each) {
+      return std::string_view(each.name) == *name && each.container_port == number;
+    });
+  });
+}
+
 // On one machine, only pods resolve the names of Services.
-Async<std::string> url_of_pod(client::KubeClient& client, kube::Pod pod, Url url) {
+std::string client_url(const kube::Pod& pod, Url url, const std::vector<kube::Service>& services) {
   url.host = pod.status.pod_ip;
   if (url.host.starts_with("127.")) {
     const auto extra =
@@ -135,27 +224,42 @@ Async<std::string> url_of_pod(client::KubeClient& client, kube::Pod pod, Url url
       url.host = host.empty() || host == "0.0.0.0" || host == "::" ? "localhost" : host;
       url.port = port;
     }
-    co_return url.origin() + "/v1";
+    return url.origin() + "/v1";
   }
-  const client::RawCall call{"GET", "/api/v1/namespaces/" + pod.metadata.ns + "/services"};
-  const auto answer = co_await client.call(call);
-  const json::object list = answer && answer->is_object() ? answer->get_object() : json::object();
   const auto is_label = [&pod](const auto& entry) {
-    return entry.value() == json::string(pod.metadata.label(entry.key()));
+    return pod.metadata.label(entry.first) == std::string_view(entry.second);
   };
-  for (const json::value& service : array_in(list, "items")) {
-    const json::object& spec = object_in(service.as_object(), "spec");
-    const json::object& selector = object_in(spec, "selector");
+  for (const kube::Service& service : services) {
+    const kube::Labels& selector = service.spec.selector;
     if (selector.empty() || !std::ranges::all_of(selector, is_label)) continue;
-    for (const json::value& port : array_in(spec, "ports")) {
-      if (string_at(port, "targetPort") != "http" &&
-          integer_in(port.as_object(), "targetPort") != url.port)
-        continue;
-      co_return fmt::format("{}://{}.{}.svc:{}/v1", url.scheme, string_at(service, "metadata.name"),
-                            pod.metadata.ns, integer_in(port.as_object(), "port"));
+    for (const kube::ServicePort& port : service.spec.ports) {
+      if (!targets_port(port, pod, url.port)) continue;
+      return fmt::format("{}://{}.{}.svc:{}/v1", url.scheme, service.metadata.name, pod.metadata.ns,
+                         port.port);
     }
   }
-  co_return url.origin() + "/v1";
+  return url.origin() + "/v1";
+}
+
+Async<ServingPods> read_serving_pods(client::KubeClient& client, std::string ns) {
+  ServingPods pods;
+  client::ListQuery query{.ns = std::move(ns)};
+  query.label_selector = fmt::format("{}={}", kinds::kComponentTypeLabel, kinds::kGatewayType);
+  CO_TRY(pods.gateways, co_await client.list<kube::Pod>(query));
+  query.label_selector = fmt::format("{}=frontend", kinds::kComponentTypeLabel);
+  CO_TRY(pods.frontends, co_await client.list<kube::Pod>(query));
+  query.label_selector = kinds::kBaseModelHashLabel;
+  CO_TRY(pods.workers, co_await client.list<kube::Pod>(query));
+  std::erase_if(pods.workers, kinds::is_group_follower);
+  co_return pods;
+}
+
+Result<ModelRoutes> routes_in_namespace(const NamedModel& model, const ServingPods& pods,
+                                        const std::string& ns) {
+  auto routes = plan_routes(model, pods);
+  if (routes) return routes;
+  return std::unexpected(
+      std::move(routes).error().within(fmt::format("model {} in namespace {}", model.name, ns)));
 }
 
 }  // namespace
@@ -174,52 +278,61 @@ NamedModel name_model(const std::string& word, const std::vector<kinds::DynamoMo
   return {.name = std::string(best->spec.model_name), .base = base, .adapter = &*best};
 }
 
-Result<ModelRoutes> plan_routes(const NamedModel& model, const std::vector<kube::Pod>& workers,
-                                const std::vector<kube::Pod>& frontends) {
-  std::set<std::string_view> graphs;
-  for (const kube::Pod& pod : workers)
-    graphs.insert(pod.metadata.label(kinds::kGraphDeploymentLabel));
-  std::vector<const kube::Pod*> related;
-  for (const kube::Pod& pod : frontends) {
-    if (workers.empty() || graphs.contains(pod.metadata.label(kinds::kGraphDeploymentLabel)))
-      related.push_back(&pod);
+NamedModel name_served_model(const std::string& word, const std::vector<kinds::DynamoModel>& models,
+                             const ServingPods& pods) {
+  NamedModel named = name_model(word, models);
+  if (named.adapter != nullptr || named.base != word || !workers_of_base(word, pods).empty())
+    return named;
+  for (const kube::Pod& worker : pods.workers) {
+    const std::string base(worker.metadata.annotation(kinds::kBaseModelAnnotation));
+    if (base.empty()) continue;
+    const std::vector<std::string> names = engine_names_of(worker);
+    if (std::ranges::count(names, word) > 0) return {.name = word, .base = base};
+    const auto engine = plain_engine_of(worker);
+    if (!engine || !engine->kind) continue;
+    const std::string prefix = adapter_prefix_of(*engine->kind, names.empty() ? base : names[0]);
+    if (prefix.empty() || !word.starts_with(prefix)) continue;
+    NamedModel adapter = name_model(word.substr(prefix.size()), models);
+    if (adapter.adapter != nullptr && adapter.base == base) return adapter;
   }
-  std::set<std::string_view> holders;
-  if (model.adapter != nullptr) {
-    for (const auto& endpoint : model.adapter->status.endpoints) {
-      // During an update, an endpoint that is not ready may serve the previous source.
-      if (endpoint.ready || !endpoint.source.empty()) holders.insert(endpoint.pod_name);
-    }
-  }
+  return named;
+}
 
-  ModelRoutes routes{.model = model.name, .hint = hint_for(model)};
-  for (const kube::Pod* pod : related) {
-    if (serves(*pod)) routes.peers.push_back(peer_of(*pod, frontend_port(*pod)));
-  }
-  for (const kube::Pod& pod : workers) {
-    const auto port = plain_engine_port(pod);
-    const bool holds = model.adapter == nullptr || holders.contains(pod.metadata.name);
-    if (port && holds && serves(pod) && !serves_only_gateways(pod))
-      routes.peers.push_back(peer_of(pod, *port));
+Result<ModelRoutes> plan_routes(const NamedModel& model, const ServingPods& pods, Schemes schemes) {
+  const std::vector<const kube::Pod*> workers = workers_of_base(model.base, pods);
+  ModelRoutes routes{.model = model.name,
+                     .peers = gateway_peers(model, model.base, pods, schemes),
+                     .hint = hint_for(model)};
+  std::vector<const kube::Pod*> frontends;
+  if (routes.peers.empty()) {
+    for (const kube::Pod& pod : pods.frontends) {
+      if (!workers.empty() && std::ranges::count(workers, graph_of_pod(&pod), graph_of_pod) == 0)
+        continue;
+      frontends.push_back(&pod);
+      if (serves(pod)) routes.peers.push_back(frontend_peer(pod, model, workers));
+    }
+    std::ranges::move(engine_peers(model, workers), std::back_inserter(routes.peers));
+    // A gateway learns the served names from the engines, also those that no command line shows.
+    if (workers.empty() && model.adapter == nullptr)
+      std::ranges::move(gateway_peers(model, "", pods, schemes), std::back_inserter(routes.peers));
   }
   routes.peers.resize(std::min(routes.peers.size(), kPeersMax));
   if (!routes.peers.empty()) return routes;
-  return fail(Error::Kind::kNotFound, why_no_peer(model, workers, related) + ". " + routes.hint);
+  return fail(Error::Kind::kNotFound, why_no_peer(model, workers, frontends) + ". " + routes.hint);
 }
 
-std::optional<ModelRoutes> gateway_routes(const NamedModel& model,
-                                          const std::vector<kube::Pod>& gateways) {
-  ModelRoutes routes{.model = model.name, .hint = hint_for(model)};
-  const auto fits = [&model](const kube::Container& container) {
-    return is_gateway_for(container, model.base) &&
-           flag_value(container.args, "--tls-cert-file").empty();
-  };
-  for (const kube::Pod& pod : gateways) {
-    if (serves(pod) && routes.peers.size() < kPeersMax &&
-        std::ranges::any_of(pod.spec.containers, fits))
-      routes.peers.push_back(peer_of(pod, frontend_port(pod)));
+Result<ClientAddress> client_address(const std::string& base, const ServingPods& pods,
+                                     const std::vector<kube::Service>& services) {
+  TRY(const ModelRoutes routes,
+      plan_routes({.name = base, .base = base}, pods, Schemes::kHttpOrHttps));
+  const Peer& peer = routes.peers.front();
+  ClientAddress address{.base_name = peer.model, .adapter_prefix = peer.adapter_prefix};
+  for (const auto* group : {&pods.gateways, &pods.frontends, &pods.workers}) {
+    for (const kube::Pod& pod : *group) {
+      if (pod.metadata.name == peer.url.host) address.url = client_url(pod, peer.url, services);
+    }
   }
-  return routes.peers.empty() ? std::nullopt : std::optional(std::move(routes));
+  return address;
 }
 
 Async<ModelRoutes> find_routes(client::KubeClient& client, std::string ns, std::string word) {
@@ -227,47 +340,40 @@ Async<ModelRoutes> find_routes(client::KubeClient& client, std::string ns, std::
   auto models = co_await client.list<kinds::DynamoModel>(query);
   if (!models && models.error().kind == Error::Kind::kNotFound) models.emplace();  // no CRD
   if (!models) co_return std::unexpected(models.error());
-  const NamedModel model = name_model(word, *models);
-  CO_TRY(ModelRoutes routes, co_await find_pod_routes(client, ns, model));
+  CO_TRY(const ServingPods pods, co_await read_serving_pods(client, ns));
+  const NamedModel model = name_served_model(word, *models, pods);
+  CO_TRY(ModelRoutes routes, routes_in_namespace(model, pods, ns));
   routes.is_base_instead = model.adapter == nullptr && model.name != word;
   co_return routes;
 }
 
 Async<ModelRoutes> find_pod_routes(client::KubeClient& client, std::string ns, NamedModel model) {
-  client::ListQuery query{.ns = ns};
-  query.label_selector = fmt::format("{}={}", kinds::kComponentTypeLabel, kinds::kGatewayType);
-  CO_TRY(const auto gateways, co_await client.list<kube::Pod>(query));
-  if (auto routes = gateway_routes(model, gateways)) co_return *std::move(routes);
-  query.label_selector =
-      fmt::format("{}={}", kinds::kBaseModelHashLabel, lora::base_model_hash(model.base));
-  CO_TRY(auto workers, co_await client.list<kube::Pod>(query));
-  std::erase_if(workers, kinds::is_group_follower);
-  query.label_selector = fmt::format("{}=frontend", kinds::kComponentTypeLabel);
-  CO_TRY(const auto frontends, co_await client.list<kube::Pod>(query));
-  auto routes = plan_routes(model, workers, frontends);
-  if (routes) co_return routes;
-  co_return std::unexpected(
-      std::move(routes).error().within(fmt::format("model {} in namespace {}", model.name, ns)));
+  CO_TRY(const ServingPods pods, co_await read_serving_pods(client, ns));
+  co_return routes_in_namespace(model, pods, ns);
+}
+
+Task<std::vector<Result<ClientAddress>>> find_client_addresses(client::KubeClient& client,
+                                                               std::string ns,
+                                                               std::vector<std::string> bases) {
+  const Result<ServingPods> pods = co_await read_serving_pods(client, ns);
+  const client::ListQuery all{.ns = ns};
+  // A user who may not list Services gets a pod's address.
+  auto services = co_await client.list<kube::Service>(all);
+  if (!services) services.emplace();
+  std::vector<Result<ClientAddress>> addresses;
+  addresses.reserve(bases.size());
+  for (const std::string& base : bases) {
+    addresses.push_back(pods ? client_address(base, *pods, *services)
+                             : std::unexpected(pods.error()));
+  }
+  co_return addresses;
 }
 
 Async<std::string> find_base_url(client::KubeClient& client, std::string ns, std::string base) {
-  const client::ListQuery query{
-      .ns = ns,
-      .label_selector = fmt::format("{}={}", kinds::kComponentTypeLabel, kinds::kGatewayType)};
-  CO_TRY(const auto gateways, co_await client.list<kube::Pod>(query));
-  for (const kube::Pod& pod : gateways) {
-    for (const kube::Container& container : pod.spec.containers) {
-      if (!serves(pod) || !is_gateway_for(container, base)) continue;
-      Url url = peer_of(pod, frontend_port(pod));
-      if (!flag_value(container.args, "--tls-cert-file").empty()) url.scheme = "https";
-      co_return co_await url_of_pod(client, pod, url);
-    }
-  }
-  const NamedModel model{.name = base, .base = base};
-  CO_TRY(const ModelRoutes routes, co_await find_pod_routes(client, ns, model));
-  const kube::ObjectKey key{ns, routes.peers.front().host};
-  CO_TRY(const kube::Pod pod, co_await client.get<kube::Pod>(key));
-  co_return co_await url_of_pod(client, pod, routes.peers.front());
+  const std::vector<std::string> bases{std::move(base)};
+  const auto addresses = co_await find_client_addresses(client, std::move(ns), bases);
+  CO_TRY(const ClientAddress address, addresses.front());
+  co_return address.url;
 }
 
 }  // namespace dynamod::ui

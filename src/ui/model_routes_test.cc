@@ -34,14 +34,24 @@ std::vector<kinds::DynamoModel> models() {
               "{metadata: {name: pirate}, spec: {modelName: tracked, baseModelName: c}}")};
 }
 
-// The peers, or the error.
+std::vector<kube::Pod> of_base(std::vector<kube::Pod> workers) {
+  for (kube::Pod& worker : workers) {
+    worker.metadata.labels[std::string(kinds::kBaseModelHashLabel)] = lora::base_model_hash("b");
+    worker.metadata.annotations[std::string(kinds::kBaseModelAnnotation)] = "b";
+  }
+  return workers;
+}
+
+// The name at the first peer and the peers, or the error.
 std::string planned(const std::string& word, const std::vector<kube::Pod>& workers,
-                    const std::vector<kube::Pod>& frontends = {}) {
+                    const std::vector<kube::Pod>& frontends = {},
+                    const std::vector<kube::Pod>& gateways = {}) {
   const auto all = models();
-  const auto routes = plan_routes(name_model(word, all), workers, frontends);
+  const ServingPods pods{gateways, frontends, of_base(workers)};
+  const auto routes = plan_routes(name_served_model(word, all, pods), pods);
   if (!routes) return routes.error().message;
-  std::string text = routes->model + ":";
-  for (const Url& peer : routes->peers) text += " " + join_host_port(peer.host, peer.port);
+  std::string text = routes->peers.front().model + ":";
+  for (const Peer& peer : routes->peers) text += " " + join_host_port(peer.url.host, peer.url.port);
   return text;
 }
 
@@ -58,7 +68,6 @@ TEST(NameModel, PrefersTheNameThatClientsSend) {
 }
 
 TEST(GatewayRoutes, TakesTheReadyGatewaysOfTheBaseModel) {
-  const auto all = models();
   const std::vector<kube::Pod> gateways{
       pod("other", "g", "{name: g, args: [gateway, --base-model=c]}"),
       pod("tls", "g", "{name: g, args: [gateway, --tls-cert-file=/c]}"),
@@ -66,12 +75,64 @@ TEST(GatewayRoutes, TakesTheReadyGatewaysOfTheBaseModel) {
       pod("namesake", "g", "{name: main, args: [serve]}"),
       pod("both", "g", "{name: g, args: [gateway, --base-model=c, --base-model=b]}"),
       pod("all", "", "{name: g, args: [gateway]}")};
-  const auto routes = gateway_routes(name_model("pirate", all), gateways);
-  ASSERT_TRUE(routes);
-  ASSERT_EQ(routes->peers.size(), 2U);
-  EXPECT_EQ(routes->peers[0].origin(), "http://both:8000");
-  EXPECT_EQ(routes->peers[1].host, "all");
-  EXPECT_FALSE(gateway_routes(name_model("pirate", all), {gateways[0]}));
+  EXPECT_EQ(planned("pirate", {}, {}, gateways), "pirate: both:8000 all:8000");
+  EXPECT_THAT(planned("pirate", {}, {}, {gateways[0]}), HasSubstr("no pod serves"));
+  EXPECT_EQ(planned("alias", {}, {}, {gateways[0]}), "alias: other:8000");
+}
+
+TEST(PlanRoutes, UsesTheNameThatThePeerKnows) {
+  const auto worker = [](const char* engine, const char* main) {
+    const auto containers = fmt::format(
+        "{{name: proxy, image: p, args: [run, --model=p]}}, "
+        "{{name: m, {}}}, {{name: a, args: [agent, --engine={}]}}",
+        main, engine);
+    return pod("w1", "g", containers.c_str());
+  };
+  const std::array<const char*, 4> rows[] = {
+      {"sglang", "image: sglang, args: [--model-path, b]", "pirate", "b:pirate: w1:30000"},
+      {"sglang", "image: sglang, args: [--model-path, b]", "b:pirate", "b:pirate: w1:30000"},
+      {"sglang", "command: [sglang, serve, --served-model-name=s]", "object", "s:pirate: w1:30000"},
+      {"sglang", "image: sglang, args: [--model-path, 's3://b']", "pirate", "s3:pirate: w1:30000"},
+      {"vllm", "command: [vllm, serve, /models/b]", "b", "/models/b: w1:8000"},
+      {"vllm", "command: [vllm, serve, /models/b]", "pirate", "pirate: w1:8000"},
+      {"vllm", "command: [vllm, serve, b, --served-model-name, s, t]", "b", "s: w1:8000"},
+      {"vllm", "command: [vllm, serve, b, --served-model-name, s, t]", "t", "t: w1:8000"},
+      {"vllm", "command: [sh, -c, 'vllm serve b --served-model-name s']", "s", "s: w1:8000"},
+      {"vllm", "command: [vllm, serve, /models/b, --config, c.yaml]", "b", "b: w1:8000"},
+      {"vllm", "command: [./start.sh]", "b", "b: w1:8000"}};
+  for (const auto& [engine, main, word, expected] : rows)
+    EXPECT_EQ(planned(word, {worker(engine, main)}), expected) << main;
+
+  const kube::Pod gateway = pod("g", "g", "{name: g, args: [gateway, --base-model=b]}");
+  const kube::Pod named = worker("sglang", "command: [sglang, serve, --served-model-name=s]");
+  EXPECT_EQ(planned("pirate", {named}, {}, {gateway}), "pirate: g:8000");
+  EXPECT_EQ(planned("s", {named}, {}, {gateway}), "s: g:8000");
+  const kube::Pod dynamo =
+      pod("w1", "g", "{name: m, command: [python3, -m, dynamo.sglang, --served-model-name=s]}");
+  EXPECT_EQ(planned("b", {dynamo}, {pod("f", "g")}), "s: f:8000");
+  EXPECT_EQ(planned("pirate", {dynamo}, {pod("f", "g")}), "pirate: f:8000");
+}
+
+TEST(ClientAddress, NamesTheServiceAndWhatWorksThere) {
+  kube::Pod worker = pod("w1", "g",
+                         "{name: m, image: sglang, args: [--model-path, b], ports: [{name: api, "
+                         "containerPort: 30000}]}, {name: a, args: [agent, --engine=sglang]}");
+  worker.metadata.ns = "n";
+  worker.status.pod_ip = "10.0.0.1";
+  ServingPods pods{.workers = of_base({worker})};
+  EXPECT_EQ(client_address("b", pods, {}).value().url, "http://10.0.0.1:30000/v1");
+  const auto service = from_yaml<kube::Service>(R"({metadata: {name: s}, spec: {
+      selector: {nvidia.com/dynamo-graph-deployment-name: g},
+      ports: [{port: 90, targetPort: 9090}, {port: 80, targetPort: api}]}})");
+  const ClientAddress direct = client_address("b", pods, {service}).value();
+  EXPECT_EQ(direct.url, "http://s.n.svc:80/v1");
+  EXPECT_EQ(direct.name_of_adapter("pirate"), "b:pirate");
+
+  pods.gateways = {pod("tls", "", "{name: g, args: [gateway, --tls-cert-file=/c]}")};
+  pods.gateways[0].status.pod_ip = "10.0.0.2";
+  const ClientAddress behind = client_address("b", pods, {service}).value();
+  EXPECT_EQ(behind.url, "https://10.0.0.2:8000/v1");
+  EXPECT_EQ(behind.name_of_adapter("pirate"), "pirate");
 }
 
 TEST(PlanRoutes, TakesTheReadyFrontendsOfTheWorkersGraph) {
@@ -93,7 +154,8 @@ TEST(PlanRoutes, AsksAPlainEngineThatHoldsTheAdapter) {
     const std::string agent = fmt::format("{{name: a, args: {}}}", args);
     const std::vector<kube::Pod> workers = {pod("w0", "", agent.c_str()),
                                             pod("w1", "", agent.c_str())};
-    EXPECT_EQ(planned("pirate", workers), fmt::format("pirate: w1:{}", port));
+    const char* prefix = port == 30000 ? "b:" : "";
+    EXPECT_EQ(planned("pirate", workers), fmt::format("{}pirate: w1:{}", prefix, port));
     EXPECT_EQ(planned("b", workers), fmt::format("b: w0:{0} w1:{0}", port));
   }
 }
@@ -102,13 +164,14 @@ TEST(PlanRoutes, AsksAnEngineThatHoldsThePreviousVersion) {
   auto all = models();
   all[0].status.endpoints = {{.pod_name = "w0", .reason = "SourceNotFound", .source = "s3://b/v1"}};
   const kube::Pod worker = pod("w0", "", "{name: a, args: [agent, --engine=vllm]}");
-  EXPECT_EQ(plan_routes(name_model("pirate", all), {worker}, {}).value().peers.at(0).host, "w0");
+  const auto routes = plan_routes(name_model("pirate", all), {.workers = of_base({worker})});
+  EXPECT_EQ(routes.value().peers.at(0).url.host, "w0");
 }
 
 TEST(PlanRoutes, FindsAnAgentThatIsANativeSidecar) {
   kube::Pod worker = pod("w1", "");
   worker.spec.init_containers.push_back({.name = "a", .args = {"agent", "--engine=sglang"}});
-  EXPECT_EQ(planned("pirate", {worker}), "pirate: w1:30000");
+  EXPECT_EQ(planned("pirate", {worker}), "b:pirate: w1:30000");
 }
 
 TEST(PlanRoutes, LeavesAnAgentThatRequiresTokensToItsGateway) {

@@ -197,7 +197,7 @@ MESSAGE_READERS = {
     "controllers/model/workers/batch_slots.cc": (1, "a command line"),
     "kube/wire/api_error.cc": (1, "the API server"),
     "protocol/worker/frontend_api.cc": (2, "Dynamo's frontend"),
-    "kube/client/manifest_apply.cc": (1, "the API server"),
+    "kube/client/apply_plan.cc": (1, "the API server"),
     "local/up/control_plane.cc": (1, "the C library"),
     "ui/diagnosis/doctor/webhooks.cc": (1, "the API server"),
     "ui/diagnosis/why/pods.cc": (1, "the kubelet"),

@@ -4,16 +4,13 @@
 
 #include <fmt/format.h>
 
-#include "base/with_timeout.h"
 #include "cli/plugin/commands.h"
-#include "cli/plugin/observe.h"
+#include "cli/plugin/model_follower.h"
 #include "cli/plugin/source_argument.h"
 #include "kinds/model/dynamo_model_validation.h"
 #include "kinds/model/reasons.h"
 #include "kinds/weights_pod.h"
 #include "protocol/lora/source_uri.h"
-#include "ui/overview/add_progress.h"
-#include "ui/overview/live_screen.h"
 #include "ui/plugin/base_models.h"
 #include "ui/plugin/model_lookup.h"
 #include "ui/plugin/new_model.h"
@@ -25,106 +22,56 @@ namespace {
 
 using kinds::DynamoModel;
 
+std::unexpected<Error> add_failure(const Session& session, const std::string& name,
+                                   std::string_view what, const std::string& cause) {
+  const ui::ShellCommands commands = session.commands();
+  return fail(Error::Kind::kUnavailable,
+              fmt::format("dynamomodel/{} {}.{}\nThe model stays, and the operator keeps trying.\n"
+                          "  to find the cause: {}\n  to remove it:      {}",
+                          name, what, cause.empty() ? "" : " " + cause,
+                          commands.plugin({"why", name}), commands.plugin({"delete", name})));
+}
+
+Result<> report_added(const Session& session, const view::Model& model) {
+  if (session.wants_document()) {
+    note_answer_warnings(model);
+    return {};
+  }
+  if (model.weights) {
+    return Session::print(fmt::format("dynamomodel/{} is verified, with the digest {}.\n",
+                                      model.name, ui::terminal_line(model.weights->digest)));
+  }
+  note_answer_warnings(model);
+  return Session::print(fmt::format("dynamomodel/{} is ready. Try it:\n  {}\n", model.name,
+                                    session.commands().plugin({"ask", model.name, "Hello"})));
+}
+
 // Shows a new model's progress until it is ready or has failed.
-class ModelFollower {
- public:
-  ModelFollower(Session& session, DynamoModel model)
-      : session_(session), model_(std::move(model)), name_(model_.metadata.name) {}
-
-  Async<> follow(Duration limit) {
-    session_.on_interrupt(failure("was not ready yet"));
-    const Result<> ended = co_await with_timeout(session_.clock(), limit, name_, await_outcome());
-    if (!ended && ended.error().kind == Error::Kind::kTimeout)
-      co_return failure("is not ready within --timeout");
-    co_return ended;
+Async<> follow_added(Session& session, DynamoModel model, Duration limit) {
+  using State = overview::AwaitedModel::State;
+  const std::string name = model.metadata.name;
+  session.on_interrupt(add_failure(session, name, "was not ready yet", ""));
+  const FollowRequest request{.ns = model.metadata.ns,
+                              .models = {{.name = name, .uid = model.metadata.uid}},
+                              .only_base = model.spec.base_model_name,
+                              .limit = limit};
+  CO_TRY(const FollowedModels followed, co_await follow_models(session, request));
+  const overview::AwaitedModel& added = followed.models.front();
+  if (added.state == State::kReady) co_return report_added(session, added.last);
+  if (added.state == State::kDeleted)
+    co_return fail(Error::Kind::kNotFound, fmt::format("dynamomodel/{} was deleted", name));
+  std::string cause = followed.outage.empty() ? overview::cause_text(added) : followed.outage;
+  if (followed.outage.empty() && added.last.reason == kinds::Reason::kNoEndpoints &&
+      !added.last.weights) {
+    const auto declared = co_await ui::declared_base_models(session.client(), request.ns);
+    cause += !added.obstacles.empty() || declared.contains(request.only_base)
+                 ? "\n  The model becomes ready when a worker of its base model runs."
+                 : "\n  If --base is wrong, remove the model and add it again.";
   }
-
- private:
-  Async<> await_outcome() {
-    const view::ObserverOptions options{.ns = session_.ns(),
-                                        .only_model = name_,
-                                        .only_base = model_.spec.base_model_name,
-                                        .gateways = view::Gateways::kListOnly};
-    const auto views = start_observer(session_, options).subscribe();
-    while (true) {
-      const auto view = co_await views->next();
-      const view::Model* model = view->find_model(model_.metadata.ns, name_);
-      if (!declared_bases_ && model != nullptr && model->reason == kinds::Reason::kNoEndpoints)
-        declared_bases_ = co_await ui::declared_base_models(session_.client(), session_.ns());
-      CO_TRY(const bool is_ready, take(*view));
-      if (is_ready) co_return Result<>();
-    }
-  }
-
-  // Returns whether the model is ready.
-  Result<bool> take(const view::View& view) {
-    using enum view::Connection::State;
-    if (view.connection.state == kLoading) return false;
-    if (view.connection.state == kDisconnected) {
-      if (state_ != view.connection.message) {
-        state_ = view.connection.message;
-        Session::note(state_);
-        screen_ = {};  // the next bars go below the note
-      }
-      return false;
-    }
-    if (view.connection.state != kConnected) {
-      return fail(Error::Kind::kForbidden,
-                  fmt::format("dynamomodel/{} cannot be followed; --wait=false does not try. {}",
-                              name_, view.connection.message));
-    }
-    const view::Model* model = view.find_model(model_.metadata.ns, name_);
-    if (model == nullptr || model->uid != model_.metadata.uid ||
-        model->reason == kinds::Reason::kDeleting)
-      return fail(Error::Kind::kNotFound, fmt::format("dynamomodel/{} was deleted", name_));
-    state_ = model->summary + (model->message.empty() ? "" : "\n  " + model->message);
-    if (model->reason == kinds::Reason::kNoEndpoints && !model->weights) {
-      const bool is_known =
-          !view.workers.empty() || declared_bases_->contains(model_.spec.base_model_name);
-      state_ += is_known ? "\n  The model becomes ready when a worker of its base model runs."
-                         : "\n  If --base is wrong, remove the model and add it again.";
-    }
-    CHECK_OK(show(*model));
-    const overview::AddOutcome outcome = judge_.judge(view, *model, session_.clock().now());
-    if (outcome == overview::AddOutcome::kFailed) return failure("is not ready");
-    if (outcome == overview::AddOutcome::kWaiting) return false;
-    if (session_.wants_document()) return true;
-    if (model->weights) {
-      CHECK_OK(Session::print(fmt::format("dynamomodel/{} is verified, with the digest {}.\n",
-                                          name_, ui::terminal_line(model->weights->digest))));
-      return true;
-    }
-    CHECK_OK(Session::print(fmt::format("dynamomodel/{} is ready. Try it:\n  {}\n", name_,
-                                        session_.commands().plugin({"ask", name_, "Hello"}))));
-    return true;
-  }
-
-  Result<> show(const view::Model& model) {
-    if (session_.wants_document()) return {};
-    if (overview::LiveScreen::is_available(session_.env().get("TERM")))
-      return screen_.draw(overview::progress_bars(model, overview::LiveScreen::rows()));
-    return Session::print(steps_.since_last(model));
-  }
-
-  [[nodiscard]] std::unexpected<Error> failure(std::string_view what) const {
-    const ui::ShellCommands commands = session_.commands();
-    return fail(
-        Error::Kind::kUnavailable,
-        fmt::format("dynamomodel/{} {}.{}\nThe model stays, and the operator keeps trying.\n"
-                    "  to find the cause: {}\n  to remove it:      {}",
-                    name_, what, state_.empty() ? "" : " " + state_,
-                    commands.plugin({"why", name_}), commands.plugin({"delete", name_})));
-  }
-
-  Session& session_;
-  DynamoModel model_;
-  std::string name_;
-  std::string state_;                                    // the last that is known, in words
-  std::optional<std::set<std::string>> declared_bases_;  // read once the model lacks workers
-  overview::AddJudge judge_;
-  overview::ProgressSteps steps_;
-  overview::LiveScreen screen_;
-};
+  co_return add_failure(
+      session, name,
+      added.state == State::kFailed ? "is not ready" : "is not ready within --timeout", cause);
+}
 
 ui::NewModel requested_model(const Arguments& arguments) {
   const auto count = [&arguments](const std::string& flag) -> std::optional<std::int32_t> {
@@ -241,8 +188,8 @@ Async<> run_add(Session& session, Arguments arguments) {
     CO_CHECK(Session::print(ui::weights_usage_text(model, session.commands())));
   if (!is_dry && has_workers && arguments.is_on("--wait")) {
     std::vector<kube::Problem> ignored;
-    ModelFollower follower(session, kube::from_json<DynamoModel>(created, ignored));
-    CO_CHECK(co_await follower.follow(arguments.duration("--timeout")));
+    const auto stored = kube::from_json<DynamoModel>(created, ignored);
+    CO_CHECK(co_await follow_added(session, stored, arguments.duration("--timeout")));
     if (session.wants_document()) {
       CO_TRY(created, co_await session.client().get(DynamoModel::kType, key));
     }

@@ -4,6 +4,7 @@
 #include "cli/ask_client.h"
 #include "cli/plugin/commands.h"
 #include "cli/plugin/session.h"
+#include "cli/plugin/typed_prompt.h"
 
 namespace dynamod::plugin {
 
@@ -14,7 +15,7 @@ Result<> read_prompt(Arguments& arguments) {
                         .api_key = arguments.text("--api-key"),
                         .session = arguments.text("--session")};
   CHECK_OK(cli::complete_question(question));
-  arguments.values["PROMPT"] = {std::move(question.prompt)};
+  if (arguments.has("PROMPT")) arguments.values["PROMPT"] = {std::move(question.prompt)};
   return {};
 }
 
@@ -28,7 +29,14 @@ Async<> run_ask(Session& session, Arguments arguments) {
                    .silence_limit = arguments.duration("--timeout"),
                    .api_key = arguments.text("--api-key"),
                    .version = arguments.text("--version"),
-                   .session = arguments.text("--session")}};
+                   .session = arguments.text("--session"),
+                   .system = arguments.text("--system")}};
+  if (!arguments.has("PROMPT")) {
+    if (!is_input_a_terminal())
+      co_return session.wrong_usage(
+          "PROMPT is required, because a chat needs a terminal; - reads it from standard input");
+    co_return co_await cli::chat_on_terminal(session, std::move(request));
+  }
   co_return co_await cli::ask_and_print(session, std::move(request));
 }
 
@@ -38,14 +46,15 @@ SessionCommand ask_command() {
   const ui::Question defaults;
   return {
       .name = "ask",
-      .help = "send a prompt to a model or an adapter and print the answer",
+      .help = "send a prompt to a model or an adapter, or chat with it",
       .arguments = {{.name = "MODEL",
                      .help = "an adapter's modelName, its DynamoModel, or a base model",
                      .required = true,
                      .completes = Completes::kModels},
                     {.name = "PROMPT",
-                     .help = "the question; - reads it from standard input",
-                     .required = true},
+                     .help = "the question; - reads it from standard input; without it, a "
+                             "terminal gets a chat"},
+                    {.name = "--system", .help = "the system prompt"},
                     {.name = "--version",
                      .help = "ask this version of an adapter, whatever the canary's weight",
                      .choices = {"stable", "canary"}},
@@ -69,7 +78,8 @@ SessionCommand ask_command() {
                      .help = "how long the server may stay silent",
                      .type = ValueType::kDuration,
                      .fallback = "5m"}},
-      .examples = {"ask my-lora 'Who are you?'", "ask my-lora 'Who are you?' --version canary"},
+      .examples = {"ask my-lora 'Who are you?'", "ask my-lora 'Who are you?' --version canary",
+                   "ask my-lora --system 'Answer in one line.'"},
       .connects = Connects::kItself,
       .read_input = read_prompt,
       .run = run_ask};

@@ -1,6 +1,7 @@
 // `list`, `status` and `top`.
 #include <algorithm>
 #include <limits>
+#include <map>
 
 #include "cli/plugin/commands.h"
 #include "cli/plugin/observe.h"
@@ -77,12 +78,19 @@ Async<> print_list(Session& session, Arguments /*arguments*/) {
   const auto view =
       co_await start_observer(session, whole_view(session, session.scope())).complete_view();
   CO_CHECK(check_connection(*view));
-  std::vector<std::string> urls;
-  for (const view::Base& base : view->bases) {
-    const auto url = co_await ui::find_base_url(session.client(), base.ns, base.name);
-    urls.push_back(base.workers == 0 ? "" : url.value_or(""));
+  std::map<std::string, std::vector<std::string>> names;  // The view's order is the same.
+  for (const view::Base& base : view->bases) names[base.ns].push_back(base.name);
+  std::vector<ui::ClientAddress> addresses;
+  for (const auto& [ns, own] : names) {
+    const auto found = co_await ui::find_client_addresses(session.client(), ns, own);
+    for (const Result<ui::ClientAddress>& address : found) {
+      const bool has_workers = view->bases[addresses.size()].workers > 0;
+      addresses.push_back(address && has_workers ? *address : ui::ClientAddress());
+    }
   }
-  co_return Session::print(overview::list_text(*view, urls, text_options(session)));
+  const std::vector<overview::ListedBase> bases = overview::list_models(*view, addresses);
+  if (session.wants_document()) co_return session.print_document(overview::list_document(bases));
+  co_return Session::print(overview::list_text(*view, bases, text_options(session)));
 }
 
 Async<> print_one_sample(Session& session, view::Subscription& views) {
@@ -145,6 +153,7 @@ Async<> run_top(Session& session, Arguments arguments) {
 SessionCommand list_command() {
   return {.name = "list",
           .help = "list the names that clients call, with their state and URL",
+          .outputs = {"json", "yaml"},
           .scope = Scope::kAnyNamespaces,
           .run = print_list};
 }

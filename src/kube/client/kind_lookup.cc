@@ -10,17 +10,18 @@ namespace dynamod::client {
 
 Async<ServedKind> KindLookup::find(KubeClient* client, Clock* clock, std::string api_version,
                                    std::string kind) {
-  constexpr Duration kDefinitionLimit = std::chrono::seconds(10);
+  constexpr Duration kDefinitionPeriod = std::chrono::milliseconds(100);
   const bool may_come = api_version.substr(0, api_version.find('/')).contains('.');
-  const SteadyTime limit = clock->now() + (may_come ? kDefinitionLimit : Duration::zero());
+  const SteadyTime limit = clock->now() + (may_come ? patience_ : Duration::zero());
   const std::pair key(api_version, kind);
   for (bool is_first = true; !by_version_and_kind_.contains(key); is_first = false) {
     if (!is_first && clock->now() >= limit) {
+      if (may_come) patience_ = Duration::zero();
       const std::string advice = co_await advice_for(client, kind);
       co_return fail(Error::Kind::kInvalid,
                      fmt::format("no kind {} in {} is served: {}", kind, api_version, advice));
     }
-    if (!is_first) co_await clock->sleep_for(kDefinitionLimit / 100);
+    if (!is_first) co_await clock->sleep_for(kDefinitionPeriod);
     CO_CHECK(co_await read(client, api_version));
   }
   co_return by_version_and_kind_.at(key);

@@ -17,8 +17,12 @@ struct ServedKind {
 
 class KindLookup {
  public:
-  // Waits a few seconds for a kind whose definition may just have been applied. Then it fails with
-  // kInvalid, and names the versions that have the kind.
+  KindLookup() = default;
+
+  explicit KindLookup(Duration patience) : patience_(patience) {}
+
+  // Waits for a kind whose definition may just have been applied, but only until one such wait has
+  // been in vain. Then it fails with kInvalid, and names the versions that have the kind.
   [[nodiscard]] Async<ServedKind> find(KubeClient* client, Clock* clock, std::string api_version,
                                        std::string kind);
 
@@ -26,6 +30,7 @@ class KindLookup {
   Async<> read(KubeClient* client, std::string api_version);
   Task<std::string> advice_for(KubeClient* client, std::string kind);
 
+  Duration patience_ = std::chrono::seconds(10);
   std::map<std::pair<std::string, std::string>, ServedKind> by_version_and_kind_;
 };
 

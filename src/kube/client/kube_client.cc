@@ -114,10 +114,11 @@ Async<json::value> KubeClient::exchange(Call call) {
 
 Async<json::value> KubeClient::call(RawCall call) {
   const std::string path = call.target.substr(0, call.target.find('?'));
+  const char* const type = call.method == "PATCH" ? kMergePatch : "application/json";
   return exchange({.text = call.method + " " + path,
                    .method = call.method,
                    .target = std::move(call.target),
-                   .content_type = call.body.empty() ? "" : "application/json",
+                   .content_type = call.body.empty() ? "" : type,
                    .body = std::move(call.body),
                    // /openid/v1/jwks has a media type of its own, and refuses JSON alone.
                    .accept = "application/json, */*"});

@@ -1,5 +1,5 @@
-// Strategic merge of two lists, and what the merges of objects and lists share. Only for
-// strategic_patch.cc and strategic_list.cc.
+// Strategic merge of two lists, and what the merges of objects and lists share. Only for the
+// sources of this directory.
 #pragma once
 
 #include <cstdint>

@@ -25,19 +25,20 @@ std::unexpected<Error> invalid_document(std::string message) {
 }
 
 // Files of other tools that people keep beside their manifests.
-Result<> check_not_a_template(const std::string& file, const json::object& object) {
+Result<> check_not_a_template(const std::string& file, const json::object& object,
+                              std::string_view command) {
   const std::filesystem::path path(file);
   const std::string directory = path.has_parent_path() ? path.parent_path().string() : ".";
   const bool has_kind = object.contains("kind");
   if (text_in(object, "apiVersion").starts_with("kustomize.config.k8s.io/") ||
       (!has_kind && lower(path.stem().string()) == "kustomization")) {
-    return invalid_document(fmt::format(
-        "this is input for kustomize; render it first: kubectl kustomize {} | dynamod up -f -",
-        directory));
+    return invalid_document(
+        fmt::format("this is input for kustomize; render it first: kubectl kustomize {} | {} -f -",
+                    directory, command));
   }
   if (!has_kind && path.filename() == "Chart.yaml") {
     return invalid_document(fmt::format(
-        "this is a Helm chart; render it first: helm template {} | dynamod up -f -", directory));
+        "this is a Helm chart; render it first: helm template {} | {} -f -", directory, command));
   }
   if (!has_kind && object.contains("images"))
     return invalid_document("this is an image map: pass it with --image-map, not with -f");
@@ -57,10 +58,10 @@ Result<> check_name(const json::object& object) {
                    : ""));
 }
 
-Result<> add_document(const std::string& file, json::value document, std::vector<Manifest>& out);
+Result<> add_document(const std::string& file, json::value document, Manifests& out);
 
 // The items of a typed list, such as a PodList from the API, have no type of their own.
-Result<> add_items(const std::string& file, json::object list, std::vector<Manifest>& out) {
+Result<> add_items(const std::string& file, json::object list, Manifests& out) {
   const std::string_view list_kind = text_in(list, "kind");
   const std::string kind(list_kind.substr(0, list_kind.rfind("List")));
   const std::string api_version(text_in(list, "apiVersion"));
@@ -82,13 +83,13 @@ Result<> add_items(const std::string& file, json::object list, std::vector<Manif
   return {};
 }
 
-Result<> add_document(const std::string& file, json::value document, std::vector<Manifest>& out) {
+Result<> add_document(const std::string& file, json::value document, Manifests& out) {
   if (document.is_array())
     return invalid_document("an array is not a manifest: make it the items of a `kind: List`");
   if (!document.is_object())
     return invalid_document("this is plain text, not an object with apiVersion and kind");
   json::object& object = document.get_object();
-  CHECK_OK(check_not_a_template(file, object));
+  CHECK_OK(check_not_a_template(file, object, out.command));
   for (const std::string_view field : {"apiVersion", "kind"}) {
     if (text_in(object, field).empty())
       return invalid_document(fmt::format("an object has no {}", field));
@@ -97,7 +98,7 @@ Result<> add_document(const std::string& file, json::value document, std::vector
     return add_items(file, std::move(object), out);
   CHECK_OK(check_name(object));
   for (const char* field : kServerMetadata) make_object(object, "metadata").erase(field);
-  out.push_back({file, std::move(object)});
+  out.objects.push_back({file, std::move(object)});
   return {};
 }
 
@@ -126,7 +127,7 @@ Result<> add_manifests(const std::string& file, std::string_view bytes, Manifest
   const std::size_t known = manifests.objects.size();
   std::vector<json::value>& documents = decoded->documents;
   for (std::size_t i = 0; i < documents.size(); ++i) {
-    auto added = add_document(file, std::move(documents[i]), manifests.objects);
+    auto added = add_document(file, std::move(documents[i]), manifests);
     if (added) continue;
     return std::unexpected(std::move(added).error().within(
         documents.size() == 1 ? file : fmt::format("{}, document {}", file, i + 1)));

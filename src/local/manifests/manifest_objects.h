@@ -17,6 +17,7 @@ struct Manifest {
 struct Manifests {
   std::vector<Manifest> objects = {};
   std::vector<std::string> warnings = {};  // what was skipped or overridden; each names its file
+  std::string command = "dynamod up";      // Advice pipes rendered manifests into it.
 };
 
 // Appends the objects in `bytes`. Lists are flattened, and the metadata that an API server assigns

@@ -162,7 +162,7 @@ class SourceReader {
 
   const ManifestReaders& readers_;
   Subdirectories subdirectories_;
-  Manifests manifests_;
+  Manifests manifests_{.command = readers_.command};
 };
 
 }  // namespace

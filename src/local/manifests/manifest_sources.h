@@ -18,6 +18,7 @@ struct ManifestReaders {
   const Files& files;
   std::function<Result<std::string>()> standard_input;
   std::function<Result<std::string>(const std::string& url)> download;
+  std::string command = Manifests().command;
 };
 
 // If a source is a directory, reads its .yaml, .yml and .json files in the order of their names,

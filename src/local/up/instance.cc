@@ -72,8 +72,8 @@ Async<> Instance::stop() {
 }
 
 Async<client::AppliedManifest> Instance::apply(local::Manifest manifest) {
-  const client::ApplyTarget target{*doors.clock, machine.transport(), machine.plane().access(),
-                                   kinds_};
+  client::ApplyTarget target{*doors.clock, machine.transport(), machine.plane().access(), kinds_};
+  target.keeps_annotations = is_demo_directory(plan.options.data_dir);
   CO_TRY(client::AppliedManifest applied,
          co_await client::apply_manifest(target, manifest.file, std::move(manifest.object),
                                          std::string(kDefaultNamespace)));

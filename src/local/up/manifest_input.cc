@@ -64,10 +64,11 @@ Result<std::string> download_manifest(const std::string& url) {
 
 }  // namespace
 
-Result<local::Manifests> load_manifests(const UpOptions& options) {
+Result<local::Manifests> load_manifests(const UpOptions& options, std::string command) {
   const auto files = make_real_files();
-  const local::ManifestReaders readers{
-      *files, [] { return read_standard_input(kManifestBytesMax); }, download_manifest};
+  const local::ManifestReaders readers{*files,
+                                       [] { return read_standard_input(kManifestBytesMax); },
+                                       download_manifest, std::move(command)};
   TRY(local::Manifests manifests,
       local::read_manifests(
           readers, options.manifests,

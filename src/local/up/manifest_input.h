@@ -7,7 +7,8 @@
 namespace dynamod::cli {
 
 // Returns the manifests in the order in which to apply them. It leaves no thread behind, so the
-// caller may fork.
-[[nodiscard]] Result<local::Manifests> load_manifests(const UpOptions& options);
+// caller may fork. Errors advise `command` for manifests that must be rendered first.
+[[nodiscard]] Result<local::Manifests> load_manifests(const UpOptions& options,
+                                                      std::string command = "dynamod up");
 
 }  // namespace dynamod::cli

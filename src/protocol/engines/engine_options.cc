@@ -103,7 +103,7 @@ constexpr Spelling kVllmSpellings[] = {
     {"--prefill-context-parallel-size", Option::kPrefillContextSize},
     {"-pcp", Option::kPrefillContextSize},
     {"--revision", Option::kRevision},
-    {"--served-model-name", Option::kServedName},
+    {"--served-model-name", Option::kServedName, Arity::kList},
     {"--ssl-certfile", Option::kCertificate},
     {"--tensor-parallel-size", Option::kTensorParallelSize},
     {"-tp", Option::kTensorParallelSize},

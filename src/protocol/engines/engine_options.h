@@ -90,7 +90,7 @@ struct OptionValue {
   Word word = {};  // A list has its first element here, and a switch has "true" or "false".
   std::size_t position = 0;      // the index of the word that holds the value
   bool is_final = true;          // false if a later word that cannot be read may replace it
-  std::vector<Word> words = {};  // all elements of kLoraTargetModules
+  std::vector<Word> words = {};  // all elements of a list
 };
 
 struct Options {

@@ -27,12 +27,22 @@ constexpr std::size_t kLoggedParts = 10;
 
 kinds::Patience patience_in(const view::View& view, const view::Model& model) {
   const bool lacks_gateway = model.reason == kinds::Reason::kNoGateway;
+  bool is_starting = false;
+  bool is_crashing = false;
+  const auto count = [&](const auto& pod) {
+    if (!pod.is_ready) (pod.keeps_crashing ? is_crashing : is_starting) = true;
+  };
+  if (lacks_gateway) std::ranges::for_each(view.gateways, count);
+  for (const view::Worker& worker : view.workers) {
+    if (!lacks_gateway && worker.base == model.base) count(worker);
+  }
   // Workers take a while to report a gateway that is there.
-  return {.for_pods = lacks_gateway && !view.gateways.empty() ? kinds::kOneRetry : kPodsAppearLimit,
+  const bool awaits_report = lacks_gateway && !view.gateways.empty() && !is_crashing;
+  return {.for_pods = awaits_report ? kinds::kOneRetry : kPodsAppearLimit,
+          // The pods of a corrected graph may be about to replace those that crash.
+          .for_outage = is_crashing && !is_starting ? kPodsAppearLimit : kinds::kNoEnd,
           .for_retry = kinds::kOneRetry,
-          .are_pods_starting = lacks_gateway
-                                   ? !std::ranges::all_of(view.gateways, &view::Gateway::is_ready)
-                                   : !std::ranges::all_of(view.workers, &view::Worker::is_ready)};
+          .are_pods_starting = is_starting};
 }
 
 std::vector<const view::Copy*> kept_copies(const view::Model& model) {

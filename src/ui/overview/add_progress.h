@@ -15,7 +15,7 @@ enum class AddOutcome : std::uint8_t { kWaiting, kReady, kFailed };
 // Remembers since when each failure has been reported, because some may pass.
 class AddJudge {
  public:
-  // `view` is connected, has only the workers of the model's base, and contains `model`.
+  // `view` is connected, has one namespace, and contains `model`.
   [[nodiscard]] AddOutcome judge(const view::View& view, const view::Model& model, SteadyTime now);
 
  private:

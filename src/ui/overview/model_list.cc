@@ -1,36 +1,147 @@
 #include "ui/overview/model_list.h"
 
+#include <cstddef>
 #include <map>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 
+#include "base/document/json.h"
+#include "kube/resource.h"
+#include "ui/model_routes.h"
+#include "ui/overview/status_text.h"
 #include "ui/plugin/output_text.h"
+#include "ui/terminal_text.h"
+#include "ui/view/view.h"
 
 namespace dynamod::overview {
 
-std::string list_text(const view::View& view, const std::vector<std::string>& urls,
-                      const TextOptions& options) {
-  if (view.bases.empty()) return status_text(view, options);
+namespace {
+
+// Adapters from one training script share their warnings, and the table marks them all.
+constexpr std::size_t kWarnedShownMax = 5;
+
+std::string listed_base_status(const ListedBase& listed) {
+  if (listed.base->ready_workers == 0) return "No worker is ready";
+  if (listed.url.empty()) return "Unreachable";
+  return listed.base->symptom ? "Degraded" : "Ready";
+}
+
+std::string listed_adapter_status(const ListedAdapter& adapter) {
+  const std::size_t count = adapter.model->warnings.size();
+  return state_cell(*adapter.model) +
+         (count == 0 ? "" : fmt::format(", {} warning{}", count, count == 1 ? "" : "s"));
+}
+
+std::string listed_base_text(const ListedBase& listed, const TextOptions& options) {
+  std::vector<ui::TableRow> rows{{"NAME", "TYPE", "STATUS"},
+                                 {listed.name, "base", listed_base_status(listed)}};
+  for (const ListedAdapter& adapter : listed.adapters)
+    rows.push_back({adapter.name, "adapter", listed_adapter_status(adapter)});
+  return fmt::format("{}URL{}: {}\n", ui::fitted_table(std::move(rows), options.columns, {"TYPE"}),
+                     options.ns.empty() ? " in " + listed.base->ns : "",
+                     listed.url.empty() ? "none was found" : listed.url);
+}
+
+std::string listed_warnings_text(const std::vector<ListedBase>& bases, const TextOptions& options) {
+  const std::size_t columns = options.columns == 0 ? ui::kUsualColumns : options.columns;
+  std::string text;
+  std::size_t warned = 0;
+  for (const ListedBase& listed : bases) {
+    for (const ListedAdapter& adapter : listed.adapters) {
+      if (adapter.model->warnings.empty() || ++warned > kWarnedShownMax) continue;
+      for (const std::string& warning : adapter.model->warnings)
+        text += ui::wrapped("Warning: ", ui::terminal_line(adapter.name + ": " + warning), columns);
+    }
+  }
+  if (warned > kWarnedShownMax)
+    text += fmt::format("{} more have warnings; -o json shows all.\n", warned - kWarnedShownMax);
+  return text.empty() ? "" : "\n" + text;
+}
+
+// The warnings about answers are left out, because they have just been printed in full.
+std::string other_attention_text(const view::View& view, const TextOptions& options) {
+  if (view.attention.empty()) return "";
+  view::View rest = view;
+  std::erase_if(rest.attention,
+                [](const view::Attention& item) { return item.reason == view::kAnswerWarning; });
+  rest.attention_total -= view.attention.size() - rest.attention.size();
+  return rest.attention.empty() ? "" : "\n" + attention_text(rest, options);
+}
+
+json::object listed_base_document(const ListedBase& listed) {
+  const bool serves = listed.base->ready_workers > 0 && !listed.url.empty();
+  std::string health = listed.base->symptom ? "Degraded" : "Ready";
+  std::string reason = health;
+  if (!serves) {
+    health = "Failed";
+    reason = listed.base->ready_workers == 0 ? "NoReadyEndpoints" : "Unreachable";
+  }
+  json::object document{
+      {"name", listed.name}, {"url", listed.url.empty() ? json::value() : json::value(listed.url)},
+      {"type", "base"},      {"namespace", listed.base->ns},
+      {"object", nullptr},   {"baseModel", listed.base->name},
+      {"health", health},    {"reason", reason},
+      {"serves", serves},    {"digest", nullptr}};
+  document["warnings"] = json::array();
+  return document;
+}
+
+json::object listed_adapter_document(const ListedBase& listed, const ListedAdapter& adapter) {
+  const view::Model& model = *adapter.model;
+  json::object document = listed_base_document(listed);
+  document["name"] = adapter.name;
+  document["type"] = "adapter";
+  document["object"] = model.name;
+  document["health"] = to_string(model.health);
+  document["reason"] = model.reason;
+  document["serves"] = model.serves;
+  if (!model.digest.empty()) document["digest"] = model.digest;
+  document["warnings"] = json::value_from(model.warnings);
+  return document;
+}
+
+}  // namespace
+
+std::vector<ListedBase> list_models(const view::View& view,
+                                    const std::vector<ui::ClientAddress>& addresses) {
   std::map<kube::ObjectKey, std::vector<const view::Model*>> adapters;
   for (const view::Model& model : view.models) {
     if (model.is_lora) adapters[{model.ns, model.base}].push_back(&model);
   }
-  std::string text;
+  std::vector<ListedBase> bases;
   for (std::size_t i = 0; i < view.bases.size(); ++i) {
     const view::Base& base = view.bases[i];
-    std::string state = base.symptom ? "Degraded" : "Ready";
-    if (urls[i].empty()) state = "Unreachable";
-    if (base.ready_workers == 0) state = "No worker is ready";
-    std::vector<ui::TableRow> rows{{"NAME", "TYPE", "STATUS"}, {base.name, "base", state}};
+    const ui::ClientAddress& address = addresses.at(i);
+    ListedBase listed{&base, address.url.empty() ? base.name : address.base_name, address.url};
     for (const view::Model* model : adapters[{base.ns, base.name}])
-      rows.push_back({model->model_name, "adapter", state_cell(*model)});
-    text += fmt::format("{}{}URL{}: {}\n", i == 0 ? "" : "\n",
-                        ui::fitted_table(std::move(rows), options.columns, {"TYPE"}),
-                        options.ns.empty() ? " in " + base.ns : "",
-                        urls[i].empty() ? "none was found" : urls[i]);
+      listed.adapters.push_back({model, address.name_of_adapter(model->model_name)});
+    bases.push_back(std::move(listed));
   }
-  return view.attention.empty() ? text : text + "\n" + attention_text(view, options);
+  return bases;
+}
+
+std::string list_text(const view::View& view, const std::vector<ListedBase>& bases,
+                      const TextOptions& options) {
+  if (bases.empty()) return status_text(view, options);
+  std::string text;
+  for (const ListedBase& listed : bases)
+    text += (text.empty() ? "" : "\n") + listed_base_text(listed, options);
+  return text + listed_warnings_text(bases, options) + other_attention_text(view, options);
+}
+
+json::object list_document(const std::vector<ListedBase>& bases) {
+  json::array models;
+  for (const ListedBase& listed : bases) {
+    models.emplace_back(listed_base_document(listed));
+    for (const ListedAdapter& adapter : listed.adapters)
+      models.emplace_back(listed_adapter_document(listed, adapter));
+  }
+  json::object document;
+  document["models"] = std::move(models);
+  return document;
 }
 
 }  // namespace dynamod::overview

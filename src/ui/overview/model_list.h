@@ -1,17 +1,38 @@
-// What `dynamod list` prints.
+// What `dynamod list` prints: the names that clients call, and the URL at which they work.
 #pragma once
 
 #include <string>
 #include <vector>
 
+#include "base/document/json.h"
+#include "ui/model_routes.h"
 #include "ui/overview/status_text.h"
 #include "ui/view/view.h"
 
 namespace dynamod::overview {
 
-// Lists every name that clients can call. `urls` has one entry for each base model, which is "" if
-// no address is known.
-[[nodiscard]] std::string list_text(const view::View& view, const std::vector<std::string>& urls,
+struct ListedAdapter {
+  const view::Model* model = nullptr;
+  std::string name = {};  // This name selects it at the URL of its base model.
+};
+
+struct ListedBase {
+  const view::Base* base = nullptr;
+  std::string name = {};  // This name selects it at the URL.
+  std::string url = {};   // It is "" if no address is known.
+  std::vector<ListedAdapter> adapters = {};
+};
+
+// `addresses` has an entry for each of the view's base models, whose URL is "" if none is known.
+// The result points into `view`.
+[[nodiscard]] std::vector<ListedBase> list_models(const view::View& view,
+                                                  const std::vector<ui::ClientAddress>& addresses);
+
+// Returns a table and a URL for each base model, then the warnings and what needs attention.
+[[nodiscard]] std::string list_text(const view::View& view, const std::vector<ListedBase>& bases,
                                     const TextOptions& options);
+
+// Returns the document of -o json and -o yaml. Every field is always present.
+[[nodiscard]] json::object list_document(const std::vector<ListedBase>& bases);
 
 }  // namespace dynamod::overview

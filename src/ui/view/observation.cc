@@ -51,7 +51,8 @@ Worker worker_row(const kube::Pod& pod, std::string_view base, const Reading& re
                 .is_ready = kube::is_ready(pod) && !kube::terminating(pod),
                 .is_terminating = kube::terminating(pod),
                 .is_live = reading.list.has_value(),
-                .problem = problem_of(pod, reading)};
+                .problem = problem_of(pod, reading),
+                .keeps_crashing = keeps_crashing(pod)};
   if (const auto wait = kinds::weights_wait(pod)) {
     worker.weights_reason = message_text(wait->reason);
     worker.weights_failed = wait->is_failure();
@@ -325,7 +326,8 @@ View build_view(const Observation& observation, const Readings& readings) {
                              .is_ready = kube::is_ready(*pod),
                              .problem = problem_of(*pod, reading),
                              .is_forbidden = reading.state == Reading::State::kForbidden,
-                             .requires_keys = has_api_keys(*pod)});
+                             .requires_keys = has_api_keys(*pod),
+                             .keeps_crashing = keeps_crashing(*pod)});
   }
   for (const Gateway& gateway : view.gateways) {
     const Reading& reading = reading_of(readings, {gateway.ns, gateway.name});

@@ -38,6 +38,17 @@ bool is_starting_normally(const kube::Pod& pod, WallTime now) {
          std::ranges::none_of(pod.status.container_statuses, has_had_trouble);
 }
 
+bool keeps_crashing(const kube::Pod& pod) {
+  const auto is_crashing = [](const kube::ContainerStatus& container) {
+    const auto& [waiting, terminated] = container.state;
+    return (waiting && waiting->reason == "CrashLoopBackOff") ||
+           (terminated && terminated->exit_code != 0 && container.restart_count > 0);
+  };
+  return !kube::terminating(pod) &&
+         (std::ranges::any_of(pod.status.init_container_statuses, is_crashing) ||
+          std::ranges::any_of(pod.status.container_statuses, is_crashing));
+}
+
 std::string error_of_pod(const kube::Pod& pod) {
   std::vector<kube::ContainerStatus> containers = pod.status.init_container_statuses;
   std::ranges::copy(pod.status.container_statuses, std::back_inserter(containers));

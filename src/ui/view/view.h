@@ -125,6 +125,7 @@ struct Worker {
   std::uint32_t on_demand = 0;
   std::string weights_reason = {};  // "" unless it waits for its base weights
   bool weights_failed = false;
+  bool keeps_crashing = false;  // See pod_start.h.
 
   friend bool operator==(const Worker&, const Worker&) = default;
 };
@@ -139,6 +140,7 @@ struct Gateway {
   std::uint64_t unnamed_errors = 0;
   std::optional<Symptom> symptom = {};
   bool requires_keys = false;
+  bool keeps_crashing = false;
 
   friend bool operator==(const Gateway&, const Gateway&) = default;
 };

@@ -28,6 +28,7 @@ clusters: [{name: prod, cluster: {server: 'https://127.0.0.1:9'}}]
 TRANSCRIPT = """\
 On this machine, in .../my home/.local/state/dynamod-...:
 dynamomodel/support applied
+...
 dynamomodel/support is ready
 NAME              TYPE      STATUS
 Qwen/Qwen3-0.6B   base      Ready

@@ -219,7 +219,7 @@ def test_a_dynamo_graph_gets_a_gateway_that_needs_an_api_key(machine, monkeypatc
     assert (refused.returncode, refused.stdout) == (1, "")
     assert "DYNAMOD_API_KEY" in refused.stderr
     monkeypatch.setenv("DYNAMOD_API_KEY", "sesame-sesame-sesame")
-    for name, note in (("rare", "(miss: "), ("rare", "(hit: "), ("my-custom-lora", "")):
+    for name, note in (("rare", "(miss: "), ("rare", "(stable version; "), ("my-custom-lora", "")):
         done = machine.dynamod("ask", name, "Hello")
         assert done.stderr.startswith(note)
         assert f"mock answer from adapter {name} " in done.stdout
@@ -239,7 +239,6 @@ def test_the_demo_loads_one_of_a_thousand_adapters_and_finds_it(machine):
     first = machine.dynamod(*ask)
     assert "mock answer from adapter customer-0001" in first.stdout
     assert first.stderr.startswith("(miss: ")
-    assert "; worker my-fleet-worker-" in first.stderr
-    assert machine.dynamod(*ask).stderr.startswith("(hit: ")
+    assert machine.dynamod(*ask).stderr.startswith("(stable version; ")
     machine.kubectl("scale", "dynamomodel/customer-0001", "--replicas=1")
     machine.kubectl("wait", "--for=jsonpath={.status.readyEndpoints}=1", WAIT, "dynamomodel/customer-0001")

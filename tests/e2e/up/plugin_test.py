@@ -114,7 +114,7 @@ def test_add_reports_each_worker_and_suggests_a_command_that_works(plugin, greet
     assert "\x1b" not in greeter.stdout
     answered = plugin.shell(lines[-1])
     assert "mock answer from adapter" in answered.stdout, answered.stderr
-    assert "; stable version; " in answered.stderr
+    assert re.fullmatch(r"\(stable version; sha256:\w{12}\)\n", answered.stderr)
 
 
 def test_add_draws_the_download_on_a_terminal(plugin, stalled_download):
@@ -124,6 +124,19 @@ def test_add_draws_the_download_on_a_terminal(plugin, stalled_download):
         resume.set()
         terminal.expect(r"(?s)2/2 ready.*(\[=+\] loaded.*){2}is ready")
         assert terminal.process.wait(START_SECONDS) == 0
+
+
+@pytest.mark.usefixtures("greeter")
+def test_ask_without_a_prompt_chats_only_on_a_terminal(plugin):
+    with Terminal(plugin, "ask", "acme-greeter", "--system", "Be brief.") as terminal:
+        for turn in (1, 2):
+            terminal.expect(rf"(?s)(>>> .*){{{turn}}}")
+            os.write(terminal.screen, b"Hello\n")
+            terminal.expect(rf"(?s)(mock answer from adapter.*){{{turn}}}>>> ")
+        os.write(terminal.screen, b"\x04")
+        assert terminal.process.wait(START_SECONDS) == 0
+        assert terminal.text.count("(stable version; ") == 1
+    assert "PROMPT is required" in plugin.dynamo("ask", "acme-greeter", stdin="Hello", status=2).stderr
 
 
 def test_add_ends_early_when_waiting_does_not_help(plugin):
@@ -208,7 +221,7 @@ def test_ask_chooses_a_version_or_keeps_a_session_on_one(plugin):
         version: plugin.dynamo("ask", "dm/split", "Hi", "--version", version) for version in ("stable", "canary")
     }
     assert answers["stable"].stdout != answers["canary"].stdout
-    assert all(f"; {version} version; " in answer.stderr for version, answer in answers.items())
+    assert all(f"{version} version; " in answer.stderr for version, answer in answers.items())
     assert len({plugin.shell("dynamod ask split Hi --session one").stdout for _ in range(4)}) == 1
     assert 'Did you mean "split"?' in plugin.dynamo("ask", "splt", "-", stdin="Hi", status=1).stderr
 

@@ -1,0 +1,68 @@
+#include "ui/overview/model_list.h"
+
+#include <ranges>
+#include <string>
+#include <vector>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "base/document/json.h"
+#include "ui/model_routes.h"
+#include "ui/view/view.h"
+
+namespace dynamod::overview {
+namespace {
+
+view::View view_to_list() {
+  return {.bases = {{.ns = "n", .name = "org/base", .workers = 1, .ready_workers = 1}},
+          .models = {{.ns = "n",
+                      .name = "object",
+                      .model_name = "support",
+                      .base = "org/base",
+                      .is_lora = true,
+                      .digest = "sha256:ab",
+                      .health = view::Health::kReady,
+                      .serves = true,
+                      .reason = "Ready",
+                      .warnings = {"the engine ignores alpha_pattern"}}},
+          .attention = {{.summary = "Repeated.", .reason = view::kAnswerWarning}},
+          .attention_total = 1};
+}
+
+TEST(ListText, ShowsTheNamesThatWorkAtTheUrlAndTheWarnings) {
+  const view::View view = view_to_list();
+  EXPECT_EQ(list_text(view, list_models(view, {{"http://e/v1", "chat", "chat:"}}), {.ns = "n"}),
+            R"(NAME           TYPE      STATUS
+chat           base      Ready
+chat:support   adapter   Ready, 1 warning
+URL: http://e/v1
+
+Warning: chat:support: the engine ignores alpha_pattern
+)");
+}
+
+TEST(ListText, FitsEightyColumnsAndLimitsTheWarnings) {
+  view::View view = view_to_list();
+  view.models.front().model_name = std::string(55, 'a');
+  view.models.resize(1000, view.models.front());
+  const std::string text =
+      list_text(view, list_models(view, {{"http://e/v1", "org/base"}}), {.ns = "n", .columns = 80});
+  for (const auto line : std::views::split(text, '\n')) EXPECT_LE(line.size(), 80U);
+  EXPECT_THAT(text, ::testing::EndsWith("\n995 more have warnings; -o json shows all.\n"));
+}
+
+TEST(ListDocument, HasEveryFieldForEveryName) {
+  const view::View view = view_to_list();
+  const json::object document = list_document(list_models(view, {ui::ClientAddress()}));
+  EXPECT_EQ(encode_json(document),
+            R"({"models":[{"name":"org/base","url":null,"type":"base","namespace":"n",)"
+            R"("object":null,"baseModel":"org/base","health":"Failed","reason":"Unreachable",)"
+            R"("serves":false,"digest":null,"warnings":[]},)"
+            R"({"name":"support","url":null,"type":"adapter","namespace":"n","object":"object",)"
+            R"("baseModel":"org/base","health":"Ready","reason":"Ready","serves":true,)"
+            R"("digest":"sha256:ab","warnings":["the engine ignores alpha_pattern"]}]})");
+}
+
+}  // namespace
+}  // namespace dynamod::overview

@@ -253,9 +253,17 @@ void Store::add_report(AdapterReport report, Resolved& resolved) {
   resolved.notes = std::move(report.notes);
 }
 
-Task<std::optional<ChatTemplate>> Store::read_template(Job job, std::optional<SourceFile> file) {
-  if (!file || !inspector_.compares_templates()) co_return std::nullopt;
-  co_return co_await fetch_template(access_.remote_of(job), std::move(file));
+Task<std::optional<std::string>> Store::read_template(Job job, std::optional<SourceFile> file) {
+  if (!inspector_.compares_templates()) co_return std::nullopt;
+  if (!file) co_return std::string();
+  const auto read = co_await fetch_template(access_.remote_of(job), *std::move(file));
+  if (!read) co_return std::nullopt;
+  co_return encode_template(*read);
+}
+
+// Without a file of its own, the template is that of tokenizer_config.json.
+void Store::take_template(const std::optional<std::string>& encoded, AdapterReport& report) {
+  if (auto decoded = decode_template(encoded.value_or(""))) report.chat_template = decoded;
 }
 
 Async<Fetched> Store::fetch_current(Job job, std::optional<Snapshot> known,
@@ -285,10 +293,10 @@ Async<Fetched> Store::fetch_listed(Job job, Snapshot snapshot, std::shared_ptr<W
   const Waiter waiter(flight);
   if (!std::exchange(flight->is_started, true)) tasks_.spawn("fetch " + flight->uri, fly(flight));
   watch->progress = flight->progress;
-  const std::optional<ChatTemplate> chat_template = co_await read_template(job, template_file);
+  const std::optional<std::string> chat_template = co_await read_template(job, template_file);
   while (!flight->result) co_await flight->done.wait();
   CO_TRY(Fetched fetched, *flight->result);
-  if (chat_template) fetched.report.chat_template = chat_template;
+  take_template(chat_template, fetched.report);
   fetched.adapter.revision = revision;  // others know this content under theirs
   if (auto problem = check_integrity(job.terms, fetched.adapter.files,
                                      flight->signature.value_or(signature), services_.clock.wall())) {
@@ -300,7 +308,7 @@ Async<Fetched> Store::fetch_listed(Job job, Snapshot snapshot, std::shared_ptr<W
   // The operator asks for this revision again after a change of name or placement.
   if (!job.owner.empty()) fetched.adapter.revision = recorded;
   ContentRead read = job.read_of(fetched.adapter.digest, std::move(recorded));
-  read.chat_template = encode_template(chat_template);
+  read.chat_template = chat_template;
   co_await access_.record_read(job, std::move(read));
   co_return fetched;
 }

@@ -159,6 +159,8 @@ class Store {
 
   // store_copies.cc
   Task<CopyResult> fetch_copy(Job job, Pin pin, std::shared_ptr<Watch> watch);
+  Task<ContentRead> with_current_template(Job job, ContentRead read,
+                                          std::optional<Snapshot> snapshot);
   Task<std::optional<Fetched>> take_copy(ContentRead read);
   Task<std::optional<Fetched>> copy_from_peers(Job job, ContentRead like,
                                                std::vector<std::string> peers,
@@ -173,7 +175,9 @@ class Store {
   Async<Fetched> give_up(std::shared_ptr<Partial> partial, Error error);
   Result<Fetched> publish(Flight& flight, const Partial& partial, Arrival arrival);
   Async<Fetched> inspect(CachedAdapter adapter);
-  Task<std::optional<ChatTemplate>> read_template(Job job, std::optional<SourceFile> file);
+  // Returns the template as ContentRead::chat_template has it.
+  Task<std::optional<std::string>> read_template(Job job, std::optional<SourceFile> file);
+  static void take_template(const std::optional<std::string>& encoded, AdapterReport& report);
   void add_report(AdapterReport report, Resolved& resolved);
 
   Services services_;

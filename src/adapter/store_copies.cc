@@ -62,14 +62,7 @@ Task<Store::CopyResult> Store::fetch_copy(Job job, Pin pin, std::shared_ptr<Watc
   const std::optional<ContentRead> permitted = job.permitted_reads(std::move(like), facts);
   if (!permitted) co_return result;
   own = find_own(record, *permitted);
-  // The template is no part of the revision, so it may have changed by itself.
-  if (own && result.snapshot && own->revision == facts.current_revision) {
-    const auto current = co_await read_template(job, result.snapshot->chat_template);
-    const std::string encoded = encode_template(current);
-    const bool is_known = current || !result.snapshot->chat_template;
-    if (is_known && std::exchange(own->chat_template, encoded) != encoded)
-      co_await access_.record_read(job, *own);
-  }
+  if (own) own = co_await with_current_template(job, *own, result.snapshot);
   if (own) result.copy = co_await take_copy(*own);
   const bool is_named = !permitted->digest.empty() || !permitted->revision.empty();
   if (result.copy || !is_named || pin.peers.empty()) co_return result;
@@ -83,6 +76,31 @@ Task<Store::CopyResult> Store::fetch_copy(Job job, Pin pin, std::shared_ptr<Watc
   co_return result;
 }
 
+// The chat template is no part of the content, so it may have changed by itself, and a read that
+// another process has recorded may lack it. It is read again while the source still has this content.
+// A local directory is listed for that, and another source only if it has been listed anyway.
+Task<ContentRead> Store::with_current_template(Job job, ContentRead read,
+                                               std::optional<Snapshot> snapshot) {
+  constexpr Duration kDirectoryLimit = std::chrono::seconds(2);
+  if (!inspector_.compares_templates()) co_return read;
+  if (!snapshot && job.parsed.scheme == lora::SourceScheme::kFile) {
+    auto listing = access_.look(job);
+    Result<Snapshot> seen =
+        co_await with_timeout(services_.clock, kDirectoryLimit, "the source", std::move(listing));
+    if (seen) snapshot = *std::move(seen);
+  }
+  if (!snapshot) co_return read;
+  auto find = [this, fingerprint = job.scoped(fingerprint_of(job.parsed, *snapshot))] {
+    return cache_.digest_for(fingerprint);
+  };
+  const Result<std::string> digest = co_await offload(services_.offload, std::move(find));
+  if (digest.value_or("") != read.digest) co_return read;
+  const std::optional<std::string> current = co_await read_template(job, snapshot->chat_template);
+  if (current && std::exchange(read.chat_template, current) != current)
+    co_await access_.record_read(job, read);
+  co_return read;
+}
+
 Task<std::optional<Fetched>> Store::take_copy(ContentRead read) {
   auto take = [this, digest = read.digest] { return cache_.take(digest); };
   auto cached = co_await offload(services_.offload, std::move(take));
@@ -90,7 +108,7 @@ Task<std::optional<Fetched>> Store::take_copy(ContentRead read) {
   (*cached)->revision = read.revision.empty() ? content_revision(read.digest) : read.revision;
   Result<Fetched> fetched = co_await inspect(**std::move(cached));
   if (!fetched) co_return std::nullopt;
-  if (auto recorded = decode_template(read.chat_template)) fetched->report.chat_template = recorded;
+  take_template(read.chat_template, fetched->report);
   co_return *std::move(fetched);
 }
 
@@ -136,7 +154,7 @@ Async<Fetched> Store::copy_from(Job job, std::shared_ptr<PeerSource> peer,
     co_return fail(Error::Kind::kConflict, "its files do not have the digest that it offered");
   }
   co_await access_.record_read(std::move(job), read);
-  if (auto recorded = decode_template(read.chat_template)) fetched.report.chat_template = recorded;
+  take_template(read.chat_template, fetched.report);
   fetched.adapter.revision = read.revision.empty() ? content_revision(read.digest) : read.revision;
   co_return fetched;
 }

@@ -143,7 +143,8 @@ Async<Resolved> Store::resolve_job(Job job, Pin pin) {
   if (!outline) co_return resolved;
   auto work = [this, read = *std::move(outline)] { return inspector_.inspect_outline(read); };
   CO_TRY(AdapterReport report, co_await offload(services_.offload, std::move(work)));
-  report.chat_template = co_await read_template(job, std::move(template_file));
+  const auto chat_template = co_await read_template(job, std::move(template_file));
+  take_template(chat_template, report);
   add_report(std::move(report), resolved);
   co_return resolved;
 }

@@ -6,6 +6,8 @@
 #include <gmock/gmock.h>
 
 #include "adapter/copies/copies_fixture.h"
+#include "adapter/copies/record_files.h"
+#include "base/text/hash.h"
 
 namespace dynamod::adapter {
 namespace {
@@ -164,6 +166,24 @@ TEST_F(RecordedTemplateTest, GoesWithItsFile) {
   EXPECT_EQ(reasons({.owner = "uid"}), "");
   status = 503;
   EXPECT_EQ(reasons({.owner = "uid"}), "");
+}
+
+// `dynamod serve` fills the cache, and records a read without a template.
+TEST_F(RecordedTemplateTest, IsFoundForADirectoryThatAnotherProcessHasCopied) {
+  const std::string directory = folder.path() + "/output";
+  const std::string uri = "file://" + directory;
+  save_adapter(directory, {.name = "", .reasons = "", .template_file = kTicketTemplate});
+  const std::string digest = get(uri, {}).value().adapter.digest;
+  const ContentRead read{sha256_hex(uri), digest, content_revision(digest)};
+  const Pin pin{.owner = "uid", .terms = {.digest = "sha256:" + digest}};
+  store->inspector().set_base(served_base());
+  for (const char* step : {"in the directory", "after it was overwritten"}) {
+    ASSERT_TRUE(update_record(store->cache().root(), "uid",
+                              [&read](ModelRecord& record) { add_read(record, read); }));
+    EXPECT_EQ(reasons_of(get(uri, pin).value().report.summary()), "OwnChatTemplate") << step;
+    write_adapter(directory, {.rank = 4});
+    write_text(directory + "/chat_template.jinja", kBaseTemplate);
+  }
 }
 
 TEST_F(StoreWarningsTest, SaysThatAnAdapterOfMlxNeedsAConversion) {

@@ -20,7 +20,7 @@ dynamod_layer(cli
     ask_client.cc plugin/ask_command.cc plugin/typed_prompt.cc plugin/cluster_names.cc plugin/session_flags.cc
     plugin/add_command.cc plugin/apply_command.cc plugin/model_follower.cc plugin/namespace_workers.cc plugin/overview_commands.cc plugin/quit_key.cc
     plugin/diagnosis_commands.cc plugin/source_argument.cc
-    serve/adapter_checker.cc serve/base_model.cc serve/running_engine.cc serve/serve_command.cc serve/serve_directory.cc
+    serve/adapter_checker.cc serve/answer_warnings.cc serve/base_model.cc serve/running_engine.cc serve/serve_command.cc serve/serve_directory.cc
     serve/between_saves.cc serve/checkpoint_follower.cc serve/serve_guide.cc serve/served_models.cc serve/serve_preparation.cc
     serve/start_check.cc
   TESTS

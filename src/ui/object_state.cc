@@ -8,6 +8,7 @@
 #include "base/document/json_fields.h"
 #include "base/text/ascii.h"
 #include "kinds/model/assessment.h"
+#include "kinds/model/warnings.h"
 #include "kinds/weights_pod.h"
 #include "kube/decode.h"
 #include "kube/pod.h"
@@ -129,10 +130,13 @@ ObjectState of_model(const json::object& object) {
     return {.progress = Progress::kFailed, .text = std::string(found.message)};
   if (found.reason == kinds::Reason::kCheckpointRefused)
     return {.progress = Progress::kWaiting, .text = fmt::format("its latest checkpoint was refused: {}", found.message), .reason = std::string(found.reason)};
-  if (found.is_ready() && status.total_endpoints == 0) return {.text = "loaded on demand"};
   if (found.is_ready()) {
-    return {.text = fmt::format("{} of {} endpoints ready", status.ready_endpoints,
-                                status.total_endpoints)};
+    std::string text = status.total_endpoints == 0
+                           ? "loaded on demand"
+                           : fmt::format("{} of {} endpoints ready", status.ready_endpoints,
+                                         status.total_endpoints);
+    for (const std::string& warning : kinds::warnings_of(model)) text += "; warning: " + warning;
+    return {.text = std::move(text)};
   }
   if (found.health == kinds::Health::kSuspended)
     return {.text = model.spec.suspend ? "suspended" : "scaled to zero"};

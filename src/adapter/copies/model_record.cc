@@ -38,8 +38,13 @@ std::optional<ContentRead> find_read(const ModelRecord& record, const ContentRea
   return std::nullopt;
 }
 
-void add_read(ModelRecord& record, const ContentRead& read) {
+void add_read(ModelRecord& record, ContentRead read) {
   std::vector<ContentRead>& reads = record.reads;
+  for (ContentRead& earlier : reads) {
+    if (earlier.source != read.source || earlier.digest != read.digest) continue;
+    if (!read.chat_template) read.chat_template = earlier.chat_template;
+    earlier.chat_template = read.chat_template;
+  }
   if (read.revision.empty() && find_read(record, read)) return;  // it adds nothing
   std::erase(reads, read);
   reads.insert(reads.begin(), read);
@@ -61,16 +66,17 @@ json::object encode_read(const ContentRead& read) {
   json::object object{{"source", read.source},     {"digest", read.digest},
                       {"revision", read.revision}, {"trust", read.trust},
                       {"bounds", read.bounds},     {"secret", read.had_secret}};
-  if (!read.chat_template.empty()) object["chatTemplate"] = read.chat_template;
+  if (read.chat_template) object["chatTemplate"] = *read.chat_template;
   return object;
 }
 
 std::optional<ContentRead> decode_read(const json::object& object) {
   const auto text = [&object](std::string_view name) { return std::string(text_in(object, name)); };
   ContentRead read{text("source"), text("digest"), text("revision"),
-                   text("trust"),  text("bounds"), true_in(object, "secret"), text("chatTemplate")};
+                   text("trust"),  text("bounds"), true_in(object, "secret")};
+  if (object.contains("chatTemplate")) read.chat_template = text("chatTemplate");
   const std::size_t longest =
-      std::max({read.revision.size(), read.trust.size(), read.bounds.size(), read.chat_template.size()});
+      std::max({read.revision.size(), read.trust.size(), read.bounds.size(), text("chatTemplate").size()});
   if (!is_digest(read.source) || !is_digest(read.digest) || longest > kReadMemberBytesMax) {
     return std::nullopt;
   }

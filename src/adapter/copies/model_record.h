@@ -26,8 +26,9 @@ struct ContentRead {
   std::string trust = {};     // a hash of the signers that it has met; "" for none
   std::string bounds = {};    // a hash of the allow-lists that bound its redirects; "" for none
   bool had_secret = false;
-  // The chat_template.jinja that was beside the content, as encode_template() writes it.
-  std::string chat_template = {};
+  // The chat_template.jinja that was beside the content, as encode_template() writes it. It is ""
+  // if there was none, and absent if that is not known.
+  std::optional<std::string> chat_template = {};
 
   friend bool operator==(const ContentRead&, const ContentRead&) = default;
 };
@@ -48,8 +49,8 @@ struct ModelRecord {
                                                    const ContentRead& like);
 
 // Records `read` as the newest. At the limit, it drops the oldest read that no served version
-// depends on.
-void add_read(ModelRecord& record, const ContentRead& read);
+// depends on. All reads of one content from one source share the last known chat template.
+void add_read(ModelRecord& record, ContentRead read);
 void add_served(ModelRecord& record, const std::string& digest);
 
 [[nodiscard]] json::object encode_read(const ContentRead& read);

@@ -15,15 +15,13 @@ constexpr Duration kTemplateFetchLimit = std::chrono::seconds(5);  // a load wai
 
 }  // namespace
 
-Task<std::optional<ChatTemplate>> fetch_template(RemoteFile remote,
-                                                 std::optional<SourceFile> file) {
-  if (!file || file->size > kTemplateFileSizeMax) co_return std::nullopt;
-  remote.file = *std::move(file);
+Async<std::optional<ChatTemplate>> fetch_template(RemoteFile remote, SourceFile file) {
+  if (file.size > kTemplateFileSizeMax) co_return std::nullopt;
+  remote.file = std::move(file);
   auto reading = download_small(remote);
-  const Result<SmallFile> read =
-      co_await with_timeout(remote.clock, kTemplateFetchLimit, "the source", std::move(reading));
-  if (!read) co_return std::nullopt;
-  co_return template_in_file(read->file.name, read->bytes);
+  CO_TRY(const SmallFile read,
+         co_await with_timeout(remote.clock, kTemplateFetchLimit, "the source", std::move(reading)));
+  co_return template_in_file(read.file.name, read.bytes);
 }
 
 }  // namespace dynamod::adapter

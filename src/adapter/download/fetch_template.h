@@ -9,9 +9,8 @@
 
 namespace dynamod::adapter {
 
-// Reads `file`, which is Snapshot::chat_template or a tokenizer_config.json. The template serves
-// only a warning, so this returns nothing on any error, and after a few seconds.
-[[nodiscard]] Task<std::optional<ChatTemplate>> fetch_template(RemoteFile remote,
-                                                               std::optional<SourceFile> file);
+// Reads `file`, which is Snapshot::chat_template or a tokenizer_config.json. Returns nothing if it
+// has no template or is too large. Errors: those of read_range(), and a timeout after a few seconds.
+[[nodiscard]] Async<std::optional<ChatTemplate>> fetch_template(RemoteFile remote, SourceFile file);
 
 }  // namespace dynamod::adapter

@@ -10,6 +10,7 @@
 #include "base/with_timeout.h"
 #include "cli/plugin/observe.h"
 #include "cli/plugin/session.h"
+#include "kinds/model/warnings.h"
 #include "ui/overview/live_screen.h"
 #include "ui/overview/model_set_wait.h"
 #include "ui/terminal_text.h"
@@ -94,6 +95,11 @@ void note_answer_warnings(const view::Model& model) {
     text.pop_back();
     Session::note(text);
   }
+}
+
+void note_answer_warnings(const kinds::DynamoModel& model) {
+  note_answer_warnings(
+      view::Model{.name = model.spec.model_name, .warnings = kinds::warnings_of(model)});
 }
 
 }  // namespace dynamod::plugin

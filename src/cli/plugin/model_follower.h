@@ -28,5 +28,6 @@ struct FollowedModels {
 
 // Prints the warnings about a ready model's answers to standard error.
 void note_answer_warnings(const view::Model& model);
+void note_answer_warnings(const kinds::DynamoModel& model);
 
 }  // namespace dynamod::plugin

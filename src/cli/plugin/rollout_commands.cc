@@ -7,6 +7,7 @@
 #include "base/text/timestamp.h"
 #include "cli/plugin/commands.h"
 #include "cli/plugin/demo_advice.h"
+#include "cli/plugin/model_follower.h"
 #include "cli/plugin/observe.h"
 #include "cli/plugin/session.h"
 #include "cli/plugin/source_argument.h"
@@ -43,7 +44,7 @@ class RolloutCommand {
   Async<> status() {
     const Duration limit = arguments_.is_on("--watch") ? timeout() : Duration::zero();
     CO_TRY(const std::string text, co_await wait(rollout::rollout_progress, limit));
-    co_return say(": " + text);
+    co_return say_done(text);
   }
 
   Async<> history() {
@@ -222,7 +223,7 @@ class RolloutCommand {
     CO_CHECK(say(" " + done));
     if (!arguments_.is_on("--wait")) co_return Result<>();
     CO_TRY(const std::string text, co_await wait(progress_of, timeout()));
-    co_return say(": " + text);
+    co_return say_done(text);
   }
 
   // Returns the text of a progress that is done; any other end is an error.
@@ -260,6 +261,12 @@ class RolloutCommand {
 
   [[nodiscard]] Result<> say(const std::string& text) const {
     return Session::print(rollout::object_name(model_) + text + "\n");
+  }
+
+  [[nodiscard]] Result<> say_done(const std::string& progress) const {
+    CHECK_OK(say(": " + progress));
+    note_answer_warnings(model_);
+    return {};
   }
 
   [[nodiscard]] std::string command(std::vector<std::string> words) const {

@@ -10,6 +10,7 @@
 
 #include "base/document/json_fields.h"
 #include "cli/adapters/adapter_world.h"
+#include "cli/serve/answer_warnings.h"
 #include "cli/serve/running_engine.h"
 #include "cli/serve/served_models.h"
 #include "install/install_names.h"
@@ -68,6 +69,7 @@ Async<> ServeGuide::report_serving() {
         "  adapters:   {}{}", fmt::join(std::span(served_).first(named), ", "),
         named == served_.size() ? "" : fmt::format(", and {} more", served_.size() - named))));
   }
+  for (const std::string& line : warnings_) screen_.say(line);
   for (const std::string& refusal :
        std::span(setup_.refusals).first(std::min(setup_.refusals.size(), kNamedModelsMax)))
     screen_.say("  NOT SERVED: " + ui::terminal_line(refusal));
@@ -102,6 +104,7 @@ Async<> ServeGuide::await_models() {
         setup_.refusals.push_back(failure_text(model));
       }
     }
+    warnings_ = answer_warning_lines(models);
     co_return Result<>();
   }
 }

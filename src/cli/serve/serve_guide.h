@@ -38,6 +38,7 @@ class ServeGuide {
   InstanceScreen& screen_;
   std::unique_ptr<CheckpointFollower> follower_;  // It exists only with --watch.
   std::vector<std::string> served_;
+  std::vector<std::string> warnings_;  // about the answers of served adapters
   std::string suggested_;
 };
 

@@ -296,7 +296,7 @@ Async<> ServePreparation::check_adapters(ServeSetup* setup) {
   if (healthy > kListedAdaptersMax)
     say(fmt::format("  ok       {} more", healthy - kListedAdaptersMax));
   if (warned > kListedAdaptersMax)
-    say(fmt::format("  WARNING  {} more, which `dynamod list` shows", warned - kListedAdaptersMax));
+    say(fmt::format("  WARNING  {} more, which `dynamod list` marks", warned - kListedAdaptersMax));
   for (const std::string& refusal : setup->refusals) say("  REFUSED  " + refusal);
   if (setup->models.empty() && !setup->refusals.empty() && !options_.watch)
     co_return fail(Error::Kind::kInvalid, "none of the adapters can be served");

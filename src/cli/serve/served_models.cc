@@ -14,6 +14,7 @@
 #include "kinds/model/assessment.h"
 #include "kinds/model/wait.h"
 #include "kinds/names.h"
+#include "protocol/lora/plain_message.h"
 #include "ui/check_report.h"
 
 namespace dynamod::cli {
@@ -103,7 +104,7 @@ bool has_outcome(const DynamoModel& model) {
 std::string failure_text(const DynamoModel& model) {
   const kinds::Assessment found = kinds::assess(model);
   return fmt::format("{}: {}: {} (`dynamod why {}` has the fix)", model.spec.model_name,
-                     found.reason, report_line(found.message), model.metadata.name);
+                     found.reason, report_line(lora::plain_message(found.message)), model.metadata.name);
 }
 
 Duration poll_pause(Duration took) {

@@ -64,7 +64,7 @@ def test_a_model_that_no_worker_has_loaded_has_its_warning_too(machine):
     machine.serve("base", save(machine, "tickets", 1, OWN_TEMPLATE), "--engine=mock")
     assert "WARNING  tickets, rank 4" in machine.printed()
     pissa = save(machine, "pissa", 2, init_lora_weights="pissa")
-    assert PISSA in output(machine, "add", "rare", pissa, "--policy=OnDemand")
+    assert PISSA in output(machine, "add", "rare", pissa, "--placement=OnDemand")
 
     manifest = machine.folder / "model.yaml"
     spec = {

@@ -104,8 +104,18 @@ Async<Fetched> Store::fetch_revision(Job job, std::string revision, std::shared_
   CO_TRY(Snapshot snapshot, co_await access_.look_for(job, revision));
   std::string found =
       job.terms.digest.empty() ? revision_of(job.parsed.scheme, snapshot) : revision;
-  if (!found.empty() && found != revision) co_return source_changed(job.uri, revision, found);
+  const bool has_changed = !found.empty() && found != revision;
+  // Under `serve`, the first load decides which content a revision of a local directory has. Later
+  // loads find it in the cache, which keeps it once the directory is overwritten.
+  const bool is_first_load = has_changed && job.parsed.scheme == lora::SourceScheme::kFile &&
+                             has_snapshot_lists(options_.cache.root);
+  if (has_changed && !is_first_load) co_return source_changed(job.uri, revision, found);
   CO_TRY(Fetched fetched, co_await fetch_listed(job, std::move(snapshot), std::move(watch)));
+  if (is_first_load) {
+    if (!breaks_integrity(fetched.report.problems))
+      co_await access_.record_read(job, job.read_of(fetched.adapter.digest, revision));
+    co_return fetched;
+  }
   if (found.empty()) found = content_revision(fetched.adapter.digest);
   if (found != revision) co_return source_changed(job.uri, revision, found);
   co_return fetched;

@@ -10,6 +10,7 @@
 //   holds/<agent>/<digest>   an engine holds it; holds/<agent>/agent is locked while the agent
 //   lives
 //   reads-1/                 what was read for which model (copies/record_files.h)
+//   snapshots-1/             what `dynamod serve` must not lose (snapshot_list.h)
 //   lock                     has the totals, so that a start counts nothing while there is room
 //
 // All of it is blocking: run it through an Offload. Any process may be killed at any instant.
@@ -27,6 +28,7 @@
 
 #include "adapter/cache/digest.h"
 #include "adapter/cache/disk.h"
+#include "adapter/cache/snapshot_list.h"
 #include "base/system/clock.h"
 
 namespace dynamod::adapter {
@@ -218,6 +220,7 @@ class Cache {
   [[nodiscard]] Result<std::vector<std::string>> partials() const;
   [[nodiscard]] static Result<std::optional<DiskFile>> lock_partial(const std::string& folder);
   [[nodiscard]] Result<std::vector<Partial>> broken_downloads() const;
+  KeptSnapshots find_snapshots(const std::vector<CachedAdapter>& adapters);
   Result<Removed> remove_locked(std::uint64_t bytes_wanted);
   [[nodiscard]] Result<> remove_adapter(const std::string& digest) const;
   [[nodiscard]] Result<> sweep() const;
@@ -228,6 +231,7 @@ class Cache {
   CacheOptions options_;
   std::optional<DiskFile> alive_;
   std::map<std::string, std::uint64_t> sizes_;  // of adapters by digest, as they were last read
+  OnlyCopies only_copies_;
 };
 
 }  // namespace dynamod::adapter

@@ -287,6 +287,15 @@ Result<> Cache::forget_sources() const {
   return {};
 }
 
+// It leaves out those that an engine holds.
+KeptSnapshots Cache::find_snapshots(const std::vector<CachedAdapter>& adapters) {
+  std::set<std::string> removable;
+  for (const CachedAdapter& adapter : adapters) {
+    if (!adapter.held) removable.insert(adapter.digest);
+  }
+  return only_copies_.among(options_.root, removable);
+}
+
 // Broken downloads go first, then adapters.
 Result<Cache::Removed> Cache::remove_locked(std::uint64_t bytes_wanted) {
   CHECK_OK(sweep());
@@ -295,10 +304,20 @@ Result<Cache::Removed> Cache::remove_locked(std::uint64_t bytes_wanted) {
   if (bytes_wanted == 0 && options_.is_verified_by_caller) downloads.clear();
   TRY(auto adapters, list());
   const std::set<std::string> versions = sort_for_eviction(options_.root, adapters);
+  const KeptSnapshots snapshots = find_snapshots(adapters);
+  std::vector<CachedAdapter> others;
+  for (CachedAdapter& adapter : std::exchange(adapters, {}))
+    (snapshots.evicted_last.contains(adapter.digest) ? adapters : others).push_back(std::move(adapter));
+  std::ranges::move(others, std::back_inserter(adapters));
   std::uint64_t used = 0;
-  std::uint64_t held = 0;  // of that, by engines
-  for (const CachedAdapter& adapter : adapters) {
+  std::uint64_t held = 0;  // of that, by engines or as an only copy
+  std::uint64_t only_copies = 0;
+  for (CachedAdapter& adapter : adapters) {
     used += adapter.bytes;
+    if (snapshots.only_copies.contains(adapter.digest)) {
+      adapter.held = true;
+      only_copies += adapter.bytes;
+    }
     if (adapter.held) held += adapter.bytes;
   }
   std::uint64_t broken = 0;
@@ -320,8 +339,9 @@ Result<Cache::Removed> Cache::remove_locked(std::uint64_t bytes_wanted) {
                                                         .disk = disk,
                                                         .limit_bytes = options_.bytes_max,
                                                         .wanted_bytes = bytes_wanted,
-                                                        .held_bytes = held,
-                                                        .removable_bytes = used - held + broken}));
+                                                        .held_bytes = held - only_copies,
+                                                        .removable_bytes = used - held + broken,
+                                                        .only_copy_bytes = only_copies}));
     }
     if (!downloads.empty()) {
       removed.bytes += bytes_on_disk(downloads.back().folder());
@@ -332,6 +352,8 @@ Result<Cache::Removed> Cache::remove_locked(std::uint64_t bytes_wanted) {
       const auto oldest =
           std::ranges::find(adapters.rbegin(), adapters.rend(), false, &CachedAdapter::held);
       if (oldest == adapters.rend()) break;
+      if (snapshots.evicted_last.contains(oldest->digest) && (bytes_wanted == 0 || room >= wanted))
+        break;
       // Nodes often stay near the target, and a rollback needs these versions.
       if (versions.contains(oldest->digest)) {
         TRY(const std::int64_t urgent, room_left(used, options_.keep_free_percent * 4 / 5));
@@ -367,10 +389,12 @@ Result<Cache::Swept> Cache::remove_unused(std::set<std::string> digests) {
   CHECK_OK(touch(guard.path()));
   TRY(auto adapters, list());
   const std::set<std::string> versions = sort_for_eviction(options_.root, adapters);
+  const KeptSnapshots snapshots = find_snapshots(adapters);
   Swept swept{std::move(digests)};
   for (const CachedAdapter& adapter : adapters) {
     if (!swept.gone.contains(adapter.digest)) continue;
-    const bool is_needed = adapter.held || versions.contains(adapter.digest);
+    const bool is_needed = adapter.held || versions.contains(adapter.digest) ||
+                           snapshots.only_copies.contains(adapter.digest);
     if (is_needed || age_of(place("about", adapter.digest + ".json"), guard.path()) < kRecent) {
       swept.gone.erase(adapter.digest);
       swept.has_recent |= !is_needed;

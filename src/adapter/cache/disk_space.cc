@@ -39,6 +39,15 @@ std::string no_room_text(const NoRoom& state) {
       state.wanted_bytes + reserve <= state.disk.free_bytes + state.removable_bytes;
   const std::string start = fmt::format("{} more do not fit into the cache {}",
                                         size_text(state.wanted_bytes), state.root);
+  if (state.only_copy_bytes != 0) {
+    const bool is_limited = state.limit_bytes != 0 && fits_volume;
+    return fmt::format(
+        "{}: {} of it are the only copies of serving or previous versions, and engines hold {}. {}, "
+        "or delete adapters",
+        start, size_text(state.only_copy_bytes), size_text(state.held_bytes),
+        is_limited ? "Raise DYNAMOD_CACHE_SIZE from " + size_text(state.limit_bytes)
+                   : "Free some disk space");
+  }
   if (state.limit_bytes != 0 && fits_volume) {
     return fmt::format(
         "{} (limit: {}): engines hold {} of it. Raise --cache-size, or unload adapters", start,

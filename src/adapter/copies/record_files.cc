@@ -67,7 +67,13 @@ Result<> update_record(const std::string& root, const std::string& uid,
       CHECK_OK(remove_tree(std::ranges::min(others, {}, modified_at)));
     }
   }
-  return write_small(path, encode_record(record));
+  CHECK_OK(write_small(path, encode_record(record)));
+  (void)touch(lock.path());  // Another user may own it.
+  return {};
+}
+
+WallTime records_changed_at(const std::string& root) {
+  return modified_at(records_root(root) + "/.lock");
 }
 
 std::set<std::string> sort_for_eviction(const std::string& root,

@@ -26,6 +26,9 @@ inline constexpr Duration kServedPriorityLasts = std::chrono::days(30);
 [[nodiscard]] Result<> update_record(const std::string& root, const std::string& uid,
                                      const std::function<void(ModelRecord&)>& change);
 
+// Returns when update_record() has last changed a record, by the file system's clock.
+[[nodiscard]] WallTime records_changed_at(const std::string& root);
+
 // Sorts all adapters of the cache so that the last is evicted first: the models' current and
 // previous versions come before the rest, and each group is ordered by its last use. Removes the
 // records that name none of the adapters. Returns the digests of those versions.

@@ -7,6 +7,7 @@
 #include "cli/plugin/commands.h"
 #include "cli/plugin/model_follower.h"
 #include "cli/plugin/source_argument.h"
+#include "cli/plugin/source_snapshot.h"
 #include "kinds/model/dynamo_model_validation.h"
 #include "kinds/model/reasons.h"
 #include "kinds/weights_pod.h"
@@ -140,7 +141,8 @@ Async<std::string> infer_base(Session& session) {
 }
 
 Async<json::value> create_model(Session& session, ui::NewModel model, std::string dry_run) {
-  const json::value manifest = ui::model_manifest(model);
+  json::object manifest = ui::model_manifest(model);
+  if (dry_run != "client" && dry_run != "server") co_await pin_snapshot(session, model, &manifest);
   if (dry_run == "client") co_return manifest;
   Result<json::value> created;
   if (dry_run == "server") {

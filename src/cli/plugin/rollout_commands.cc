@@ -11,11 +11,14 @@
 #include "cli/plugin/observe.h"
 #include "cli/plugin/session.h"
 #include "cli/plugin/source_argument.h"
+#include "cli/plugin/source_snapshot.h"
+#include "kinds/model/assessment.h"
 #include "kinds/model/weights_pin.h"
 #include "protocol/lora/source_uri.h"
 #include "ui/rollout/edits.h"
 #include "ui/rollout/history.h"
 #include "ui/rollout/model_client.h"
+#include "ui/rollout/snapshot_pins.h"
 
 namespace dynamod::plugin {
 
@@ -104,6 +107,9 @@ class RolloutCommand {
     if (wanted.uri) {
       CO_TRY(wanted.uri, co_await source_uri_of(session_, *wanted.uri));
     }
+    rollout::SnapshotPins pins = co_await plan_pins(wanted.uri, wanted.digest);
+    const bool is_snapshot = pins.digest != wanted.digest;
+    wanted.digest = pins.digest;
     CO_TRY(auto spec, rollout::set_model(model_, wanted));
     if ((wanted.uri || wanted.digest) && spec.canary && spec.canary->weight > 0) {
       Session::note(
@@ -115,10 +121,11 @@ class RolloutCommand {
                                 spec.placement->policy == kinds::PlacementPolicy::kReplicas;
     const ProgressOf progress =
         scales_to_zero ? rollout::observed_progress : rollout::source_progress;
-    // The files at the same URI may have been overwritten.
+    // The files at the same URI may have been overwritten, or may now be able to load.
+    const bool retries = is_snapshot && !kinds::assess(model_).is_ready();
     if (!wanted.uri || !spec.source->has_content_of(*model_.spec.source) ||
-        !spec.source->digest.empty())
-      co_return co_await change(std::move(spec), "changed", progress);
+        (!spec.source->digest.empty() && !retries))
+      co_return co_await change(std::move(spec), "changed", progress, std::move(pins.annotations));
     const auto is_stock = [](const kinds::ModelEndpoint& one) {
       return one.ready && one.digest.empty();
     };
@@ -126,7 +133,8 @@ class RolloutCommand {
       Session::note(
           "Warning: workers without the agent keep the files that they have. Give new files a new "
           "URI.");
-    json::object request{{kinds::kReconcileAnnotation, format_micro_time(session_.clock().wall())}};
+    json::object request = std::move(pins.annotations);
+    request[kinds::kReconcileAnnotation] = format_micro_time(session_.clock().wall());
     const std::string done = spec == model_.spec ? "reads its source again" : "changed";
     co_return co_await change(std::move(spec), done,
                               scales_to_zero ? progress : rollout::reread_progress,
@@ -186,8 +194,18 @@ class RolloutCommand {
     }
     if (!wanted.uri && !wanted.weight && !wanted.digest && !wanted.secret)
       co_return session_.wrong_usage("canary set needs a URI, or a flag such as --weight");
+    rollout::SnapshotPins pins = co_await plan_pins(wanted.uri, wanted.digest);
+    const bool is_snapshot = pins.digest != wanted.digest && !pins.digest->empty();
+    const auto& canary = model_.spec.canary;
+    if (is_snapshot && canary && canary->source.digest != *pins.digest && !wanted.weight)
+      wanted.weight = 0;
+    wanted.digest = pins.digest;
     CO_TRY(auto spec, rollout::set_canary(model_, wanted, session_.commands()));
-    co_return co_await change(std::move(spec), "canary set", rollout::canary_progress);
+    // A new worker would otherwise load the canary's files as the stable version.
+    if (is_snapshot && spec.source->digest.empty() && spec.source->uri == *wanted.uri)
+      spec.source->digest = rollout::current_source(model_).digest;
+    co_return co_await change(std::move(spec), "canary set", rollout::canary_progress,
+                              std::move(pins.annotations));
   }
 
   Async<> promote() {
@@ -211,6 +229,16 @@ class RolloutCommand {
   }
 
  private:
+  Task<rollout::SnapshotPins> plan_pins(std::optional<std::string> uri,
+                                        std::optional<std::string> digest) {
+    std::optional<kinds::Snapshot> snapshot;
+    if (uri && !digest && model_.spec.source && model_.spec.model_type == kinds::ModelType::kLora) {
+      const kinds::ModelSource source{.uri = *uri, .interval = model_.spec.source->interval};
+      snapshot = co_await read_snapshot(session_, source, model_.spec.base_model_name);
+    }
+    co_return rollout::plan_snapshot_pins(model_, uri, digest, snapshot);
+  }
+
   Async<> change(kinds::DynamoModelSpec spec, std::string done, ProgressOf progress_of,
                  json::object annotations = {}) {
     if (spec == model_.spec && !annotations.contains(kinds::kReconcileAnnotation))

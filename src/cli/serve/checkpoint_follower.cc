@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "base/document/json_fields.h"
+#include "adapter/local_files.h"
 #include "cli/serve/served_models.h"
 #include "kinds/model/assessment.h"
 #include "ui/check_report.h"
@@ -39,6 +39,8 @@ Async<> CheckpointFollower::run(OneMachine& machine, InstanceScreen& screen) {
     serve::AdapterSearch search = co_await offload(*doors_.offload, std::move(job));
     const Duration pause = poll_pause(doors_.clock->now() - started);
     co_await follow_directories(std::move(search));
+    // A write that fails is repeated in the next round.
+    if (has_new_names_) has_new_names_ = !setup_.memory.write_last_start();
     co_await report_loads();
     co_await doors_.clock->sleep_for(pause);
   }
@@ -53,6 +55,7 @@ Task<> CheckpointFollower::follow_directories(serve::AdapterSearch search) {
   for (const std::string& name : changes.gone) {
     suspected_.erase(name);
     retried_.erase(name);
+    has_new_names_ |= setup_.memory.last_start.erase(name) > 0;
     const kube::ObjectKey key = model_key(setup_.manifests->forget(name));
     if (key.name.empty()) continue;
     const Result<> removed = co_await client_->remove<kinds::DynamoModel>(key);
@@ -78,7 +81,7 @@ Async<> CheckpointFollower::take_settled(serve::FoundAdapter adapter) {
   const bool has_writer = co_await offload(*doors_.offload, std::move(is_open));
   if (has_writer) co_return Result<>();
   Result<CheckedAdapter> checked = co_await checker_.check(adapter.uri, CheckDepth::kWeights);
-  auto read_stamp = [path = adapter.path] { return serve::adapter_stamp(path); };
+  auto read_stamp = [path = adapter.path] { return adapter::local_stamp(path); };
   const std::string stamp = co_await offload(*doors_.offload, std::move(read_stamp));
   if (stamp != adapter.stamp) co_return Result<>();
   if (!checked) co_return std::unexpected(checked.error());
@@ -96,11 +99,15 @@ Async<> CheckpointFollower::take_between_saves(serve::FoundAdapter adapter) {
 }
 
 Async<> CheckpointFollower::update_model(serve::FoundAdapter adapter, CheckedAdapter checked) {
-  CO_TRY(json::object model, setup_.manifests->manifest(adapter, checked.digest));
-  std::string object(text_at(model, "metadata.name"));
+  CO_TRY(json::object manifest, setup_.manifests->manifest(adapter, checked.digest));
+  CheckedModel model{adapter, std::move(manifest)};
+  std::string object = model.object();
   CO_CHECK(co_await apply_checked_model(client_, doors_.offload.get(),
                                         setup_.plan.machine->cache_dir, std::move(model)));
-  CO_CHECK(co_await clear_refusal(client_, object));
+  // The model itself records its later versions.
+  serve::NamedAdapter& named = setup_.memory.last_start[adapter.name];
+  has_new_names_ |= named.uri != adapter.uri;
+  named = {adapter.uri, adapter.stamp, checked.digest};
   setup_.tracker.done(adapter);
   suspected_.erase(adapter.name);
   retried_.erase(adapter.name);

@@ -38,7 +38,8 @@ constexpr Duration kServeReadyLimit =
 
 void add_serve_flags(Command& command, ServeOptions& options) {
   add_option(command, "BASE", options.base,
-             "the base model: a name on the hub, or a directory; optional with --engine-url");
+             "the base model: a name on the hub, or a directory; default: the one that the "
+             "adapters' configs name");
   add_option(command, "ADAPTER", options.adapters,
              "[NAME=] and an adapter's directory or URI, or a directory of adapters");
   add_option(command, "ENGINE_FLAG", options.engine_flags, "passed to `vllm serve`").repeats =
@@ -52,6 +53,8 @@ void add_serve_flags(Command& command, ServeOptions& options) {
   add_option(command, "--watch", options.watch,
              "serve checkpoints as they are saved into the directories")
       .excludes("--dry-run");
+  add_option(command, "--fresh", options.fresh,
+             "forget the adapters, canaries and history of earlier runs with this base model");
   add_publish_flags(command, options.publish);
   add_option(command, "--workers", options.workers, "number of engines, each with its own GPUs")
       .between(1, kServeWorkersMax);
@@ -69,7 +72,7 @@ void add_serve_flags(Command& command, ServeOptions& options) {
       .one_of({"yaml", "json"})
       .needs("--dry-run");
   add_option(command, "--data-dir", options.up.data_dir,
-             "directory for objects, pods and the cache; emptied at each start")
+             "directory for the adapters that it remembers, their snapshots, and the pods")
       .show_default("~/.local/state/dynamod-serve/PORT");
   options.up.ready_timeout = kServeReadyLimit;
   add_flag(command, "ready-timeout", options.up.ready_timeout, "how long --detach waits")
@@ -108,7 +111,6 @@ Result<serve::ServePlan> read_options(ServeOptions& options, const Env& env) {
   if (up.data_dir.empty())
     up.data_dir = fmt::format("{}-serve/{}", default_data_dir(env), options.port);
   up.data_dir = serve::parse_adapter_argument(std::filesystem::absolute(up.data_dir), "").path;
-  up.is_emptied = true;
   up.busy_port = BusyPort::kTakeAnother;
   if (!options.api_keys_file.empty())
     plan.api_keys_file = std::filesystem::absolute(options.api_keys_file);
@@ -171,15 +173,17 @@ Result<> prepare(ServeOptions& options, const Env& env, const std::string& cache
   CHECK_OK(run_to_end(doors, preparation.stop()));
   if (!prepared || options.dry_run) return prepared;
   doors.loop.restart();
-  return run_until_signal(doors, preparation.equip(&setup, &options.up));
+  CHECK_OK(run_until_signal(doors, preparation.equip(&setup, &options.up)));
+  doors.loop.restart();
+  return run_to_end(doors, setup.memory.commit(&doors));
 }
 
 Result<> print_cluster_manifests(const ServeOptions& options, const ServeSetup& setup) {
   const serve::ServePlan& plan = setup.plan;
   if (!plan.base_path.empty())
     print_warning("the workers need a volume with the base model at " + plan.base_path);
-  if (std::ranges::any_of(setup.models, [](const json::object& model) {
-        return text_at(model, "spec.source.uri").starts_with("file://");
+  if (std::ranges::any_of(setup.models, [](const CheckedModel& model) {
+        return !model.adapter.path.empty();
       }))
     print_warning(
         "a cluster's workers cannot read this machine's directories: upload each adapter with "
@@ -191,7 +195,7 @@ Result<> print_cluster_manifests(const ServeOptions& options, const ServeSetup& 
                                      "--from-file=keys=" + plan.api_keys_file}));
   }
   json::array objects{serve::graph_manifest(plan)};
-  objects.insert(objects.end(), setup.models.begin(), setup.models.end());
+  for (const CheckedModel& model : setup.models) objects.emplace_back(model.manifest);
   if (options.output == "json") {
     const json::object list{{"apiVersion", "v1"}, {"kind", "List"}, {"items", std::move(objects)}};
     return write_output(ui::document_text(list, ui::OutputFormat::kJson));
@@ -254,16 +258,18 @@ Result<> run_serve(ServeOptions& options, const Env& env, ServeSetup setup) {
   if (options.dry_run) return run_dry(options, env, setup);
   UpOptions& up = options.up;
   TRY(const UniqueFd claim, claim_serve_directory(up.data_dir));
-  CHECK_OK(clear_serve_directory(up.data_dir));
+  CHECK_OK(clear_last_run(up.data_dir));
   const std::string own = up.data_dir + "/serve";
+  const std::string cache_dir = serve_cache_dir(up.data_dir);
+  setup.memory = ServeMemory(up.data_dir);
   std::error_code error;
   setup.plan.machine = {.address = join_host_port(options.host, options.port),
-                        .cache_dir = own + "/cache",
+                        .cache_dir = cache_dir,
                         .working_dir = std::filesystem::current_path(error),
                         .user = ::geteuid()};
-  CHECK_OK(make_real_folders()->make(own + "/cache"));
+  CHECK_OK(make_real_folders()->make(cache_dir));
   CHECK_OK(require_engine_key(options, env, own + "/keys", setup.plan));
-  CHECK_OK(prepare(options, env, own + "/cache", setup));
+  CHECK_OK(prepare(options, env, cache_dir, setup));
   up.manifests = {own + "/graph.yaml"};
   CHECK_OK(make_real_files()->write(own + "/graph.yaml",
                                     encode_yaml(serve::graph_manifest(setup.plan))));
@@ -283,7 +289,7 @@ Command serve_command(const Env& env) {
       .name = "serve",
       .help = "serve your own base model and adapters with OpenAI's API",
       .examples = {"Qwen/Qwen3-0.6B ./adapters support=hf://acme/support -- --max-model-len 8192",
-                   "Qwen/Qwen3-0.6B ./checkpoints --watch", "Qwen/Qwen3-0.6B --publish-from ./run",
+                   "./output", "Qwen/Qwen3-0.6B ./checkpoints --watch", "Qwen/Qwen3-0.6B --publish-from ./run",
                    "--engine-url localhost:8000 ./adapters"}};
   const auto options = std::make_shared<ServeOptions>();
   add_serve_flags(command, *options);

@@ -21,8 +21,8 @@ Result<UniqueFd> claim_serve_directory(const std::string& data_dir) {
   TRY(const std::vector<std::string> names, make_real_folders()->list(data_dir));
   if (!names.empty() && !is_serve_directory(data_dir)) {
     return fail(Error::Kind::kInvalid,
-                fmt::format("--data-dir {} holds other files, and `dynamod serve` empties its "
-                            "directory at each start: name a new one",
+                fmt::format("--data-dir {} holds other files, and `dynamod serve` needs one of "
+                            "its own: name a new one",
                             data_dir));
   }
   const std::string marker = fmt::format("{}/{}", data_dir, kServeMarker);
@@ -40,10 +40,14 @@ Result<UniqueFd> claim_serve_directory(const std::string& data_dir) {
   return lock;
 }
 
-Result<> clear_serve_directory(const std::string& data_dir) {
+std::string serve_cache_dir(const std::string& data_dir) {
+  return data_dir + "/serve/cache";
+}
+
+Result<> clear_last_run(const std::string& data_dir) {
   const auto folders = make_real_folders();
   // Keys and the kubeconfig stay valid, and files that the user has put here stay too.
-  for (const char* name : {"dynamod.db", "dynamod.db-wal", "dynamod.db-shm", "node", "serve"})
+  for (const char* name : {"node", "serve/keys", "serve/copy", "serve/cache/holds"})
     CHECK_OK(folders->remove(data_dir + "/" + name));
   return {};
 }

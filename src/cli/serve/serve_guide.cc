@@ -27,7 +27,15 @@ namespace {
 using kinds::DynamoModel;
 
 constexpr Duration kAddressLimit = std::chrono::seconds(30);
+// An adapter of an earlier run may have a source that hangs. It goes on loading after this time.
+constexpr Duration kKeptModelLimit = std::chrono::seconds(30);
 constexpr std::size_t kNamedModelsMax = 16;
+
+// A refused adapter's model is suspended too.
+bool is_inactive(const DynamoModel& model) {
+  return model.spec.suspend || model.metadata.deleting() ||
+         model.spec.model_type != kinds::ModelType::kLora;
+}
 
 }  // namespace
 
@@ -46,11 +54,23 @@ ServeGuide::ServeGuide(const ServeOptions& options, ServeSetup& setup, Instance&
 
 // The gateway starts after this, so it never takes a named adapter for an unknown one.
 Async<> ServeGuide::declare_models() {
-  for (json::object& model : std::exchange(setup_.models, {})) {
-    make_object(make_object(model, "metadata"), "annotations")[kinds::kAwaitedAnnotation] = "true";
-    CO_CHECK(co_await apply_checked_model(&machine_.client(), doors_->offload.get(),
+  client::KubeClient* client = &machine_.client();
+  serve::LastStart& named = setup_.memory.last_start;
+  for (const auto& [name, object] : setup_.leaving) {
+    if (!object.empty()) CO_CHECK(co_await client->remove<DynamoModel>(model_key(object)));
+    named.erase(name);
+  }
+  for (CheckedModel& model : std::exchange(setup_.models, {})) {
+    const std::string_view mark =
+        model.is_update ? kinds::kRestoringAnnotation : kinds::kAwaitedAnnotation;
+    make_object(make_object(model.manifest, "metadata"), "annotations")[mark] = "true";
+    named[model.adapter.name] = {model.adapter.uri, model.adapter.stamp, model.digest()};
+    CO_CHECK(co_await apply_checked_model(client, doors_->offload.get(),
                                           setup_.plan.machine->cache_dir, std::move(model)));
   }
+  CO_CHECK(setup_.memory.write_last_start());
+  keeper_ = std::make_unique<SnapshotKeeper>(*doors_, *client, setup_.plan.machine->cache_dir);
+  screen_.spawn("keep snapshots", keeper_->run());
   for (const auto& [adapter, error] : setup_.refused)
     CO_CHECK(co_await record_refusal(&machine_.client(), &*setup_.manifests, adapter, error));
   co_return Result<>();
@@ -73,6 +93,9 @@ Async<> ServeGuide::report_serving() {
   for (const std::string& refusal :
        std::span(setup_.refusals).first(std::min(setup_.refusals.size(), kNamedModelsMax)))
     screen_.say("  NOT SERVED: " + ui::terminal_line(refusal));
+  for (const std::string& refusal : std::span(setup_.refused_updates)
+                                        .first(std::min(setup_.refused_updates.size(), kNamedModelsMax)))
+    screen_.say("  NOT UPDATED: " + ui::terminal_line(refusal));
   if (options_.watch) screen_.say("  New and changed checkpoints are served as they are saved.");
   for (const gateway::PublishSource& source : options_.publish.sources)
     screen_.say(ui::terminal_line("  Trainers may publish from " +
@@ -88,24 +111,47 @@ Async<> ServeGuide::report_serving() {
 Async<> ServeGuide::await_models() {
   Clock& clock = *doors_->clock;
   const client::ListQuery query{.ns = std::string(kDefaultNamespace)};
-  const SteadyTime limit = clock.now() + options_.up.ready_timeout;
+  const SteadyTime begun = clock.now();
   for (;;) {
     const SteadyTime started = clock.now();
     CO_TRY(std::vector<DynamoModel> models, co_await machine_.client().list<DynamoModel>(query));
-    std::erase_if(models, [](const DynamoModel& model) { return model.spec.suspend; });  // refused
-    if (!std::ranges::all_of(models, has_outcome) && started < limit) {
+    std::vector<std::string> restored;
+    bool is_waiting = false;
+    for (const DynamoModel& model : models) {
+      const Duration limit =
+          setup_.kept.contains(model.metadata.name) ? kKeptModelLimit : options_.up.ready_timeout;
+      if (!is_inactive(model) && !has_outcome(model) && started - begun < limit) {
+        is_waiting = true;
+      } else if (!model.metadata.annotation(kinds::kRestoringAnnotation).empty()) {
+        restored.push_back(model.metadata.name);
+      }
+    }
+    co_await end_restoring(std::move(restored));
+    if (is_waiting) {
       co_await clock.sleep_for(poll_pause(clock.now() - started));
       continue;
     }
+    std::erase_if(models, is_inactive);
     for (const DynamoModel& model : models) {
-      if (kinds::assess(model).is_ready()) {
-        served_.emplace_back(model.spec.model_name);
-      } else {
-        setup_.refusals.push_back(failure_text(model));
-      }
+      const kinds::Assessment found = kinds::assess(model);
+      if (found.is_ready() || found.serves) served_.emplace_back(model.spec.model_name);
+      if (!found.is_ready())
+        (found.serves ? setup_.refused_updates : setup_.refusals).push_back(failure_text(model));
     }
     warnings_ = answer_warning_lines(models);
     co_return Result<>();
+  }
+}
+
+// On a full disk this is repeated, because /health fails until it succeeds.
+Task<> ServeGuide::end_restoring(std::vector<std::string> objects) {
+  for (const std::string& object : objects) {
+    for (;;) {
+      const Result<> removed =
+          co_await annotate_model(&machine_.client(), object, kinds::kRestoringAnnotation, nullptr);
+      if (removed || removed.error().kind == Error::Kind::kNotFound) break;
+      co_await doors_->clock->sleep_for(poll_pause(Duration::zero()));
+    }
   }
 }
 
@@ -151,6 +197,8 @@ std::string ServeGuide::next_steps() const {
 Task<> ServeGuide::stop() {
   if (follower_) co_await follower_->stop();
   follower_.reset();
+  if (keeper_) co_await keeper_->stop();
+  keeper_.reset();
   const serve::ServePlan& plan = setup_.plan;
   if (plan.engine_url.empty()) co_return;
   RunningEngine engine(*doors_, doors_->env, parse_engine_url(plan.engine_url).value());

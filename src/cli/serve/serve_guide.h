@@ -9,6 +9,7 @@
 #include "cli/machine/start_narrator.h"
 #include "cli/serve/checkpoint_follower.h"
 #include "cli/serve/serve_preparation.h"
+#include "cli/serve/snapshot_keeper.h"
 
 namespace dynamod::cli {
 
@@ -28,6 +29,7 @@ class ServeGuide {
 
  private:
   Async<> await_models();
+  Task<> end_restoring(std::vector<std::string> objects);
   Async<> await_address();
   [[nodiscard]] Url origin() const;
 
@@ -37,6 +39,7 @@ class ServeGuide {
   OneMachine& machine_;
   InstanceScreen& screen_;
   std::unique_ptr<CheckpointFollower> follower_;  // It exists only with --watch.
+  std::unique_ptr<SnapshotKeeper> keeper_;
   std::vector<std::string> served_;
   std::vector<std::string> warnings_;  // about the answers of served adapters
   std::string suggested_;

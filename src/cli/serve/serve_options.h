@@ -24,6 +24,7 @@ struct ServeOptions {
   std::string api_keys_file;
   gateway::PublishOptions publish;
   bool watch = false;
+  bool fresh = false;
   bool dry_run = false;
   std::string output;  // A dry run prints this format: "", "yaml" or "json".
   UpOptions up;

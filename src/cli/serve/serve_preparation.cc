@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <sstream>
 #include <utility>
 
 #include <fmt/format.h>
@@ -12,12 +11,12 @@
 #include "adapter/verify/slot_use.h"
 #include "cli/adapters/adapter_world.h"
 #include "cli/adapters/check_command.h"
-#include "cli/serve/between_saves.h"
 #include "cli/serve/running_engine.h"
 #include "cli/serve/start_check.h"
 #include "local/demo/capacity.h"
 #include "local/runtimes/catalog.h"
 #include "local/serve/slot_choice.h"
+#include "local/serve/trained_base.h"
 #include "local/up/engine_facts.h"
 #include "local/up/engine_start.h"
 #include "local/up/node_host.h"
@@ -31,7 +30,6 @@ namespace dynamod::cli {
 namespace {
 
 constexpr unsigned kWatchedRankLimit = 64;  // the ranks of later checkpoints are not known
-constexpr std::size_t kListedAdaptersMax = 16;
 
 bool starts_vllm(const serve::ServePlan& plan) {
   return plan.engine == engines::EngineKind::kVllm && plan.engine_url.empty();
@@ -64,10 +62,6 @@ void give_engine_memory(const std::vector<EngineStart>& starts, serve::SlotNeeds
 }
 
 }  // namespace
-
-std::string refusal_text(const serve::FoundAdapter& adapter, const Error& error) {
-  return fmt::format("{}: {}", adapter.name, report_line(error.message));
-}
 
 ServePreparation::ServePreparation(ProcessDoors& doors, const Env& env, const ServeOptions& options,
                                    std::string cache_dir)
@@ -107,7 +101,7 @@ Async<> ServePreparation::plan(ServeSetup* setup) {
   if (derives_rank) {
     const bool gets_more = options_.watch || !plan.publish_flags.empty();
     plan.rank_limit =
-        serve::rank_limit_for(std::max(needed_rank_, gets_more ? kWatchedRankLimit : 0));
+        serve::rank_limit_for(std::max(needed_.rank, gets_more ? kWatchedRankLimit : 0));
   }
   // A cluster has other GPUs than this machine.
   if (starts_vllm(plan) && options_.output.empty()) CO_CHECK(co_await check_start(setup));
@@ -156,14 +150,14 @@ Async<> ServePreparation::fit_slots(ServeSetup* setup) {
     co_return Result<>();
   }
   const serve::EngineFlags& flags = plan.engine_flags;
-  const bool keeps_rank = flags.rank_limit != 0 || needed_rank_ == 0;
+  const bool keeps_rank = flags.rank_limit != 0 || needed_.rank == 0;
   serve::SlotNeeds needs{
       .model = *std::move(model),
       .user = flags.slots,
       .rank_limit = plan.rank_limit,
-      .rank_limit_min = keeps_rank ? plan.rank_limit : serve::rank_limit_for(needed_rank_),
+      .rank_limit_min = keeps_rank ? plan.rank_limit : serve::rank_limit_for(needed_.rank),
       .host_slots = flags.host_slots,
-      .targets = needed_targets_,
+      .targets = needed_.targets,
       .checkpoint_bytes = plan.base_path.empty() ? 0 : checkpoint_bytes(plan.base_path),
       .cache = flags.cache,
       .batch_size = flags.batch_size,
@@ -195,7 +189,13 @@ Async<> ServePreparation::fit_slots(ServeSetup* setup) {
 
 Async<> ServePreparation::find_base(ServeSetup* setup) {
   serve::ServePlan& plan = setup->plan;
-  CO_CHECK(name_base_model(options_.base, plan));
+  std::string base = options_.base;
+  if (const std::string home = env_.get("HOME"); serve::names_adapters(base, home)) {
+    setup->arguments.insert(setup->arguments.begin(), serve::parse_adapter_argument(base, home));
+    CO_TRY(base, serve::trained_base(setup->arguments));
+    say(fmt::format("The base model is {}, as the adapter's config says.", base));
+  }
+  CO_CHECK(name_base_model(base, plan));
   CO_TRY(setup->expected.base, read_base(plan.base_path));
   if (!plan.base_path.empty() || plan.engine == engines::EngineKind::kMock) co_return Result<>();
   auto config = co_await hub_.read_config(plan.base_name);
@@ -241,84 +241,19 @@ Async<> ServePreparation::find_running_engine(ServeSetup* setup) {
   // The engine's name for its model need not be one on the hub.
   if (auto config = hub_.cached_config(plan.base_name)) setup->expected.base = *std::move(config);
   if (options_.dry_run) co_return Result<>();
-  // After a crash it may still hold adapters whose files this start has removed.
+  // After a crash it may still hold adapters whose files this start can remove.
   co_return co_await engine.unload_from(plan.engine, cache_dir_);
 }
 
 Async<> ServePreparation::check_adapters(ServeSetup* setup) {
+  const serve::RecallFor start{setup->plan.base_name, !setup->plan.publish_flags.empty(),
+                               options_.fresh};
+  CO_CHECK(co_await setup->memory.recall(&doors_, start));
   checker_ = std::make_unique<AdapterChecker>(env_, cache_dir_, setup->expected);
-  serve::ModelManifests& manifests = setup->manifests.emplace(setup->plan);
-  const serve::AdapterSearch search = serve::find_adapters(
-      setup->arguments, options_.watch ? serve::SearchMode::kWatch : serve::SearchMode::kOnce);
-  (void)setup->tracker.update(search, doors_.clock->now());
-  setup->refusals = search.problems;
-  if (!search.adapters.empty() || !search.problems.empty()) say("Checking the adapters:");
-  std::size_t healthy = 0;
-  std::size_t warned = 0;
-  for (serve::FoundAdapter adapter : search.adapters) {
-    const bool is_watched = options_.watch && !adapter.path.empty();
-    const bool reads_weights = is_watched || (manifests.is_kept(adapter.name) && !options_.dry_run);
-    const CheckDepth depth = reads_weights ? CheckDepth::kWeights : CheckDepth::kHeader;
-    const auto found = co_await check_adapter(&adapter, depth);
-    if (found && !*found) {
-      if (!options_.watch)
-        setup->refusals.push_back(adapter.name +
-                                  ": it is still being written; --watch waits for it");
-      continue;
-    }
-    const Result<CheckedAdapter> checked =
-        found ? Result<CheckedAdapter>(**found) : std::unexpected(found.error());
-    if (checked || checked.error().kind == Error::Kind::kInvalid) setup->tracker.done(adapter);
-    Result<json::object> model =
-        checked ? manifests.manifest(adapter, is_watched ? checked->digest : "")
-                : std::unexpected(checked.error());
-    if (!model) {
-      setup->refusals.push_back(refusal_text(adapter, model.error()));
-      setup->refused.emplace_back(adapter, model.error());
-      continue;
-    }
-    setup->models.push_back(*std::move(model));
-    needed_rank_ = std::max(needed_rank_, checked->rank);
-    needed_targets_.insert(checked->targets.begin(), checked->targets.end());
-    const bool has_warning = !checked->warnings.empty();
-    if (++(has_warning ? warned : healthy) > kListedAdaptersMax) continue;
-    say(fmt::format("  {:<8} {}, rank {}", has_warning ? "WARNING" : "ok", adapter.name,
-                    checked->rank));
-    for (const std::string& warning : checked->warnings) {
-      setup->notes.insert(adapter.name + ": warning: " + warning);
-      std::istringstream lines(ui::wrapped("           ", warning));
-      for (std::string line; std::getline(lines, line);) say(line);
-    }
-    for (const std::string& note : checked->notes) {
-      if (setup->notes.insert(note).second) say("           note: " + report_line(note));
-    }
-  }
-  if (healthy > kListedAdaptersMax)
-    say(fmt::format("  ok       {} more", healthy - kListedAdaptersMax));
-  if (warned > kListedAdaptersMax)
-    say(fmt::format("  WARNING  {} more, which `dynamod list` marks", warned - kListedAdaptersMax));
-  for (const std::string& refusal : setup->refusals) say("  REFUSED  " + refusal);
-  if (setup->models.empty() && !setup->refusals.empty() && !options_.watch)
-    co_return fail(Error::Kind::kInvalid, "none of the adapters can be served");
+  AdapterIntake intake(doors_, options_, *checker_, *setup,
+                       std::bind_front(&ServePreparation::say, this));
+  CO_TRY(needed_, co_await intake.run());
   co_return Result<>();
-}
-
-// Returns nothing for files that are being written.
-Async<std::optional<CheckedAdapter>> ServePreparation::check_adapter(serve::FoundAdapter* adapter,
-                                                                     CheckDepth depth) {
-  if (!adapter->path.empty()) {
-    const auto is_recent = [now = doors_.clock->wall().time_since_epoch()](Duration time) {
-      return std::chrono::abs(now - time) < serve::kSettleTime;
-    };
-    if (options_.watch &&
-        std::ranges::any_of(serve::read_save_state(adapter->path).changed_at, is_recent)) {
-      const auto pool = make_thread_offload(doors_.executor, 1);
-      BetweenSaves between_saves(*doors_.clock, *pool, *checker_, options_.up.data_dir);
-      co_return co_await between_saves.check(adapter);
-    }
-    if (serve::is_being_written(adapter->path)) co_return std::nullopt;
-  }
-  co_return co_await checker_->check(adapter->uri, depth);
 }
 
 Async<> ServePreparation::equip(ServeSetup* setup, UpOptions* up) {

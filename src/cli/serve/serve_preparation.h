@@ -3,36 +3,14 @@
 #pragma once
 
 #include <memory>
-#include <optional>
-#include <set>
 #include <string>
-#include <utility>
-#include <vector>
 
-#include "cli/serve/adapter_checker.h"
+#include "cli/serve/adapter_intake.h"
 #include "cli/serve/base_model.h"
 #include "cli/serve/serve_options.h"
-#include "local/serve/adapter_tracker.h"
-#include "local/serve/serve_manifests.h"
 #include "local/up/worker_starts.h"
 
 namespace dynamod::cli {
-
-// What the preparation has found out.
-struct ServeSetup {
-  serve::ServePlan plan = {};
-  std::vector<serve::AdapterArgument> arguments = {};
-  adapter::Expected expected = {};
-  std::optional<serve::ModelManifests> manifests = {};
-  std::vector<json::object> models = {};   // Each adapter that passed has a manifest here.
-  serve::AdapterTracker tracker = {};      // knows which files were checked
-  std::vector<std::string> refusals = {};  // Each adapter that did not pass has a line here.
-  std::vector<std::pair<serve::FoundAdapter, Error>> refused = {};
-  std::set<std::string> notes = {};  // Each note about an adapter is printed once.
-};
-
-// "NAME: what is wrong, and the fix"
-[[nodiscard]] std::string refusal_text(const serve::FoundAdapter& adapter, const Error& error);
 
 class ServePreparation {
  public:
@@ -55,8 +33,6 @@ class ServePreparation {
   Async<> find_running_engine(ServeSetup* setup);
   Async<> find_base(ServeSetup* setup);
   Async<> check_adapters(ServeSetup* setup);
-  Async<std::optional<CheckedAdapter>> check_adapter(serve::FoundAdapter* adapter,
-                                                     CheckDepth depth);
   Async<> check_start(ServeSetup* setup);
   [[nodiscard]] bool may_choose_slots(const serve::ServePlan& plan) const;
   Async<> fit_slots(ServeSetup* setup);
@@ -74,9 +50,7 @@ class ServePreparation {
   // check_start() sets these two.
   local::Device device_ = local::Device::kCpu;
   WorkerStarts engines_;
-  // What the adapters that passed need.
-  unsigned needed_rank_ = 0;
-  std::set<std::string> needed_targets_;
+  AdapterNeeds needed_;
 };
 
 }  // namespace dynamod::cli

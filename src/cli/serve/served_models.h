@@ -12,16 +12,29 @@ namespace dynamod::cli {
 
 [[nodiscard]] kube::ObjectKey model_key(std::string object);
 
-// If the model has a digest, the check has left that content in `cache_dir`. Agents then take it
+struct CheckedModel {
+  serve::FoundAdapter adapter = {};
+  json::object manifest = {};
+  bool is_update = false;  // An earlier run has left its object.
+
+  [[nodiscard]] std::string object() const;
+  [[nodiscard]] std::string digest() const;
+};
+
+// Creates the model, or gives the manifest's source to the existing one, whose other settings stay.
+// If the manifest has a digest, the check has left that content in `cache_dir`. Agents then take it
 // from there, also after the trainer has overwritten the source.
 [[nodiscard]] Async<> apply_checked_model(client::KubeClient* client, Offload* pool,
-                                          std::string cache_dir, json::object model);
+                                          std::string cache_dir, CheckedModel model);
+
+// A null `value` removes the annotation.
+[[nodiscard]] Async<> annotate_model(client::KubeClient* client, std::string object,
+                                     std::string_view name, json::value value);
 
 // Makes `status`, `why` and the gateway report that the adapter's files were refused. An adapter
 // without a model gets a suspended one, which the next apply_checked_model() resumes.
 [[nodiscard]] Async<> record_refusal(client::KubeClient* client, serve::ModelManifests* manifests,
                                      serve::FoundAdapter adapter, Error error);
-[[nodiscard]] Async<> clear_refusal(client::KubeClient* client, std::string object);
 
 // Whether its current spec is served, or has failed.
 [[nodiscard]] bool has_outcome(const kinds::DynamoModel& model);

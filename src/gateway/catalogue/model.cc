@@ -11,6 +11,7 @@
 #include "kinds/model/dynamo_model.h"
 #include "kinds/model/reasons.h"
 #include "kinds/model/serving.h"
+#include "kinds/model/snapshots.h"
 #include "kinds/names.h"
 #include "kube/decode.h"
 #include "protocol/lora/source_terms.h"
@@ -171,6 +172,7 @@ std::optional<Model> read_model(const json::object& object, TextPool& texts) {
   if (text_in(annotations, kinds::kAwaitedAnnotation) == "true" &&
       integer_in(metadata, "generation") <= 1)
     model.startup = startup_of(model);
+  if (text_in(annotations, kinds::kRestoringAnnotation) == "true") model.startup = Startup::kLoading;
   model.canary = canary_of(model, serving, texts);
   return model;
 }

@@ -16,6 +16,7 @@
 #include <sys/statfs.h>
 
 #include "adapter/download/archive.h"
+#include "adapter/local_files.h"
 #include "adapter/verify/inspect.h"
 #include "base/system/unique_fd.h"
 #include "protocol/lora/source_uri.h"
@@ -31,16 +32,6 @@ constexpr std::string_view kFileScheme = "file://";
 bool exists_at(const std::string& path) {
   std::error_code error;
   return fs::exists(path, error);
-}
-
-// The path itself is there for an archive.
-std::vector<std::string> watched_files(const std::string& path) {
-  std::error_code error;
-  if (!fs::is_directory(path, error)) return {path};
-  std::vector<std::string> files;
-  for (const std::string_view name : adapter::adapter_files())
-    files.push_back(fmt::format("{}/{}", path, name));
-  return files;
 }
 
 // The kernel refuses a read lease while a writer has the file open.
@@ -70,6 +61,8 @@ class Searcher {
     std::error_code error;
     if (fs::is_directory(argument.path, error))
       visit(argument.path, name, argument.name.empty() ? "" : name + "/", 0);
+    if (candidates_ == before && !fs::is_regular_file(argument.path, error))
+      found_.without_adapters.push_back(argument.uri);
     const bool may_fill = mode_ == SearchMode::kWatch && !fs::is_regular_file(argument.path, error);
     if (candidates_ > before || may_fill) return;
     if (exists_at(argument.path)) return add_local(name, argument.path);
@@ -114,7 +107,7 @@ class Searcher {
   }
 
   void add_local(const std::string& name, const std::string& path) {
-    add({name, std::string(kFileScheme) + path, path, adapter_stamp(path)});
+    add({name, std::string(kFileScheme) + path, path, adapter::local_stamp(path)});
   }
 
   void add(FoundAdapter adapter) {
@@ -179,24 +172,13 @@ AdapterSearch find_adapters(const std::vector<AdapterArgument>& arguments, Searc
   return std::move(searcher).result();
 }
 
-std::string adapter_stamp(const std::string& path) {
-  std::string stamp;
-  for (const std::string& file : watched_files(path)) {
-    struct stat status{};
-    if (::stat(file.c_str(), &status) != 0) status = {};
-    stamp += fmt::format("{}:{}:{}.{} ", status.st_ino, status.st_size, status.st_ctim.tv_sec,
-                         status.st_ctim.tv_nsec);
-  }
-  return stamp;
-}
-
 bool is_being_written(const std::string& path) {
-  return std::ranges::any_of(watched_files(path), has_writer);
+  return std::ranges::any_of(adapter::local_files(path), has_writer);
 }
 
 SaveState read_save_state(const std::string& path) {
-  SaveState state{.stamp = adapter_stamp(path), .is_open = is_being_written(path)};
-  for (const std::string& file : watched_files(path)) {
+  SaveState state{.stamp = adapter::local_stamp(path), .is_open = is_being_written(path)};
+  for (const std::string& file : adapter::local_files(path)) {
     struct stat status{};
     if (::stat(file.c_str(), &status) != 0) {
       state.is_open |= file == path || file.ends_with(adapter::kAdapterConfigFile) ||
@@ -213,7 +195,7 @@ Result<> copy_adapter(const std::string& path, const std::string& target) {
   std::error_code error;
   fs::remove_all(target, error);
   if (!error && fs::is_directory(path, error)) fs::create_directory(target, error);
-  for (const std::string& file : watched_files(path)) {
+  for (const std::string& file : adapter::local_files(path)) {
     if (!error && exists_at(file)) fs::copy_file(file, target + file.substr(path.size()), error);
   }
   if (!error) return {};

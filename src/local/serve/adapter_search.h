@@ -34,7 +34,7 @@ struct FoundAdapter {
   std::string name = {};
   std::string uri = {};
   std::string path = {};   // See AdapterArgument::path.
-  std::string stamp = {};  // changes when one of its files does
+  std::string stamp = {};  // See adapter::local_stamp().
 
   friend bool operator==(const FoundAdapter&, const FoundAdapter&) = default;
 };
@@ -42,6 +42,7 @@ struct FoundAdapter {
 struct AdapterSearch {
   std::vector<FoundAdapter> adapters = {};  // Their names are distinct.
   std::vector<std::string> problems = {};   // each says what was left out, and the fix
+  std::vector<std::string> without_adapters = {};  // the URIs of such local arguments
   bool is_complete = true;                  // false if a limit was reached
 };
 
@@ -53,9 +54,6 @@ enum class SearchMode : std::uint8_t {
 // An adapter inside a directory is named by its relative path, after "NAME/" if there is a name.
 [[nodiscard]] AdapterSearch find_adapters(const std::vector<AdapterArgument>& arguments,
                                           SearchMode mode);
-
-// The current FoundAdapter::stamp of a directory or an archive.
-[[nodiscard]] std::string adapter_stamp(const std::string& path);
 
 // Whether a process has one of its files open for writing. A writer may give a file its final size
 // first, so its length proves nothing. False where the kernel cannot tell: for another user's

@@ -8,6 +8,7 @@
 
 #include "adapter/adapter_fixture.h"
 #include "adapter/cache/disk.h"
+#include "adapter/local_files.h"
 
 namespace dynamod::serve {
 namespace {
@@ -87,19 +88,19 @@ TEST_F(AdapterDirectories, ThatAreMissingAreAProblemUnlessTheyAreWatched) {
 
 TEST_F(AdapterDirectories, AreBeingWrittenWhileAWriterHasAFileOpen) {
   save("a");
-  const std::string before = adapter_stamp(root_ + "/a");
+  const std::string before = adapter::local_stamp(root_ + "/a");
   std::ofstream weights(root_ + "/a/adapter_model.safetensors");
   EXPECT_TRUE(is_being_written(root_ + "/a"));
   weights.close();
   EXPECT_FALSE(is_being_written(root_ + "/a"));
-  EXPECT_NE(adapter_stamp(root_ + "/a"), before);
+  EXPECT_NE(adapter::local_stamp(root_ + "/a"), before);
 }
 
 TEST(AdapterFiles, AreThoseOfTheDigestAndOfEveryArchive) {
   const adapter::TemporaryFolder folder;
-  const std::string before = adapter_stamp(folder.path());
+  const std::string before = adapter::local_stamp(folder.path());
   ASSERT_TRUE(adapter::write_whole(folder.path() + "/tokenizer.json", "{}"));
-  EXPECT_NE(adapter_stamp(folder.path()), before);
+  EXPECT_NE(adapter::local_stamp(folder.path()), before);
   EXPECT_EQ(default_adapter_name("file:///a/support.tar.xz"), "support");
 }
 

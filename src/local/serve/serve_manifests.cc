@@ -182,6 +182,11 @@ Result<json::object> ModelManifests::manifest(const FoundAdapter& adapter,
   return manifest;
 }
 
+void ModelManifests::remember(const std::string& name, const std::string& object, bool is_kept) {
+  taken_.insert(object);
+  if (objects_.emplace(name, object).second && is_kept) kept_.insert(name);
+}
+
 std::string ModelManifests::forget(const std::string& name) {
   const auto entry = objects_.extract(name);
   if (entry.empty()) return "";

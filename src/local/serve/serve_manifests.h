@@ -70,6 +70,9 @@ class ModelManifests {
   [[nodiscard]] Result<json::object> manifest(const FoundAdapter& adapter,
                                               const std::string& digest);
 
+  // Registers an object that an earlier run has left.
+  void remember(const std::string& name, const std::string& object, bool is_kept);
+
   // Returns the object's name; "" if there was no manifest.
   std::string forget(const std::string& name);
 

@@ -10,7 +10,7 @@ dynamod_layer(local/up
     graph_answers.cc manifest_input.cc node_host.cc one_machine.cc operator_mirror.cc running_file.cc runtime_tools.cc
     engine_command.cc engine_facts.cc engine_launches.cc engine_start.cc worker_starts.cc
     engine_compiler.cc engine_memory.cc engine_outcome.cc start_draft.cc
-    device_choice.cc gpus.cc rendered_admission.cc served_kinds.cc
+    device_choice.cc gpus.cc rendered_admission.cc served_kinds.cc snapshot_edits.cc
     directories.cc instance.cc instance_screen.cc launch.cc machine_metrics.cc pod_network.cc remembered_flags.cc
   TESTS
     apiserver_folder_test.cc device_choice_test.cc gpus_test.cc graph_answers_test.cc running_file_test.cc

@@ -136,14 +136,7 @@ std::string ControlPlane::url() const {
 Async<> ControlPlane::open() {
   auto journal =
       apiserver::make_sqlite_journal(*doors_.clock, offload_, {.path = folder_.file("dynamod.db")});
-  apiserver::StoreLimits limits;
-  // No store takes a write in each microsecond, so no version is used twice.
-  if (flags_.is_emptied) {
-    limits.first_revision = static_cast<apiserver::Revision>(
-        doors_.clock->wall().time_since_epoch() / std::chrono::microseconds(1));
-  }
-  CO_TRY(store_,
-         co_await apiserver::open_store(doors_.executor, *doors_.clock, std::move(journal), limits));
+  CO_TRY(store_, co_await apiserver::open_store(doors_.executor, *doors_.clock, std::move(journal)));
   co_return Result<>();
 }
 

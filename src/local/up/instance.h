@@ -69,6 +69,7 @@ class Instance {
 
  private:
   Async<> interrupt_at_signal();
+  Async<> replace_lost_snapshots();
 
   std::unique_ptr<ObjectWatch> watch_;
   ObjectKeys applied_;

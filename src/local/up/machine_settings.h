@@ -35,7 +35,6 @@ struct ApiServerFlags {
   std::string default_namespace = "default";  // The written kubeconfig has this default.
   std::vector<std::string> disabled_plugins;  // ServiceAccount is the only one that can be
   LogLevel log_level = LogLevel::kInfo;
-  bool is_emptied = false;  // See UpOptions.
 };
 
 struct UpOptions {
@@ -59,8 +58,6 @@ struct UpOptions {
   LogLevel log_level = LogLevel::kInfo;
   std::set<RememberedFlag> given;  // These were given on the command line or in the environment.
   bool forget_flags = false;
-  // Earlier starts have had other databases, whose resource versions clients may still hold.
-  bool is_emptied = false;
 };
 
 }  // namespace dynamod::cli

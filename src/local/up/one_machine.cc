@@ -13,6 +13,7 @@
 #include "local/up/engine_launches.h"
 #include "local/up/operator_mirror.h"
 #include "local/up/served_kinds.h"
+#include "local/up/snapshot_edits.h"
 
 namespace dynamod::cli {
 
@@ -29,7 +30,6 @@ ApiServerFlags plane_flags(const UpOptions& options) {
   ApiServerFlags flags;
   flags.data_dir = options.data_dir;
   flags.port = options.port;
-  flags.is_emptied = options.is_emptied;
   flags.busy_port = options.busy_port;
   flags.default_namespace = kDefaultNamespace;
   return flags;
@@ -46,8 +46,12 @@ OperatorOptions machine_operator_options(const UpOptions& options) {
 ControlPlaneExtensions extensions(kube::PodStreams& streams,
                                   const kinds::CurrentSourcePolicy& policy,
                                   const ControlPlane* plane) {
+  // Hashing a directory blocks the API server briefly, but only when a user asks for it.
+  apiserver::Completions completions = served_completions();
+  completions[kinds::DynamoModel::kType.resource_name()] =
+      std::bind_front(complete_snapshots, adapter::read_local_content);
   return {.admissions = machine_admissions(policy, std::bind_front(&ControlPlane::serves, plane)),
-          .completions = served_completions(),
+          .completions = std::move(completions),
           .conversions = served_conversions(),
           .streams = &streams};
 }

@@ -5,6 +5,7 @@
 #include <ranges>
 
 #include "base/text/timestamp.h"
+#include "kinds/model/snapshots.h"
 #include "protocol/lora/source_uri.h"
 #include "ui/rollout/progress.h"
 
@@ -79,7 +80,8 @@ std::string served_digest(const kinds::DynamoModel& model) {
     if (!digest.empty() && digest != endpoint.digest.str()) return "";
     digest = endpoint.digest.str();
   }
-  return digest;
+  if (!digest.empty() || !model.spec.source || !model.spec.source->digest.empty()) return digest;
+  return kinds::snapshots_of(model).value_or(kinds::Snapshots()).digest_of(*model.spec.source);
 }
 
 std::string history_table(const kinds::DynamoModel& model,

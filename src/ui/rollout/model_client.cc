@@ -8,6 +8,7 @@
 #include "kinds/model/dynamo_model_validation.h"
 #include "kinds/names.h"
 #include "kube/wire/merge_difference.h"
+#include "ui/rollout/snapshot_pins.h"
 
 namespace dynamod::rollout {
 
@@ -41,7 +42,7 @@ Async<std::vector<kinds::SourceRevision>> ModelClient::history(kinds::DynamoMode
       .label_selector = fmt::format("{}={}", kinds::kModelUidLabel, model.metadata.uid)};
   CO_TRY(auto revisions, co_await client_.list<kinds::SourceRevision>(query));
   std::ranges::sort(revisions, {}, &kinds::SourceRevision::revision);
-  co_return revisions;
+  co_return with_snapshots(model, std::move(revisions));
 }
 
 Async<> ModelClient::remove(kinds::DynamoModel model, Duration limit) {

@@ -1,0 +1,72 @@
+#include "cli/plugin/source_snapshot.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "adapter/local_files.h"
+#include "base/document/json_fields.h"
+#include "cli/plugin/source_argument.h"
+#include "kinds/names.h"
+#include "kinds/worker/worker_port.h"
+#include "kube/pod.h"
+
+namespace dynamod::plugin {
+
+namespace {
+
+Task<bool> has_only_agents(Session& session, std::string base) {
+  const client::ListQuery query{.ns = session.ns(),
+                                .label_selector = fmt::format("{}={}", kinds::kBaseModelHashLabel,
+                                                              lora::base_model_hash(base))};
+  const auto pods = co_await session.client().list<kube::Pod>(query);
+  if (!pods || pods->empty()) co_return false;
+  co_return std::ranges::all_of(*pods, [](const kube::Pod& pod) {
+    return std::ranges::any_of(pod.spec.containers, kinds::is_agent) ||
+           std::ranges::any_of(pod.spec.init_containers, kinds::is_agent);
+  });
+}
+
+}  // namespace
+
+Task<std::optional<kinds::Snapshot>> read_snapshot(Session& session, kinds::ModelSource source,
+                                                   std::string base) {
+  const std::string path = kinds::local_path(source.uri);
+  if (!kinds::takes_snapshots(source) || !session.files().exists(path)) co_return std::nullopt;
+  const Result<bool> is_local = co_await is_one_machine(session);
+  if (!is_local.value_or(false)) co_return std::nullopt;
+  const bool checks_digests = co_await has_only_agents(session, std::move(base));
+  if (!checks_digests) co_return std::nullopt;
+  const adapter::LocalContent content =
+      adapter::read_local_content(path).value_or(adapter::LocalContent{adapter::local_stamp(path)});
+  co_return kinds::Snapshot{source.uri, content.stamp, content.digest};
+}
+
+Task<> pin_snapshot(Session& session, ui::NewModel model, json::object* manifest) {
+  if (model.type != kinds::ModelType::kLora || !model.source.digest.empty()) co_return;
+  const std::optional<kinds::Snapshot> snapshot =
+      co_await read_snapshot(session, model.source, model.base);
+  if (!snapshot) co_return;
+  if (!snapshot->digest.empty())
+    make_object(make_object(*manifest, "spec"), "source")["digest"] = snapshot->digest;
+  make_object(make_object(*manifest, "metadata"), "annotations")[kinds::kSnapshotsAnnotation] =
+      kinds::encode_snapshots({.entries = {*snapshot}});
+}
+
+bool has_newer_files(const kinds::DynamoModel& model) {
+  const auto snapshots = kinds::snapshots_of(model);
+  if (!snapshots || !model.spec.source) return false;
+  const kinds::ModelSource& source = *model.spec.source;
+  const std::string served = snapshots->digest_of(source);
+  const kinds::Snapshot* seen = snapshots->last_seen(source.uri);
+  if (served.empty() || seen == nullptr) return false;
+  const std::string path = kinds::local_path(source.uri);
+  std::string present = seen->digest;
+  if (present.empty() || adapter::local_stamp(path) != seen->stamp)
+    present = adapter::read_local_content(path).value_or(adapter::LocalContent()).digest;
+  return !present.empty() && present != served &&
+         !(model.spec.canary && model.spec.canary->source.digest == present);
+}
+
+}  // namespace dynamod::plugin

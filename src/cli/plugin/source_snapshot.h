@@ -1,0 +1,27 @@
+// Pins the local directory that `add`, `set` or `canary set` is given to its content, so that a
+// directory can be reused for the next version. A worker's cache takes the snapshot when it loads.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "cli/plugin/session.h"
+#include "kinds/model/snapshots.h"
+#include "ui/plugin/new_model.h"
+
+namespace dynamod::plugin {
+
+// Returns nothing unless the source is a path on one machine, has no interval, and all workers of
+// `base` have an agent. The digest is "" for an archive, and for files that a worker will refuse.
+[[nodiscard]] Task<std::optional<kinds::Snapshot>> read_snapshot(Session& session,
+                                                                 kinds::ModelSource source,
+                                                                 std::string base);
+
+// Adds the digest and the annotation to the manifest of a new model, if it gets a snapshot.
+Task<> pin_snapshot(Session& session, ui::NewModel model, json::object* manifest);
+
+// Returns whether the model's directory has other files than those of its version and its canary.
+// It is false for a model without snapshots. It reads the files only if they were written since.
+[[nodiscard]] bool has_newer_files(const kinds::DynamoModel& model);
+
+}  // namespace dynamod::plugin

@@ -1,0 +1,314 @@
+#include "cli/serve/adapter_intake.h"
+
+#include <algorithm>
+#include <span>
+#include <sstream>
+#include <utility>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "adapter/copies/record_files.h"
+#include "base/document/json_fields.h"
+#include "base/text/timestamp.h"
+#include "base/with_timeout.h"
+#include "cli/serve/between_saves.h"
+#include "cli/serve/serve_directory.h"
+#include "kinds/names.h"
+#include "ui/check_report.h"
+
+namespace dynamod::cli {
+
+namespace {
+
+constexpr std::size_t kListedAdaptersMax = 16;
+// After one source of a remembered adapter has taken this long, the start asks no other.
+constexpr Duration kRememberedSourceLimit = std::chrono::seconds(10);
+
+void say_lines(const AdapterIntake::Say& say, const std::string& title,
+               std::span<const std::string> lines) {
+  if (lines.empty()) return;
+  say(title);
+  const std::size_t listed = std::min(lines.size(), kListedAdaptersMax);
+  for (const std::string& line : lines.first(listed)) say("  " + line);
+  if (listed < lines.size()) say(fmt::format("  and {} more", lines.size() - listed));
+}
+
+std::string adapters_text(std::size_t count) {
+  return fmt::format("{} adapter{}", count, count == 1 ? "" : "s");
+}
+
+bool is_on_demand_model(const kinds::DynamoModel& model) {
+  return model.spec.policy() == kinds::PlacementPolicy::kOnDemand;
+}
+
+std::string known_digest(const kinds::DynamoModel& model) {
+  if (!model.spec.source) return "";
+  return kinds::snapshots_of(model).value_or(kinds::Snapshots()).digest_of(*model.spec.source);
+}
+
+}  // namespace
+
+std::string refusal_text(const serve::FoundAdapter& adapter, const Error& error) {
+  return fmt::format("{}: {}", adapter.name, report_line(error.message));
+}
+
+AdapterIntake::AdapterIntake(ProcessDoors& doors, const ServeOptions& options,
+                             AdapterChecker& checker, ServeSetup& setup, Say say)
+    : doors_(doors), options_(options), checker_(checker), setup_(setup), say_(std::move(say)) {}
+
+Async<AdapterNeeds> AdapterIntake::run() {
+  std::vector<serve::RememberedModel>& live = setup_.memory.recalled.live;
+  for (serve::RememberedModel& one : live) remembered_.emplace(one.model.spec.model_name, &one);
+  const serve::AdapterSearch search = search_adapters();
+  (void)setup_.tracker.update(search, doors_.clock->now());
+  setup_.refusals = search.problems;
+
+  serve::ModelManifests& manifests = setup_.manifests.emplace(setup_.plan);
+  for (const serve::RememberedModel& one : live) {
+    const kinds::DynamoModel& model = one.model;
+    const bool leaves = absent_.leaving.contains(model.spec.model_name);
+    manifests.remember(model.spec.model_name, model.metadata.name,
+                       !leaves && !is_on_demand_model(model));
+    if (leaves) {
+      setup_.leaving[model.spec.model_name] = model.metadata.name;
+      changes_.push_back(model.spec.model_name + " is removed, as it has left the command line");
+    } else {
+      setup_.kept.insert(model.metadata.name);
+    }
+  }
+  for (const std::string& name : absent_.leaving) setup_.leaving.try_emplace(name);
+  if (!search.adapters.empty() || !search.problems.empty() || !setup_.kept.empty())
+    say_("Checking the adapters:");
+  for (const serve::FoundAdapter& adapter : search.adapters) {
+    if (!is_unchanged(adapter)) co_await take_changed(adapter);
+  }
+  for (serve::RememberedModel& one : live) {
+    if (!absent_.leaving.contains(one.model.spec.model_name)) co_await take_remembered(&one);
+  }
+  if (healthy_ > kListedAdaptersMax)
+    say_(fmt::format("  ok       {} more", healthy_ - kListedAdaptersMax));
+  if (warned_ > kListedAdaptersMax)
+    say_(fmt::format("  WARNING  {} more, which `dynamod list` marks", warned_ - kListedAdaptersMax));
+  for (const auto* refusals : {&setup_.refusals, &setup_.refused_updates}) {
+    for (const std::string& refusal : *refusals) say_("  REFUSED  " + refusal);
+  }
+  if (named_and_served_ == 0 && !setup_.refusals.empty() && !options_.watch)
+    co_return fail(Error::Kind::kInvalid, "none of the adapters can be served");
+  report_memory();
+  co_return needs_;
+}
+
+// A directory that has lost its files is no error while their snapshots serve.
+serve::AdapterSearch AdapterIntake::search_adapters() {
+  const auto mode = options_.watch ? serve::SearchMode::kWatch : serve::SearchMode::kOnce;
+  serve::LastStart served = setup_.memory.last_start;
+  std::erase_if(served, [this](const auto& one) { return remembered(one.first) == nullptr; });
+  serve::AdapterSearch search = serve::find_adapters(setup_.arguments, mode);
+  absent_ = serve::absent_adapters(setup_.memory.last_start, search);
+  std::erase_if(absent_.stranded, [&](const std::string& name) { return !served.contains(name); });
+  if (absent_.stranded.empty()) return search;
+  named_and_served_ += absent_.stranded.size();
+  std::vector<serve::AdapterArgument> others = setup_.arguments;
+  std::erase_if(others, [&](const serve::AdapterArgument& argument) {
+    return std::ranges::count(search.without_adapters, argument.uri) > 0 &&
+           std::ranges::any_of(absent_.stranded, [&](const std::string& name) {
+             return serve::is_at_or_below(served.at(name).uri, argument.uri);
+           });
+  });
+  return serve::find_adapters(others, mode);
+}
+
+bool AdapterIntake::is_unchanged(const serve::FoundAdapter& adapter) {
+  serve::RememberedModel* known = remembered(adapter.name);
+  kinds::DynamoModel* model = known == nullptr ? nullptr : &known->model;
+  const serve::SeenFiles seen = serve::seen_files(adapter, setup_.memory.last_start, model);
+  if (!seen.is_same_source) return false;
+  serve::NamedAdapter& named = setup_.memory.last_start.at(adapter.name);
+  std::optional<kinds::Snapshots> snapshots = model ? kinds::snapshots_of(*model) : std::nullopt;
+  if (!seen.accepts_any && seen.stamp != adapter.stamp) {
+    const auto content =
+        seen.digests.empty() ? std::nullopt : adapter::read_local_content(adapter.path);
+    if (!content || !seen.digests.contains(content->digest)) return false;
+    named.digest = content->digest;
+    if (snapshots) snapshots->note_seen({adapter.uri, content->stamp, content->digest}, model->spec);
+  }
+  named.stamp = adapter.stamp;
+  setup_.tracker.done(adapter);
+  ++named_and_served_;
+  if (model == nullptr) {
+    deleted_.push_back(adapter.name);
+    return true;
+  }
+  kube::Labels& annotations = model->metadata.annotations;
+  if (snapshots)
+    annotations[std::string(kinds::kSnapshotsAnnotation)] = kinds::encode_snapshots(*snapshots);
+  // A start takes what a remote source has now, which only an OnDemand model must be told.
+  const auto& source = model->spec.source;
+  if (adapter.path.empty() && is_on_demand_model(*model) && source && source->uri == adapter.uri &&
+      source->digest.empty())
+    annotations[std::string(kinds::kReconcileAnnotation)] = format_micro_time(doors_.clock->wall());
+  return true;
+}
+
+// Only the adapters that are loaded at the start are copied now, unless one replaces a version that
+// has served: its digest then makes it another version.
+Task<> AdapterIntake::take_changed(serve::FoundAdapter adapter) {
+  serve::ModelManifests& manifests = *setup_.manifests;
+  const serve::RememberedModel* earlier = remembered(adapter.name);
+  const bool is_local = !adapter.path.empty();
+  const bool has_served = earlier != nullptr && !known_digest(earlier->model).empty();
+  const bool reads_weights = !options_.dry_run && (manifests.is_kept(adapter.name) ||
+                                                   (is_local && (options_.watch || has_served)));
+  const CheckDepth depth = reads_weights ? CheckDepth::kWeights : CheckDepth::kHeader;
+  const auto found = co_await check_files(&adapter, depth);
+  if (found && !*found) {
+    if (!options_.watch)
+      refuse(adapter.name, adapter.name + ": it is still being written; --watch waits for it");
+    co_return;
+  }
+  const Result<CheckedAdapter> checked =
+      found ? Result<CheckedAdapter>(**found) : std::unexpected(found.error());
+  if (checked || checked.error().kind == Error::Kind::kInvalid) setup_.tracker.done(adapter);
+  const std::string digest = checked && is_local && reads_weights ? checked->digest : "";
+  Result<json::object> manifest =
+      checked ? manifests.manifest(adapter, digest) : std::unexpected(checked.error());
+  if (!manifest) {
+    refuse(adapter.name, refusal_text(adapter, manifest.error()));
+    setup_.refused.emplace_back(adapter, manifest.error());
+    co_return;
+  }
+  if (earlier != nullptr) {
+    setup_.kept.erase(earlier->model.metadata.name);
+    const bool is_update = has_served ? known_digest(earlier->model) != digest
+                                      : earlier->model.spec.source->uri != adapter.uri;
+    if (is_update)
+      changes_.push_back(adapter.name + " gets new files; `dynamod rollout undo` goes back");
+  }
+  setup_.models.push_back({adapter, *std::move(manifest), earlier != nullptr});
+  setup_.memory.fetched.insert(checked->digest);
+  ++named_and_served_;
+  count(*checked);
+  list(adapter.name, *checked);
+}
+
+// Returns nothing for files that are being written.
+Async<std::optional<CheckedAdapter>> AdapterIntake::check_files(serve::FoundAdapter* adapter,
+                                                                CheckDepth depth) {
+  if (!adapter->path.empty()) {
+    const auto is_recent = [now = doors_.clock->wall().time_since_epoch()](Duration time) {
+      return std::chrono::abs(now - time) < serve::kSettleTime;
+    };
+    if (options_.watch &&
+        std::ranges::any_of(serve::read_save_state(adapter->path).changed_at, is_recent)) {
+      const auto pool = make_thread_offload(doors_.executor, 1);
+      BetweenSaves between_saves(*doors_.clock, *pool, checker_, options_.up.data_dir);
+      co_return co_await between_saves.check(adapter);
+    }
+    if (serve::is_being_written(adapter->path)) co_return std::nullopt;
+  }
+  co_return co_await checker_.check(adapter->uri, depth);
+}
+
+void AdapterIntake::refuse(const std::string& name, std::string text) {
+  const bool has_earlier = remembered(name) != nullptr;
+  (has_earlier ? setup_.refused_updates : setup_.refusals).push_back(std::move(text));
+  if (has_earlier) ++named_and_served_;
+}
+
+// The previous version counts too, so that a rollback fits the engine. One that cannot be read is
+// left to the workers, whose failure the start then reports.
+Task<> AdapterIntake::take_remembered(serve::RememberedModel* remembered) {
+  kinds::DynamoModel& model = remembered->model;
+  if (model.spec.model_type != kinds::ModelType::kLora) co_return;
+  const bool is_kept = setup_.kept.contains(model.metadata.name);
+  const std::vector<kinds::ModelSource> sources = serve::needed_sources(model, remembered->history);
+  for (const kinds::ModelSource& source : sources) {
+    const auto checked = co_await read_remembered(source, model.metadata.uid);
+    if (!checked) continue;
+    count(*checked);
+    if (is_kept && &source == &sources.front()) list(model.spec.model_name, *checked);
+  }
+  // New workers would otherwise load the directory's present files.
+  if (is_kept && model.spec.source && !is_on_demand_model(model))
+    model.spec.source->digest = known_digest(model);
+}
+
+Task<std::optional<CheckedAdapter>> AdapterIntake::read_remembered(kinds::ModelSource source,
+                                                                   std::string uid) {
+  const std::string& cache_dir = setup_.plan.machine->cache_dir;
+  const auto cached_uri = [&cache_dir](const std::string& digest) {
+    return "file://" +
+           adapter::Cache({.root = cache_dir}).folder_of(digest.substr(digest.find(':') + 1));
+  };
+  std::vector<std::string> uris;
+  if (!source.digest.empty()) uris.push_back(cached_uri(source.digest));
+  const bool is_local = !kinds::local_path(source.uri).empty();
+  if (is_local || (!has_slow_source_ && !source.secret_ref)) uris.push_back(source.uri);
+  if (!is_local) {
+    for (const std::string& digest : adapter::load_record(cache_dir, uid).served)
+      uris.push_back(cached_uri(digest));
+  }
+  for (const std::string& uri : uris) {
+    auto check = checker_.check(uri, CheckDepth::kHeader);
+    if (!uri.starts_with("file:"))
+      check = with_timeout(*doors_.clock, kRememberedSourceLimit, "its source", std::move(check));
+    Result<CheckedAdapter> checked = co_await std::move(check);
+    if (checked) co_return *std::move(checked);
+    has_slow_source_ |= checked.error().is_timeout();
+  }
+  co_return std::nullopt;
+}
+
+void AdapterIntake::count(const CheckedAdapter& checked) {
+  needs_.rank = std::max(needs_.rank, checked.rank);
+  needs_.targets.insert(checked.targets.begin(), checked.targets.end());
+}
+
+void AdapterIntake::list(const std::string& name, const CheckedAdapter& checked) {
+  const bool has_warning = !checked.warnings.empty();
+  if (++(has_warning ? warned_ : healthy_) > kListedAdaptersMax) return;
+  say_(fmt::format("  {:<8} {}, rank {}", has_warning ? "WARNING" : "ok", name, checked.rank));
+  for (const std::string& warning : checked.warnings) {
+    setup_.notes.insert(fmt::format("{}: warning: {}", name, warning));
+    std::istringstream lines(ui::wrapped("           ", warning));
+    for (std::string line; std::getline(lines, line);) say_(line);
+  }
+  for (const std::string& note : checked.notes) {
+    if (setup_.notes.insert(note).second) say_("           note: " + report_line(note));
+  }
+}
+
+void AdapterIntake::report_memory() const {
+  const serve::Recalled& recalled = setup_.memory.recalled;
+  std::vector<std::string> kept;
+  for (const serve::RememberedModel& one : recalled.live) {
+    const std::string& name = one.model.spec.model_name;
+    if (!setup_.kept.contains(one.model.metadata.name)) continue;
+    std::string text = serve::kept_text(one.model, setup_.memory.last_start);
+    if (absent_.stranded.contains(name))
+      text += text.empty() ? "its directory has no files" : ", and its directory has no files";
+    if (!text.empty()) kept.push_back(fmt::format("{}: {}", name, text));
+  }
+  for (const std::string& name : deleted_)
+    kept.push_back(name + ": stays deleted until its files change, or you add it");
+  if (!recalled.unpublished.empty())
+    kept.push_back(adapters_text(recalled.unpublished.size()) +
+                   " from trainers: served again with --publish-from");
+  std::map<std::string, std::size_t> bases;
+  for (const serve::RememberedModel& one : recalled.of_other_bases)
+    ++bases[one.model.spec.base_model_name];
+  say_lines(say_, "Kept from the last run (--fresh forgets this):", kept);
+  say_lines(say_, "Changed since the last start:", changes_);
+  if (recalled.forgotten > 0)
+    say_(fmt::format("--fresh forgets {} of the last run.", adapters_text(recalled.forgotten)));
+  for (const auto& [base, adapters] : bases)
+    say_(fmt::format("Kept for a start with {}: {}.", base, adapters_text(adapters)));
+}
+
+serve::RememberedModel* AdapterIntake::remembered(const std::string& name) const {
+  const auto found = remembered_.find(name);
+  return found == remembered_.end() || !found->second->model.spec.source ? nullptr : found->second;
+}
+
+}  // namespace dynamod::cli

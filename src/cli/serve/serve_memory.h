@@ -1,0 +1,52 @@
+// What earlier starts of `dynamod serve` have left in its data directory.
+//
+// Each start builds a new database, so that no pod of the last run starts with its old flags. It
+// gets the remembered models, their history, and the user's Secrets. Models that this start does
+// not serve go into a collection that the API server does not show. The new database replaces the
+// old one atomically, and only once the start's checks have passed.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/system/process_doors.h"
+#include "local/apiserver/store/store.h"
+#include "local/serve/last_start.h"
+
+namespace dynamod::cli {
+
+class ServeMemory {
+ public:
+  // With an empty `data_dir` it remembers and stores nothing, as a dry run needs.
+  explicit ServeMemory(std::string data_dir = {}) : data_dir_(std::move(data_dir)) {}
+
+  // Reads what is stored, and protects its snapshots in the cache.
+  [[nodiscard]] Async<> recall(ProcessDoors* doors, serve::RecallFor start);
+
+  // Replaces the database, removes from the cache what no model needs, and empties `recalled`.
+  [[nodiscard]] Async<> commit(ProcessDoors* doors);
+
+  [[nodiscard]] Result<> write_last_start() const;
+
+  // commit() stores changes to the live models' annotations and to their sources' digests.
+  serve::Recalled recalled;
+  serve::LastStart last_start;    // It becomes this start's, as the command line is applied.
+  std::set<std::string> fetched;  // This start has put these digests into the cache.
+
+ private:
+  Async<> read_database(ProcessDoors* doors, std::vector<serve::RememberedModel>* models);
+  void note_loads(serve::RememberedModel& remembered, bool adopts) const;
+  [[nodiscard]] Result<> protect_snapshots() const;
+  [[nodiscard]] std::vector<apiserver::Write> objects_to_store() const;
+  Async<> write_database(ProcessDoors* doors, std::string path) const;
+  void prune_cache() const;
+
+  std::string data_dir_;
+  std::string last_start_path_;
+  std::map<std::string, apiserver::ObjectPtr> stored_;  // The key is the UID.
+  std::vector<apiserver::ObjectPtr> secrets_;
+};
+
+}  // namespace dynamod::cli

@@ -1,0 +1,270 @@
+"""Training again into the same directory, and restarting `dynamod serve`. tests/e2e/trainers has the real engine."""
+
+import json
+import os
+import shutil
+import socket
+import subprocess
+import sys
+import tarfile
+from pathlib import Path
+
+import pytest
+
+from conftest import EXAMPLES, WORKERS, eventually
+from harness.paths import DYNAMOD
+from harness.ports import free_port
+from harness.up import lora
+from stored_state import FIXTURES
+from trainer import BASE, FEW_SLOTS, Trainer
+
+WEIGHTS = "adapter_model.safetensors"
+CANARY = {"x_dynamod_version": "canary"}
+OWN_MOUNTS = ("unshare", "--user", "--map-root-user", "--mount")
+
+
+@pytest.fixture
+def user(tmp_path, monkeypatch):
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
+    monkeypatch.setenv("HF_ENDPOINT", f"http://127.0.0.1:{free_port()}")
+    made = Trainer(tmp_path)
+    yield made
+    made.down()
+
+
+def revisions(user, model):
+    sources = json.loads(user.do("rollout", "history", model, "-o", "json"))["sources"]
+    return [one.get("digest") for one in sources]
+
+
+def test_a_reused_directory_has_canaries_and_a_way_back_across_restarts(user):
+    first = user.train("output")
+    user.serve("support=output")
+    assert "newer files" not in user.do("list")
+    second = user.train("output")
+    assert "newer files" in user.do("list")
+    user.do("canary", "set", "support", "output")
+
+    assert "support: has a canary at 0 %" in user.restart("support=output")
+    assert user.weights("support") == first
+    user.await_weights("support", second, **CANARY)
+    user.do("canary", "promote", "support")
+    user.restart("support=output")
+    assert user.weights("support") == second
+    assert revisions(user, "support") == [first, second]
+
+    user.do("rollout", "undo", "support")
+    os.utime(user.folder / "output" / WEIGHTS)  # The content is the same.
+    assert "support: stays at an earlier version" in user.restart("support=output")
+    assert user.weights("support") == first
+
+    third = user.train("output")
+    assert "support gets new files" in user.restart("support=output")
+    assert user.weights("support") == third
+    assert "unchanged" in user.do("set", "support", "output")
+    user.do("rollout", "undo", "support")
+    user.await_weights("support", first)
+
+
+def test_an_adapter_on_demand_is_pinned_when_it_is_first_loaded(user):
+    digests = {name: user.train(f"all/{name}") for name in ("a", "b", "called", "uncalled", "untouched")}
+    user.serve("all", *FEW_SLOTS)
+    assert user.snapshots() == {digests["a"], digests["b"]}
+    assert user.weights("called") == digests["called"]
+    newer = {name: user.train(f"all/{name}") for name in ("called", "uncalled")}
+    assert user.weights("uncalled") == newer["uncalled"]
+    assert user.weights("called") == digests["called"]
+    eventually(lambda: user.do("list").count("newer files") == 1, "the note on the called adapter")
+
+    user.do("set", "called", "all/called")
+    user.await_weights("called", newer["called"])
+    user.do("rollout", "undo", "called")
+    latest = user.train("all/uncalled")
+    user.restart("all", *FEW_SLOTS)
+    assert (user.weights("called"), user.weights("uncalled")) == (digests["called"], latest)
+    user.do("rollout", "undo", "uncalled")
+    user.await_weights("uncalled", newer["uncalled"])
+    assert digests["untouched"] not in user.snapshots()
+
+
+def test_kubectl_edits_a_pinned_model_as_it_would_an_unpinned_one(user):
+    first, other = user.train("output"), user.train("other")
+    user.serve("support=output")
+    second = user.train("output")
+    user.kubectl("annotate", "dynamomodel/support", "dynamod.dev/reconcile=1")
+    user.await_weights("support", second)
+    user.do("rollout", "undo", "support")
+    user.await_weights("support", first)
+
+    user.patch("support", source={"uri": f"file://{user.folder}/other"})
+    user.await_weights("support", other)
+    user.do("set", "support", "output")
+    user.patch("support", source={"interval": "5s"})
+    assert "digest" not in user.spec("support")["source"]
+    user.await_weights("support", user.train("output"))
+
+
+def test_only_a_model_that_is_meant_to_stay_gets_a_digest(user):
+    digest = user.train("output")
+    user.serve()
+    user.do("add", "plain", "output")
+    user.do("add", "moving", "output", "--interval=5s")
+    user.do("set", "moving", "output")
+    user.do("add", "own", "output", f"--digest={digest}")
+    assert [user.spec(name)["source"].get("digest") for name in ("plain", "moving")] == [digest, None]
+    assert "is pinned to a digest" in user.run("set", "own", "s3://loras/other").stderr
+    assert "changed" in user.do("set", "plain", "s3://loras/other", "--dry-run")
+    assert "digest" not in user.do("add", "printed", "output", "--dry-run=client", "-o", "yaml")
+    assert "digest" not in user.run("serve", BASE, "output", "--dry-run", "-o", "yaml").stdout
+
+
+def test_the_command_line_applies_only_where_it_has_changed(user):
+    digests = {name: user.train(name) for name in ("stays", "leaves", "moves", "deleted", "lost", "other")}
+    large = user.train("large", rank=32)
+    user.serve("stays", "leaves", "moves", "deleted", "lost")
+    user.do("add", "added", "other")
+    assert "RankTooHigh" in user.run("add", "large", "large").stderr
+    user.do("delete", "deleted")
+    shutil.rmtree(user.folder / "lost")
+
+    # A mistyped path removes nothing.
+    user.restart("stays", "levaes", "moves", "deleted", "lost")
+    assert user.weights("leaves") == digests["leaves"]
+
+    printed = user.restart("stays", "moves=other", "deleted", "lost")
+    for line in ("added: added from", "deleted: stays deleted", "lost: its directory has no", "leaves is removed"):
+        assert line in printed
+    assert "NOT SERVED" not in printed
+    served = {name: user.weights(name) for name in ("stays", "leaves", "moves", "deleted", "lost", "added", "large")}
+    assert served == {
+        **{name: digests[name] for name in ("stays", "lost")},
+        **dict.fromkeys(("moves", "added"), digests["other"]),
+        **dict.fromkeys(("leaves", "deleted"), 404),
+        "large": large,
+    }
+
+    assert "--fresh forgets 5 adapters" in user.restart("deleted", "--fresh")
+    assert (user.weights("deleted"), user.weights("added")) == (digests["deleted"], 404)
+    assert user.snapshots() == {digests["deleted"]}
+
+
+def test_bad_new_files_leave_the_served_version_at_a_restart(user):
+    good = user.train("output")
+    user.serve("output")
+    user.train("output")
+    os.truncate(user.folder / "output" / WEIGHTS, 5000)
+    assert "NOT UPDATED: output: " in user.restart("output")
+    assert (user.weights("output"), user.call("/health")[0]) == (good, 200)
+    better = user.train("output")
+    user.restart("output")
+    assert user.weights("output") == better
+    assert "Nothing needs attention" in user.do("status")
+
+
+def test_another_base_model_and_a_failed_start_delete_nothing(user):
+    first, published = user.train("output"), user.train("run/step")
+    user.serve("output", "--publish-from=run")
+    body = {"lora_name": "policy", "lora_path": str(user.folder / "run/step")}
+    assert user.call("/v1/load_lora_adapter", body)[0] == 200
+    second = user.train("output")
+    user.do("set", "output", "output")
+    shutil.rmtree(user.folder / "run/step")
+
+    assert f"Kept for a start with {BASE}: 2 adapters" in user.restart("output", "--fresh", base="org/other")
+    assert revisions(user, "output") == [second]
+    user.down()
+    assert user.run(*user.serve_words("missing", "--fresh")).returncode == 1
+    assert "served again with --publish-from" in user.serve("output")
+    assert user.weights("policy") == 404
+    user.restart("output", "--publish-from=run")
+    assert user.weights("policy") == published
+    user.do("rollout", "undo", "output")
+    user.await_weights("output", first)
+
+
+def test_a_remembered_adapter_that_no_longer_loads_holds_nothing_up(user):
+    good = user.train("good")
+    user.train("gone")
+    user.serve("good")
+    user.apply(lora("gone", BASE, f"file://{user.folder}/gone"))
+    user.do("rollout", "status", "gone")
+    shutil.rmtree(user.folder / "gone")
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        user.do("add", "hangs", f"http://127.0.0.1:{silent.getsockname()[1]}/a.tar", "--wait=false")
+        printed = user.restart("good")
+        assert "NOT SERVED: gone: " in printed
+        assert "NOT SERVED: hangs: " in printed
+        assert (user.weights("good"), user.call("/health")[0]) == (good, 200)
+
+
+def test_only_copies_that_fill_the_cache_refuse_a_new_version(user, monkeypatch):
+    first = user.train("output")
+    monkeypatch.setenv("DYNAMOD_CACHE_SIZE", str(int(2.5 * (user.folder / "output" / WEIGHTS).stat().st_size)))
+    user.serve("output")
+    second = user.train("output")
+    user.do("set", "output", "output")
+    user.train("output")
+    refused = user.run("set", "output", "output")
+    assert refused.returncode == 1
+    assert "only copies of serving or previous versions" in refused.stderr
+    assert user.weights("output") == second
+    user.train("output")
+    assert "only copies of serving or previous versions" in user.restart("output")
+    assert user.weights("output") == second
+    assert user.snapshots() == {first, second}
+
+
+def test_snapshots_that_their_directories_have_make_room(user, monkeypatch):
+    digests = {f"n{number}": user.train(f"all/n{number}") for number in range(12)}
+    monkeypatch.setenv("DYNAMOD_CACHE_SIZE", str(int(7.5 * (user.folder / "all/n0" / WEIGHTS).stat().st_size)))
+    user.serve("all", *FEW_SLOTS)
+    assert user.weights("n2") == digests["n2"]
+    user.train("all/n2")
+    eventually(lambda: "newer files" in user.do("list"), "the note of the first load")
+    for name in [*digests, *digests]:
+        user.await_weights(name, digests[name])
+    assert len(user.snapshots()) <= 7
+
+
+def test_a_lost_snapshot_gives_way_to_the_present_files(user):
+    user.train("output")
+    user.serve("output")
+    user.down()
+    shutil.rmtree(user.cache)
+    user.serve("output")
+    second = user.train("output")
+    for snapshot in user.cache.iterdir():
+        shutil.rmtree(snapshot)
+    user.kubectl("delete", "pods", *WORKERS)
+    user.await_weights("output", second)
+    assert "A snapshot is lost" in (user.data / "dynamod.log").read_text()
+
+
+def test_the_base_model_comes_from_the_adapters_config(user):
+    shutil.copytree(EXAMPLES / "adapters/pirate", user.folder / "output")
+    assert "base model: HuggingFaceTB/SmolLM2-135M-Instruct" in user.serve(base="./output")
+    assert user.weights("output") == user.digest("output")
+
+
+def test_what_release_0_4_left_is_remembered(user, tmp_path):
+    with tarfile.open(FIXTURES / "3e5fac71-serve.tar.xz") as archive:
+        archive.extraction_filter = lambda member, _: member
+        archive.extractall(tmp_path)
+    expected = json.loads((tmp_path / "expected.json").read_text())
+    # The stored URIs name /mnt.
+    user.prefix = (*OWN_MOUNTS, "sh", "-c", f'mount --bind {tmp_path}/mnt /mnt && exec "$@"', "sh")
+    user.serve(*expected["arguments"])
+    assert {name: user.weights(name) for name in expected["serving"]} == expected["serving"]
+    user.await_weights("tried", expected["canary"], **CANARY)
+    user.do("rollout", "undo", "promoted")
+    user.await_weights("promoted", expected["previous"])
+    user.down()
+    user.serve(*expected["arguments"])
+    assert user.weights("promoted") == expected["previous"]
+
+
+@pytest.mark.parametrize("seed", range(1, 1 + int(os.environ.get("DYNAMOD_E2E_WALKS", "1"))))
+def test_a_random_week_never_loses_the_serving_or_the_previous_version(tmp_path, seed):
+    script = Path(__file__).with_name("retraining_walk.py")
+    environment = os.environ | {"DYNAMOD_BINARY": str(DYNAMOD)}
+    subprocess.run([*OWN_MOUNTS, sys.executable, script, tmp_path, str(seed)], env=environment, check=True)

@@ -6,6 +6,7 @@
 #include "cli/plugin/commands.h"
 #include "cli/plugin/observe.h"
 #include "cli/plugin/quit_key.h"
+#include "cli/plugin/source_snapshot.h"
 #include "cli/plugin/status_extras.h"
 #include "local/up/operator_mirror.h"
 #include "ui/model_routes.h"
@@ -88,7 +89,8 @@ Async<> print_list(Session& session, Arguments /*arguments*/) {
       addresses.push_back(address && has_workers ? *address : ui::ClientAddress());
     }
   }
-  const std::vector<overview::ListedBase> bases = overview::list_models(*view, addresses);
+  const std::set<std::string> newer = co_await find_newer_files(session);
+  const std::vector<overview::ListedBase> bases = overview::list_models(*view, addresses, newer);
   if (session.wants_document()) co_return session.print_document(overview::list_document(bases));
   co_return Session::print(overview::list_text(*view, bases, text_options(session)));
 }

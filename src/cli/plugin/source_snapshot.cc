@@ -28,6 +28,26 @@ Task<bool> has_only_agents(Session& session, std::string base) {
   });
 }
 
+bool has_newer_files(const kinds::DynamoModel& model, std::size_t& reads) {
+  // So that `list` stays quick, a changed stamp counts as changed content beyond this many.
+  constexpr std::size_t kDirectoriesReadMax = 32;
+  const auto snapshots = kinds::snapshots_of(model);
+  if (!snapshots || !model.spec.source) return false;
+  const kinds::ModelSource& source = *model.spec.source;
+  const std::string served = snapshots->digest_of(source);
+  const kinds::Snapshot* seen = snapshots->last_seen(source.uri);
+  if (served.empty() || seen == nullptr) return false;
+  const std::string path = kinds::local_path(source.uri);
+  std::string present = seen->digest;
+  if (present.empty() || adapter::local_stamp(path) != seen->stamp) {
+    if (++reads > kDirectoriesReadMax)
+      return !seen->stamp.empty() && make_real_files()->exists(path);
+    present = adapter::read_local_content(path).value_or(adapter::LocalContent()).digest;
+  }
+  return !present.empty() && present != served &&
+         !(model.spec.canary && model.spec.canary->source.digest == present);
+}
+
 }  // namespace
 
 Task<std::optional<kinds::Snapshot>> read_snapshot(Session& session, kinds::ModelSource source,
@@ -54,19 +74,17 @@ Task<> pin_snapshot(Session& session, ui::NewModel model, json::object* manifest
       kinds::encode_snapshots({.entries = {*snapshot}});
 }
 
-bool has_newer_files(const kinds::DynamoModel& model) {
-  const auto snapshots = kinds::snapshots_of(model);
-  if (!snapshots || !model.spec.source) return false;
-  const kinds::ModelSource& source = *model.spec.source;
-  const std::string served = snapshots->digest_of(source);
-  const kinds::Snapshot* seen = snapshots->last_seen(source.uri);
-  if (served.empty() || seen == nullptr) return false;
-  const std::string path = kinds::local_path(source.uri);
-  std::string present = seen->digest;
-  if (present.empty() || adapter::local_stamp(path) != seen->stamp)
-    present = adapter::read_local_content(path).value_or(adapter::LocalContent()).digest;
-  return !present.empty() && present != served &&
-         !(model.spec.canary && model.spec.canary->source.digest == present);
+Task<std::set<std::string>> find_newer_files(Session& session) {
+  std::set<std::string> uids;
+  const Result<bool> is_local = co_await is_one_machine(session);
+  if (!is_local.value_or(false)) co_return uids;
+  const client::ListQuery query{.ns = session.scope()};
+  auto models = co_await session.client().list<kinds::DynamoModel>(query);
+  std::size_t reads = 0;
+  for (const auto& model : std::move(models).value_or(std::vector<kinds::DynamoModel>())) {
+    if (has_newer_files(model, reads)) uids.insert(model.metadata.uid);
+  }
+  co_return uids;
 }
 
 }  // namespace dynamod::plugin

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 
 #include "cli/plugin/session.h"
@@ -20,8 +21,8 @@ namespace dynamod::plugin {
 // Adds the digest and the annotation to the manifest of a new model, if it gets a snapshot.
 Task<> pin_snapshot(Session& session, ui::NewModel model, json::object* manifest);
 
-// Returns whether the model's directory has other files than those of its version and its canary.
-// It is false for a model without snapshots. It reads the files only if they were written since.
-[[nodiscard]] bool has_newer_files(const kinds::DynamoModel& model);
+// Returns the UIDs of the models whose directory has other files than those of their version and
+// their canary. It is empty on a cluster. It reads only files that were written since.
+[[nodiscard]] Task<std::set<std::string>> find_newer_files(Session& session);
 
 }  // namespace dynamod::plugin

@@ -16,6 +16,7 @@
 #include "cli/serve/serve_directory.h"
 #include "kinds/names.h"
 #include "ui/check_report.h"
+#include "ui/terminal_text.h"
 
 namespace dynamod::cli {
 

@@ -8,7 +8,9 @@
 
 #include "adapter/copies/record_files.h"
 #include "adapter/revision.h"
+#include "adapter/verify/template_files.h"
 #include "base/document/json_fields.h"
+#include "base/system/files.h"
 #include "base/text/hash.h"
 #include "install/install_names.h"
 #include "kinds/model/assessment.h"
@@ -35,9 +37,16 @@ Async<json::value> apply_model(client::KubeClient* client, json::object model) {
 }
 
 // If the record cannot be written, agents read the source.
-Task<> record_read(Offload* pool, std::string cache_dir, std::string uid,
-                   adapter::ContentRead read) {
-  auto write = [cache_dir, uid, read] {
+Task<> record_read(Offload* pool, std::string cache_dir, std::string uid, CheckedModel model) {
+  if (model.digest().empty()) co_return;
+  auto write = [cache_dir, uid, model] {
+    const std::string digest = model.digest().substr(model.digest().find(':') + 1);
+    const adapter::ContentRead read{
+        .source = sha256_hex(model.adapter.uri),
+        .digest = digest,
+        .revision = adapter::content_revision(digest),
+        .chat_template = adapter::encode_template(
+            adapter::read_chat_template(*make_real_files(), model.adapter.path))};
     return adapter::update_record(
         cache_dir, uid, [&read](adapter::ModelRecord& record) { add_read(record, read); });
   };
@@ -83,17 +92,13 @@ std::string CheckedModel::digest() const {
 
 Async<> apply_checked_model(client::KubeClient* client, Offload* pool, std::string cache_dir,
                             CheckedModel model) {
-  const std::string digest = model.digest().substr(model.digest().find(':') + 1);
-  const adapter::ContentRead read{.source = sha256_hex(model.adapter.uri),
-                                  .digest = digest,
-                                  .revision = adapter::content_revision(digest)};
   const kube::ObjectKey key = model_key(model.object());
   for (int attempt = 1;; ++attempt) {
     const Result<DynamoModel> stored = co_await client->get<DynamoModel>(key);
     if (!stored && stored.error().kind == Error::Kind::kNotFound) break;
     if (!stored) co_return std::unexpected(stored.error());
     // The record must be there before an agent hears of the digest.
-    if (!digest.empty()) co_await record_read(pool, cache_dir, stored->metadata.uid, read);
+    co_await record_read(pool, cache_dir, stored->metadata.uid, model);
     const client::PatchOptions options{.resource_version = stored->metadata.resource_version};
     const Result<json::value> patched =
         co_await client->merge_patch(DynamoModel::kType, key, update_patch(*stored, model), options);
@@ -106,9 +111,8 @@ Async<> apply_checked_model(client::KubeClient* client, Offload* pool, std::stri
     make_object(make_object(model.manifest, "metadata"),
                 "annotations")[kinds::kSnapshotsAnnotation] = snapshots;
   }
-  CO_TRY(const json::value created, co_await apply_model(client, std::move(model.manifest)));
-  if (!digest.empty())
-    co_await record_read(pool, cache_dir, string_at(created, "metadata.uid"), read);
+  CO_TRY(const json::value created, co_await apply_model(client, model.manifest));
+  co_await record_read(pool, cache_dir, string_at(created, "metadata.uid"), model);
   co_return Result<>();
 }
 

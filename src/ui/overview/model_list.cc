@@ -1,5 +1,6 @@
 #include "ui/overview/model_list.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <map>
 #include <string>
@@ -32,7 +33,8 @@ std::string listed_base_status(const ListedBase& listed) {
 std::string listed_adapter_status(const ListedAdapter& adapter) {
   const std::size_t count = adapter.model->warnings.size();
   return state_cell(*adapter.model) +
-         (count == 0 ? "" : fmt::format(", {} warning{}", count, count == 1 ? "" : "s"));
+         (count == 0 ? "" : fmt::format(", {} warning{}", count, count == 1 ? "" : "s")) +
+         (adapter.has_newer_files ? ", newer files on disk" : "");
 }
 
 std::string listed_base_text(const ListedBase& listed, const TextOptions& options) {
@@ -61,6 +63,18 @@ std::string listed_warnings_text(const std::vector<ListedBase>& bases, const Tex
   return text.empty() ? "" : "\n" + text;
 }
 
+std::string newer_files_text(const std::vector<ListedBase>& bases, const TextOptions& options) {
+  for (const ListedBase& listed : bases) {
+    const auto found = std::ranges::find(listed.adapters, true, &ListedAdapter::has_newer_files);
+    if (found == listed.adapters.end()) continue;
+    const view::Model& model = *found->model;
+    const std::string path = model.source.substr(model.source.find("://") + 3);
+    return fmt::format("\nTo serve the newer files:\n  {}\n",
+                       options.commands.plugin({"set", model.name, path}));
+  }
+  return "";
+}
+
 // The warnings about answers are left out, because they have just been printed in full.
 std::string other_attention_text(const view::View& view, const TextOptions& options) {
   if (view.attention.empty()) return "";
@@ -85,6 +99,7 @@ json::object listed_base_document(const ListedBase& listed) {
       {"object", nullptr},   {"baseModel", listed.base->name},
       {"health", health},    {"reason", reason},
       {"serves", serves},    {"digest", nullptr}};
+  document["newerFiles"] = false;
   document["warnings"] = json::array();
   return document;
 }
@@ -99,6 +114,7 @@ json::object listed_adapter_document(const ListedBase& listed, const ListedAdapt
   document["reason"] = model.reason;
   document["serves"] = model.serves;
   if (!model.digest.empty()) document["digest"] = model.digest;
+  document["newerFiles"] = adapter.has_newer_files;
   document["warnings"] = json::value_from(model.warnings);
   return document;
 }
@@ -106,7 +122,8 @@ json::object listed_adapter_document(const ListedBase& listed, const ListedAdapt
 }  // namespace
 
 std::vector<ListedBase> list_models(const view::View& view,
-                                    const std::vector<ui::ClientAddress>& addresses) {
+                                    const std::vector<ui::ClientAddress>& addresses,
+ const std::set<std::string>& newer) {
   std::map<kube::ObjectKey, std::vector<const view::Model*>> adapters;
   for (const view::Model& model : view.models) {
     if (model.is_lora) adapters[{model.ns, model.base}].push_back(&model);
@@ -117,7 +134,7 @@ std::vector<ListedBase> list_models(const view::View& view,
     const ui::ClientAddress& address = addresses.at(i);
     ListedBase listed{&base, address.url.empty() ? base.name : address.base_name, address.url};
     for (const view::Model* model : adapters[{base.ns, base.name}])
-      listed.adapters.push_back({model, address.name_of_adapter(model->model_name)});
+      listed.adapters.push_back({model, address.name_of_adapter(model->model_name), newer.contains(model->uid)});
     bases.push_back(std::move(listed));
   }
   return bases;
@@ -129,7 +146,7 @@ std::string list_text(const view::View& view, const std::vector<ListedBase>& bas
   std::string text;
   for (const ListedBase& listed : bases)
     text += (text.empty() ? "" : "\n") + listed_base_text(listed, options);
-  return text + listed_warnings_text(bases, options) + other_attention_text(view, options);
+  return text + newer_files_text(bases, options) + listed_warnings_text(bases, options) + other_attention_text(view, options);
 }
 
 json::object list_document(const std::vector<ListedBase>& bases) {

@@ -1,6 +1,7 @@
 // What `dynamod list` prints: the names that clients call, and the URL at which they work.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,7 @@ namespace dynamod::overview {
 struct ListedAdapter {
   const view::Model* model = nullptr;
   std::string name = {};  // This name selects it at the URL of its base model.
+  bool has_newer_files = false;  // Its directory has other files than those that serve.
 };
 
 struct ListedBase {
@@ -24,9 +26,10 @@ struct ListedBase {
 };
 
 // `addresses` has an entry for each of the view's base models, whose URL is "" if none is known.
-// The result points into `view`.
+// `newer` has the UIDs of the models with newer files. The result points into `view`.
 [[nodiscard]] std::vector<ListedBase> list_models(const view::View& view,
-                                                  const std::vector<ui::ClientAddress>& addresses);
+                                                  const std::vector<ui::ClientAddress>& addresses,
+ const std::set<std::string>& newer = {});
 
 // Returns a table and a URL for each base model, then the warnings and what needs attention.
 [[nodiscard]] std::string list_text(const view::View& view, const std::vector<ListedBase>& bases,

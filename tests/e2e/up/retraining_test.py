@@ -74,7 +74,7 @@ def test_an_adapter_on_demand_is_pinned_when_it_is_first_loaded(user):
     newer = {name: user.train(f"all/{name}") for name in ("called", "uncalled")}
     assert user.weights("uncalled") == newer["uncalled"]
     assert user.weights("called") == digests["called"]
-    eventually(lambda: user.do("list").count("newer files") == 1, "the note on the called adapter")
+    eventually(lambda: user.do("list").count("newer files on disk") == 1, "the note on the called adapter")
 
     user.do("set", "called", "all/called")
     user.await_weights("called", newer["called"])
@@ -123,7 +123,7 @@ def test_the_command_line_applies_only_where_it_has_changed(user):
     large = user.train("large", rank=32)
     user.serve("stays", "leaves", "moves", "deleted", "lost")
     user.do("add", "added", "other")
-    assert "RankTooHigh" in user.run("add", "large", "large").stderr
+    assert "rank" in user.run("add", "large", "large").stderr
     user.do("delete", "deleted")
     shutil.rmtree(user.folder / "lost")
 
@@ -206,10 +206,10 @@ def test_only_copies_that_fill_the_cache_refuse_a_new_version(user, monkeypatch)
     user.train("output")
     refused = user.run("set", "output", "output")
     assert refused.returncode == 1
-    assert "only copies of serving or previous versions" in refused.stderr
+    assert "only copies of serving or previous versions" in " ".join(refused.stderr.split()), refused.stderr
     assert user.weights("output") == second
     user.train("output")
-    assert "only copies of serving or previous versions" in user.restart("output")
+    assert "only copies of serving or previous versions" in " ".join(user.restart("output").split())
     assert user.weights("output") == second
     assert user.snapshots() == {first, second}
 

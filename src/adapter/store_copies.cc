@@ -77,8 +77,9 @@ Task<Store::CopyResult> Store::fetch_copy(Job job, Pin pin, std::shared_ptr<Watc
 }
 
 // The chat template is no part of the content, so it may have changed by itself, and a read that
-// another process has recorded may lack it. It is read again while the source still has this content.
-// A local directory is listed for that, and another source only if it has been listed anyway.
+// another process has recorded may lack it. It is read again while the source still has this
+// content. A local directory is listed for that, and another source only if it has been listed
+// anyway.
 Task<ContentRead> Store::with_current_template(Job job, ContentRead read,
                                                std::optional<Snapshot> snapshot) {
   constexpr Duration kDirectoryLimit = std::chrono::seconds(2);

@@ -18,7 +18,8 @@ constexpr const char* kBaseTemplate =
     "{{ '<|im_start|>' + m['role'] + '\\n' + m['content'] + '<|im_end|>\\n' }}{% endfor %}";
 constexpr const char* kPlainChatMl =
     "{% for m in messages %}<|im_start|>{{ m.role }}\n{{ m.content }}<|im_end|>{% endfor %}";
-constexpr const char* kTicketTemplate = "{% for m in messages %}### Ticket: {{ m.content }}{% endfor %}";
+constexpr const char* kTicketTemplate =
+    "{% for m in messages %}### Ticket: {{ m.content }}{% endfor %}";
 constexpr const char* kServedName = "HuggingFaceTB/SmolLM2-135M-Instruct";
 // PEFT writes these for a plain LoRA.
 constexpr const char* kPeftDefaults =
@@ -74,7 +75,8 @@ class StoreWarningsTest : public ::testing::Test, protected SourceWorld {
 };
 
 TEST_F(StoreWarningsTest, WarnsOnlyOfWhatChangesTheAnswers) {
-  const std::string masked = std::string("{% generation %}") + kBaseTemplate + "{% endgeneration %}";
+  const std::string masked =
+      std::string("{% generation %}") + kBaseTemplate + "{% endgeneration %}";
   const std::vector<SavedAdapter> adapters = {
       {.name = "peft", .reasons = ""},
       {.name = "trainer", .reasons = "", .template_file = kBaseTemplate},
@@ -101,7 +103,9 @@ TEST_F(StoreWarningsTest, WarnsOnlyOfWhatChangesTheAnswers) {
       {.name = "alpha", .reasons = "IgnoredSetting", .extra = R"(,"alpha_pattern":{"q_proj":64})"},
       {.name = "sibling", .reasons = "OtherBaseModel", .trained_on = "HuggingFaceTB/SmolLM2-135M"},
       {.name = "tickets", .reasons = "OwnChatTemplate", .template_file = kTicketTemplate},
-      {.name = "older-tickets", .reasons = "OwnChatTemplate", .template_in_config = kTicketTemplate},
+      {.name = "older-tickets",
+       .reasons = "OwnChatTemplate",
+       .template_in_config = kTicketTemplate},
       {.name = "no-system-prompt", .reasons = "OwnChatTemplate", .template_file = kPlainChatMl},
       {.name = "unsloth-tickets",
        .reasons = "OwnChatTemplate",
@@ -117,10 +121,12 @@ TEST_F(StoreWarningsTest, WarnsOnlyOfWhatChangesTheAnswers) {
 
 TEST_F(StoreWarningsTest, ReadsTheTemplateOfEveryListedSourceOnlyIfTheBaseModelsIsKnown) {
   serve_everywhere();
-  for (const std::string& place : {std::string(kBucket) + "/a", std::string(kStorage), azure_place("a")})
+  for (const std::string& place :
+       {std::string(kBucket) + "/a", std::string(kStorage), azure_place("a")})
     web.files[place + "/chat_template.jinja"] = kTicketTemplate;
   web.files[gcs_place("a/chat_template.jinja")] = kTicketTemplate;
-  const std::vector<std::string> uris = {"s3://bucket/a", "hf://org/a", "gs://bucket/a", "az://account/box/a"};
+  const std::vector<std::string> uris = {"s3://bucket/a", "hf://org/a", "gs://bucket/a",
+                                         "az://account/box/a"};
   for (const std::string& uri : uris) EXPECT_EQ(reasons(uri), "") << uri;
   EXPECT_THAT(web.calls, ::testing::Each(::testing::Not(::testing::HasSubstr("chat_template"))));
   store->inspector().set_base(served_base());

@@ -44,15 +44,15 @@ class BaseConfigFinderTest : public ::testing::Test {
     finder.emplace(
         BaseConfigFinder::Services{
             {loop.executor(), loop, loop.rng(), log, metrics}, loop, *files, engine, hub},
-        BaseConfigFinder::Options{
-            .api = api,
-            .engine_url = *parse_url("http://engine"),
-            .base_model = std::move(base_model),
-            .hub_access = [this] { return access; },
-            .on_change = [this](auto base) {
-              type = base ? base->type : "";
-              chat_template = base ? base->chat_template : std::nullopt;
-            }});
+        BaseConfigFinder::Options{.api = api,
+                                  .engine_url = *parse_url("http://engine"),
+                                  .base_model = std::move(base_model),
+                                  .hub_access = [this] { return access; },
+                                  .on_change =
+                                      [this](auto base) {
+                                        type = base ? base->type : "";
+                                        chat_template = base ? base->chat_template : std::nullopt;
+                                      }});
   }
 
   void serve(const std::string& root) {

@@ -174,7 +174,6 @@ Async<> chat_on_terminal(plugin::Session& session, AskRequest request) {
     }
     plugin::Session::note("");
   }
-  plugin::Session::note("");
   co_return Result<>();
 }
 

@@ -13,5 +13,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   DYN_ASSERT(!args->has("--namespace"));
   DYN_ASSERT(args->port > 0 && args->metrics_port > 0 && args->port != args->metrics_port);
   DYN_ASSERT(args->drain_delay >= Duration::zero() && args->drain_limit > Duration::zero());
+  DYN_ASSERT(unknown_flag_warnings(*args).size() <= args->flags.size());
   return 0;
 }

@@ -4,9 +4,11 @@
 #include <cstdint>
 #include <iostream>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "kube/builtin/builtin.h"
+#include "kube/client/apply_plan.h"
 #include "kube/patch/json_patch.h"
 #include "kube/patch/merge_patch.h"
 #include "kube/patch/strategic_patch.h"
@@ -58,12 +60,23 @@ void check_apply(const json::object& live, const json::object& applied) {
   }
 }
 
+void check_client_apply(const json::object& live, json::object manifest) {
+  manifest["apiVersion"] = "apps/v1";
+  for (const char* kind : {"Deployment", "Custom"}) {
+    manifest["kind"] = kind;
+    (void)client::check_manifest_strings(manifest);
+    client::adopt_applied_annotations(manifest, live);
+    (void)client::apply_patch_for(client::with_last_applied(manifest), live);
+  }
+}
+
 }  // namespace
 }  // namespace dynamod
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace dynamod;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
+  (void)client::without_patched_object(R"(patch: Invalid value: ")" + std::string(text));
   const auto line_end = text.find('\n');
   if (line_end == std::string_view::npos) return 0;
   const auto target = decode_json(text.substr(0, line_end));
@@ -75,5 +88,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   (void)kube::strategic_patch(target->get_object(), patch->get_object(),
                               *kube::builtin_schema("apps/v1", "Deployment"));
   check_apply(target->get_object(), patch->get_object());
+  check_client_apply(target->get_object(), patch->get_object());
   return 0;
 }

@@ -75,8 +75,8 @@ std::optional<ContentRead> decode_read(const json::object& object) {
   ContentRead read{text("source"), text("digest"), text("revision"),
                    text("trust"),  text("bounds"), true_in(object, "secret")};
   if (object.contains("chatTemplate")) read.chat_template = text("chatTemplate");
-  const std::size_t longest =
-      std::max({read.revision.size(), read.trust.size(), read.bounds.size(), text("chatTemplate").size()});
+  const std::size_t longest = std::max(
+      {read.revision.size(), read.trust.size(), read.bounds.size(), text("chatTemplate").size()});
   if (!is_digest(read.source) || !is_digest(read.digest) || longest > kReadMemberBytesMax) {
     return std::nullopt;
   }

@@ -19,8 +19,8 @@ Async<std::optional<ChatTemplate>> fetch_template(RemoteFile remote, SourceFile 
   if (file.size > kTemplateFileSizeMax) co_return std::nullopt;
   remote.file = std::move(file);
   auto reading = download_small(remote);
-  CO_TRY(const SmallFile read,
-         co_await with_timeout(remote.clock, kTemplateFetchLimit, "the source", std::move(reading)));
+  CO_TRY(const SmallFile read, co_await with_timeout(remote.clock, kTemplateFetchLimit,
+                                                     "the source", std::move(reading)));
   co_return template_in_file(read.file.name, read.bytes);
 }
 

@@ -10,7 +10,8 @@
 namespace dynamod::adapter {
 
 // Reads `file`, which is Snapshot::chat_template or a tokenizer_config.json. Returns nothing if it
-// has no template or is too large. Errors: those of read_range(), and a timeout after a few seconds.
+// has no template or is too large. Errors: those of read_range(), and a timeout after a few
+// seconds.
 [[nodiscard]] Async<std::optional<ChatTemplate>> fetch_template(RemoteFile remote, SourceFile file);
 
 }  // namespace dynamod::adapter

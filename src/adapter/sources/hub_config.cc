@@ -13,15 +13,16 @@ namespace dynamod::adapter {
 
 namespace {
 
-Async<std::string> download_hub_file(http::Transport* transport, Clock* clock, HubAccess access, HubRevision model, std::string name) {
+Async<std::string> download_hub_file(http::Transport* transport, Clock* clock, HubAccess access,
+                                     HubRevision model, std::string name) {
   constexpr Duration kLimit = std::chrono::seconds(30);
   if (access.reach == HubAccess::Reach::kOffline) {
     co_return fail(Error::Kind::kUnavailable,
                    fmt::format("it is not cached, and {} is set: unset it for one run",
                                access.offline_variable));
   }
-  Result<Url> url = parse_url(fmt::format("{}/{}/resolve/{}/{}", access.endpoint,
-                                          model.repository, model.revision, name));
+  Result<Url> url = parse_url(
+      fmt::format("{}/{}/resolve/{}/{}", access.endpoint, model.repository, model.revision, name));
   if (!url) co_return std::unexpected(std::move(url).error().within("HF_ENDPOINT"));
   const std::string origin = url->origin();
   WebRequest request{.url = *std::move(url)};

@@ -43,8 +43,9 @@ void check_chat_template(const Expected& expected, AdapterReport& report) {
   const TemplateDifference difference = compare_templates(*report.chat_template, *served);
   if (difference == TemplateDifference::kNone) return;
   Findings findings(report, expected.engine);
-  if (difference == TemplateDifference::kCode || (difference == TemplateDifference::kWording &&
-                                                  has_other_edition(report.config, *expected.base))) {
+  if (difference == TemplateDifference::kCode ||
+      (difference == TemplateDifference::kWording &&
+       has_other_edition(report.config, *expected.base))) {
     return findings.note(
         "its chat template is another edition of the base model's, which the engine uses; both "
         "mark the turns alike");

@@ -38,9 +38,10 @@ constexpr auto kFormatWords = std::to_array<std::string_view>(
      "torchao", "unsloth", "w4a",          "w8a"});
 // A whole word of these does the same.
 constexpr auto kCopyWords = std::to_array<std::string_view>(
-    {"16bit", "backup", "bfloat16", "clone", "compressed", "copy", "duplicate", "dynamic", "f16",
-     "fixed", "float16", "float32", "fork", "mirror", "re", "repack", "resharded", "reup",
-     "reupload", "reuploaded", "ungated", "vllm"});
+    {"16bit",     "backup",     "bfloat16", "clone",  "compressed", "copy",
+     "duplicate", "dynamic",    "f16",      "fixed",  "float16",    "float32",
+     "fork",      "mirror",     "re",       "repack", "resharded",  "reup",
+     "reupload",  "reuploaded", "ungated",  "vllm"});
 // Unsloth's copies whose names leave out a part of the original's.
 constexpr auto kShortenedNames = std::to_array<std::pair<std::string_view, std::string_view>>({
     {"mistral7b", "mistral7bv01"},
@@ -56,8 +57,8 @@ struct ModelName {
   std::string text;  // It omits the owner and the parent directories.
   bool is_repository = false;
   std::string repository;  // It is in lower case, with its owner.
-  std::string family;  // its words in lower case, joined
-  std::string tuning;  // Joins its words that are in kTuningWords.
+  std::string family;      // its words in lower case, joined
+  std::string tuning;      // Joins its words that are in kTuningWords.
   std::size_t first_word_size = 0;
 };
 

@@ -18,7 +18,8 @@ namespace {
 constexpr std::size_t kMarkerBytesMax = 64;
 constexpr std::size_t kHashDigits = 16;
 // A template may print a role by its name or from the message.
-constexpr auto kRoleWords = std::to_array<std::string_view>({"assistant", "system", "tool", "user"});
+constexpr auto kRoleWords =
+    std::to_array<std::string_view>({"assistant", "system", "tool", "user"});
 
 std::uint64_t number_of_digits(std::string_view digits) {
   std::uint64_t number = 0;

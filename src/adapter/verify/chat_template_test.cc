@@ -19,6 +19,7 @@ constexpr const char* kChatMl =
 TEST(ChatTemplate, DiffersOnlyByWhatItPrints) {
   using enum TemplateDifference;
   const std::string base = kChatMl;
+
   const struct {
     const char* name;
     std::string text;
@@ -26,8 +27,9 @@ TEST(ChatTemplate, DiffersOnlyByWhatItPrints) {
   } rows[] = {
       {"line ends", "\r\n" + base + "\r\n", kNone},
       {"a comment", "{# Fixed by {{ us }} #}" + base, kCode},
-      {"a check", "{% if messages[0].role == 'ipython' %}{{ raise_exception('No!') }}{% endif %}" +
-                      base, kCode},
+      {"a check",
+       "{% if messages[0].role == 'ipython' %}{{ raise_exception('No!') }}{% endif %}" + base,
+       kCode},
       {"a loss mask, in another style",
        "{%- for m in messages -%}{%- if m.get(\"role\") != \"assistant\" -%}<|im_start|>user\n"
        "{{- m.content }}<|im_end|>{% else %}<|im_start|>assistant\n{% generation %}"
@@ -36,11 +38,14 @@ TEST(ChatTemplate, DiffersOnlyByWhatItPrints) {
       {"a system prompt", "<|im_start|>system\nTalk like a pirate<|im_end|>" + base, kWording},
       {"an assigned prompt", "{% set s = 'Sei höflich' %}{{ s }}" + base, kWording},
       {"tools", base + "{% if tools %}<tool_call>{% endif %}", kWording},
-      {"other markers", "{% for m in messages %}[INST] {{ m.content }} [/INST]{% endfor %}", kFormat},
+      {"other markers", "{% for m in messages %}[INST] {{ m.content }} [/INST]{% endfor %}",
+       kFormat},
       {"no markers", "{% for m in messages %}### Ticket: {{ m.content }}{% endfor %}", kFormat},
-      {"only the roles", "{% for m in messages %}{{ m.role }}: {{ m.content }}{% endfor %}", kFormat},
+      {"only the roles", "{% for m in messages %}{{ m.role }}: {{ m.content }}{% endfor %}",
+       kFormat},
       {"an open literal", "{{ 'never closed", kFormat},
       {"an open comment", "{#", kFormat}};
+
   const auto served = parse_chat_template(base);
   for (const auto& row : rows) {
     const auto own = parse_chat_template(row.text);
@@ -53,7 +58,9 @@ TEST(ChatTemplate, DiffersOnlyByWhatItPrints) {
 
 // Caches keep this text, and agents of other releases read it.
 TEST(ChatTemplate, HasAStableStoredForm) {
-  EXPECT_EQ(encode_template(parse_chat_template("<s>")), "9779976fab274c339779976fab274c33" "0008000000000000000000000000000000000000000000000000000000000000");
+  EXPECT_EQ(encode_template(parse_chat_template("<s>")),
+            "9779976fab274c339779976fab274c33"
+            "0008000000000000000000000000000000000000000000000000000000000000");
   EXPECT_FALSE(decode_template(""));
   EXPECT_FALSE(decode_template(std::string(96, 'x')));
 }
@@ -71,6 +78,7 @@ TEST(ChatTemplate, IsFoundWhereTransformersLooks) {
       {"tokenizer_config.json", R"({"chat_template":[{"name":"default","template":"x"}]})", "x"},
       {"tokenizer_config.json", R"({"chat_template":null})", ""},
       {"tokenizer_config.json", R"({"chat_template":)", ""}};
+
   for (const auto& row : rows) {
     const TemporaryFolder folder;
     write_text(folder.path() + "/" + row.file, row.text);

@@ -43,7 +43,8 @@ void Findings::note(std::string_view message) {
 void Findings::warn(std::string_view reason, std::string_view message) {
   note(message);
   if (report_.warnings.size() == kFindingsMax) return;
-  report_.warnings.push_back({std::string(reason), lora::worker_text(message, {}, kFindingBytesMax)});
+  report_.warnings.push_back(
+      {std::string(reason), lora::worker_text(message, {}, kFindingBytesMax)});
 }
 
 std::string Findings::later_versions(engines::Behavior behavior, std::string_view effect) const {

@@ -262,10 +262,10 @@ class ModuleRules {
           fmt::format("{} would load it and apply nothing: no module is named like {}; {}", engine,
                       excerpt(unmatched_.first), renaming_advice()));
     } else if (unmatched_.count != 0) {
-      findings_.warn(lora::kIgnoredWeights,
-                     fmt::format("{} skips {} of its {} modules: none is named like {}; {}", engine,
-                                 unmatched_.count, total, excerpt(unmatched_.first),
-                                 renaming_advice()));
+      findings_.warn(
+          lora::kIgnoredWeights,
+          fmt::format("{} skips {} of its {} modules: none is named like {}; {}", engine,
+                      unmatched_.count, total, excerpt(unmatched_.first), renaming_advice()));
     }
     if (unstacked_.count != 0) {
       const std::string message = fmt::format(

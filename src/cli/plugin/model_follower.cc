@@ -14,6 +14,7 @@
 #include "ui/overview/live_screen.h"
 #include "ui/overview/model_set_wait.h"
 #include "ui/terminal_text.h"
+#include "ui/up_view.h"
 #include "ui/view/observer.h"
 #include "ui/view/view.h"
 
@@ -66,7 +67,7 @@ class ModelFollower {
     wait_.take(view, now);
     if (session_.wants_document() || now < shows_from_) return {};
     if (overview::LiveScreen::is_available(session_.env().get("TERM")))
-      return screen_.draw(wait_.screen(overview::LiveScreen::rows()));
+      return screen_.draw(wait_.screen(overview::LiveScreen::rows(), cli::screen_size().columns));
     return Session::print(wait_.new_lines());
   }
 

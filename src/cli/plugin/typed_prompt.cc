@@ -22,6 +22,20 @@ namespace {
 // The lines of a paste arrive within this time of each other.
 constexpr Duration kTypingPeriod = std::chrono::milliseconds(30);
 
+// Ends the line of a marker that got no prompt, after Ctrl-D and also after a signal.
+struct PromptMarker {
+  PromptMarker() { std::fputs(">>> ", stderr); }
+
+  PromptMarker(const PromptMarker&) = delete;
+  PromptMarker& operator=(const PromptMarker&) = delete;
+
+  ~PromptMarker() {
+    if (!is_answered) std::fputs("\n", stderr);
+  }
+
+  bool is_answered = false;
+};
+
 bool has_typed_input() {
   // After Ctrl-Z and `bg`, the input belongs to the shell.
   const auto foreground = ::tcgetpgrp(STDIN_FILENO);
@@ -54,9 +68,10 @@ bool is_input_a_terminal() {
 
 Task<std::optional<std::string>> read_typed_prompt(Clock* clock) {
   while (true) {
-    std::fputs(">>> ", stderr);
+    PromptMarker marker;
     const std::optional<std::string> text = co_await read_typed_lines(clock);
     if (!text) co_return std::nullopt;
+    marker.is_answered = text->ends_with('\n');
     if (!trimmed(*text).empty()) co_return std::string(trimmed(*text));
   }
 }

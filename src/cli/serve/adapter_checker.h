@@ -14,10 +14,10 @@
 namespace dynamod::cli {
 
 struct CheckedAdapter {
-  unsigned rank = 0;        // The engine must allow this rank.
-  std::string digest = {};  // "sha256:..."; "" without CheckDepth::kWeights
-  std::vector<std::string> notes = {};  // They do not repeat the warnings.
-  std::set<std::string> targets = {};  // its modules, as --lora-target-modules names them
+  unsigned rank = 0;                       // The engine must allow this rank.
+  std::string digest = {};                 // "sha256:..."; "" without CheckDepth::kWeights
+  std::vector<std::string> notes = {};     // They do not repeat the warnings.
+  std::set<std::string> targets = {};      // its modules, as --lora-target-modules names them
   std::vector<std::string> warnings = {};  // why it will not answer as it was trained
 };
 

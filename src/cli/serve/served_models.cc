@@ -156,7 +156,8 @@ bool has_outcome(const DynamoModel& model) {
 std::string failure_text(const DynamoModel& model) {
   const kinds::Assessment found = kinds::assess(model);
   return fmt::format("{}: {}: {} (`dynamod why {}` has the fix)", model.spec.model_name,
-                     found.reason, report_line(lora::plain_message(found.message)), model.metadata.name);
+                     found.reason, report_line(lora::plain_message(found.message)),
+                     model.metadata.name);
 }
 
 Duration poll_pause(Duration took) {

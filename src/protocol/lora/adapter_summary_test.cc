@@ -19,7 +19,8 @@ TEST(AdapterSummary, SurvivesTheWire) {
 
 TEST(AdapterSummary, RecognisesTheWarningsAmongTheNotesOfReleasedAgents) {
   for (const auto& [note, reason] : std::initializer_list<std::pair<const char*, std::string_view>>{
-           {"vLLM ignores init_lora_weights: the adapter meets other base weights", kIgnoredSetting},
+           {"vLLM ignores init_lora_weights: the adapter meets other base weights",
+            kIgnoredSetting},
            {"SGLang ignores use_rslora: the scale is lora_alpha / r", kIgnoredSetting},
            {"it was trained on a/b (base_model_name_or_path), and the base", kOtherBaseModel},
            {"vLLM skips 4 of its 8 modules: none is named like x", kIgnoredWeights},

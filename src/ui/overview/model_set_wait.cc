@@ -16,6 +16,7 @@
 #include "kinds/model/reasons.h"
 #include "ui/overview/add_progress.h"
 #include "ui/plugin/output_text.h"
+#include "ui/terminal_text.h"
 #include "ui/view/view.h"
 
 namespace dynamod::overview {
@@ -24,17 +25,18 @@ namespace {
 
 using AwaitState = AwaitedModel::State;
 
-constexpr std::size_t kObstaclesMax = 3;     // The pods of one workload share their cause.
+constexpr std::size_t kObstaclesMax = 3;
 constexpr std::size_t kModelsLoggedMax = 8;  // The steps of more models would drown a log.
 constexpr std::size_t kSetParts = 10;
 
 std::vector<std::string> obstacles_of(const view::View& view, const view::Model& model) {
   std::vector<std::string> lines;
+  std::set<std::string_view> problems;  // The pods of one workload share theirs.
   // A pod that crashes says more than one that starts.
   for (const bool is_crashing : {true, false}) {
     const auto add = [&](const auto& pod) {
       if (!pod.is_ready && pod.keeps_crashing == is_crashing && !pod.problem.empty() &&
-          lines.size() < kObstaclesMax)
+          lines.size() < kObstaclesMax && problems.insert(pod.problem).second)
         lines.push_back(pod.name + ": " + pod.problem);
     };
     if (model.reason == kinds::Reason::kNoGateway) std::ranges::for_each(view.gateways, add);
@@ -118,14 +120,14 @@ std::set<std::string> ModelSetWait::obstacles() const {
   return lines;
 }
 
-std::string ModelSetWait::screen(std::size_t rows) const {
+std::string ModelSetWait::screen(std::size_t rows, std::size_t columns) const {
   std::string causes;
-  // The models keep their first lines on a very low screen.
-  if (rows > 2 * kObstaclesMax) {
-    for (const std::string& obstacle : obstacles()) {
-      causes += obstacle + "\n";
-      --rows;
-    }
+  for (const std::string& obstacle : obstacles()) {
+    const std::string lines = ui::wrapped("  ", obstacle, columns - 1);
+    const auto count = static_cast<std::size_t>(std::ranges::count(lines, '\n'));
+    if (2 * count > rows) continue;  // The models keep their share of a low screen.
+    causes += lines;
+    rows -= count;
   }
   if (models_.size() == 1) return progress_bars(models_.front().last, rows) + causes;
   std::vector<ui::TableRow> table;

@@ -41,7 +41,7 @@ class ModelSetWait {
   [[nodiscard]] const std::vector<AwaitedModel>& models() const { return models_; }
 
   // Returns the present state for a terminal, in at most `rows` lines.
-  [[nodiscard]] std::string screen(std::size_t rows) const;
+  [[nodiscard]] std::string screen(std::size_t rows, std::size_t columns) const;
   // Returns a line for each step since the last call. With many models, a step is a tenth of them.
   [[nodiscard]] std::string new_lines();
 

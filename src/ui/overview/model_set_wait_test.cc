@@ -74,7 +74,8 @@ TEST(ModelSetWait, WaitsOnlyForStartingWorkersOfTheModelsBase) {
 
 TEST(ModelSetWait, SaysOnceWhatHoldsUpTheModels) {
   view::View view = view_of_set(2, "NoReadyEndpoints");
-  view.workers = {{.name = "w", .base = "b", .problem = "exit code 2"}};
+  view.workers = {{.name = "w", .base = "b", .problem = "exit code 2"},
+                  {.name = "x", .base = "b", .problem = "exit code 2"}};
   ModelSetWait wait = wait_for_set(view);
   wait.take(view, SteadyTime());
   EXPECT_EQ(wait.new_lines(),
@@ -82,7 +83,8 @@ TEST(ModelSetWait, SaysOnceWhatHoldsUpTheModels) {
   wait.take(view, SteadyTime());
   EXPECT_EQ(wait.new_lines(), "");
   EXPECT_EQ(cause_text(wait.models().front()), "No worker is ready.\n  w: exit code 2");
-  EXPECT_THAT(wait.screen(24), HasSubstr("  m0001   0/0   No worker is ready.\nw: exit code 2\n"));
+  EXPECT_THAT(wait.screen(24, 80),
+              HasSubstr("  m0001   0/0   No worker is ready.\n  w: exit code 2\n"));
 }
 
 TEST(ModelSetWait, NoticesAModelThatWasDeletedOrReplaced) {
@@ -98,7 +100,7 @@ TEST(ModelSetWait, ShowsThousandsInOneScreenAndElevenLines) {
   view::View view = view_of_set(2000, "NoReadyEndpoints");
   ModelSetWait wait = wait_for_set(view);
   wait.take(view, SteadyTime());
-  EXPECT_EQ(std::ranges::count(wait.screen(23), '\n'), 23);
+  EXPECT_EQ(std::ranges::count(wait.screen(23, 80), '\n'), 23);
   std::string log = wait.new_lines();
   for (std::size_t i = 0; i < view.models.size(); ++i) {
     view.models[i].health = view::Health::kReady;

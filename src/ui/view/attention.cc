@@ -397,9 +397,8 @@ std::vector<Attention> attention_of(const View& view, const Observation& observa
   std::ranges::sort(items, {}, [&rates](const Attention& item) {
     const NameInNamespace name(item.ns, item.name);
     const auto rate = rates.find(name);
-    return std::tuple(item.severity, item.reason != kRequestTrouble,
-                      item.reason == kAnswerWarning, item.subject,
-                      rate == rates.end() ? 0 : -rate->second, name);
+    return std::tuple(item.severity, item.reason != kRequestTrouble, item.reason == kAnswerWarning,
+                      item.subject, rate == rates.end() ? 0 : -rate->second, name);
   });
   return items;
 }

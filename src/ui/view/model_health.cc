@@ -110,7 +110,8 @@ ConditionText describe_condition(const kube::Condition& condition) {
 
 std::string message_text(std::string_view message) {
   constexpr std::size_t kMessageBytesMax = 1024;
-  return message.empty() ? "" : lora::worker_text(lora::plain_message(message), {}, kMessageBytesMax);
+  return message.empty() ? ""
+                         : lora::worker_text(lora::plain_message(message), {}, kMessageBytesMax);
 }
 
 }  // namespace dynamod::view

@@ -41,8 +41,8 @@ enum class Earlier : std::uint8_t { kMissing, kUnready };
 // Rewrites a symptom with `lacked_model` for a model that has become ready since its requests.
 [[nodiscard]] Symptom as_ended(Symptom symptom, Earlier earlier);
 
-// Does the same as find_symptom() for a gateway's requests that ended without a model. `named` counts its other
-// requests.
+// Does the same as find_symptom() for a gateway's requests that ended without a model. `named`
+// counts its other requests.
 [[nodiscard]] std::optional<Symptom> find_unnamed_symptom(telemetry::RecentRequests unnamed,
                                                           std::uint64_t named);
 

@@ -92,9 +92,9 @@ struct Model {
   std::uint64_t requests = 0;  // as the running gateways have counted them; 0 if they do not say
   // Every request since then is known. Absent unless all gateways of its namespace report.
   std::optional<WallTime> watched_since = {};
-  std::optional<Weights> weights = {};     // Only a base model with a source has them.
-  std::int32_t rank = 0;                   // 0 unless an agent reported it
-  std::vector<std::string> warnings = {};  // See kinds::warnings_of().
+  std::optional<Weights> weights = {};       // Only a base model with a source has them.
+  std::int32_t rank = 0;                     // 0 unless an agent reported it
+  std::vector<std::string> warnings = {};    // See kinds::warnings_of().
   std::optional<WallTime> ready_since = {};  // absent while it is not ready
 
   // Several objects may hold one base model, and clients call none of them.

@@ -18,9 +18,7 @@ from harness.paths import DYNAMOD
 
 URL = "http://127.0.0.1:8800/v1"
 DEMO = "dynamod demo --engine mock --detach"
-LISTENER = (
-    "import socket, sys; server = socket.create_server(('127.0.0.1', 8800)); print(flush=True); sys.stdin.read()"
-)
+LISTENER = "import socket, sys; server = socket.create_server(('127.0.0.1', 8800)); print(flush=True); sys.stdin.read()"
 
 
 class Newcomer:

@@ -3,9 +3,9 @@
 import json
 
 import pytest
-from serve_test import served  # noqa: F401 (a fixture)
 
 from harness import tiny_model
+from serve_test import served  # noqa: F401 (a fixture)
 
 BASE_TEMPLATE = "{% for m in messages %}<|im_start|>{{ m.role }}\n{{ m.content }}<|im_end|>{% endfor %}"
 OWN_TEMPLATE = "{% for m in messages %}### Ticket: {{ m.content }}{% endfor %}### Label:"

@@ -24,7 +24,7 @@ struct Resolution {
   std::string asked_request = {};  // SourceView::request at the last attempt
   // It copies asked_request once a revision or a failure is known.
   std::string answered_request = {};
-  bool is_running = false;  // an attempt is queued or in flight
+  bool is_running = false;            // an attempt is queued or in flight
   lora::AdapterSummary summary = {};  // The last success returned it.
 };
 

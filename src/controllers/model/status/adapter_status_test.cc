@@ -34,11 +34,11 @@ TEST(AdapterStatus, JoinsTheReportsOfTheAcceptedVersionsCopies) {
   kinds::DynamoModelStatus status;
   status.accepted = {.model_name = "x", .source_hash = source_hash("s3://b/x")};
   const lora::AdapterSummary released{0, {{"IgnoredSetting", "a"}, {"OtherBaseModel", "b"}}};
-  put_adapter_status(world_of(lora("x"), std::nullopt,
-                              {holder("w-0", "s3://b/x", summary_with("a")),
-                               holder("w-1", "s3://b/x", released),
-                               holder("w-2", "s3://b/next", summary_with("c"))}),
-                     status);
+  put_adapter_status(
+      world_of(lora("x"), std::nullopt,
+               {holder("w-0", "s3://b/x", summary_with("a")), holder("w-1", "s3://b/x", released),
+                holder("w-2", "s3://b/next", summary_with("c"))}),
+      status);
   EXPECT_THAT(kinds::warnings_of(status), ElementsAre("a", "b"));
   EXPECT_EQ(status.adapter.value_or(kinds::AdapterStatus()).rank, 8);
 }

@@ -35,7 +35,8 @@ bool is_lora(const Scene& scene) {
 Finding as_finding(const Scene& scene, std::string check, const Problem& problem) {
   const std::string where = problem.pod.empty() ? "" : " on " + problem.pod;
   return {std::move(check), Verdict::kBroken, problem.reason,
-          problem.reason + where + (problem.message.empty() ? "" : ": " + lora::plain_message(problem.message)),
+          problem.reason + where +
+              (problem.message.empty() ? "" : ": " + lora::plain_message(problem.message)),
           remedy_for(scene, problem)};
 }
 
@@ -422,13 +423,13 @@ Step weights_pods_link(const Scene& scene) {
 
 using LinkCheck = Step (*)(const Scene& scene);
 
-constexpr LinkCheck kChain[] = {
-    model_link,    operator_link,         deletion_link,   checkpoint_link,
-    spec_link,     check_unnamed_weights, base_model_link, pods_link,
-    sickness_link, worker_api_link,       gateway_link,    placement_link,
-    source_link,   adapter_link,          check_content,   check_answers,
-    rollout_link,  canary_link,           graph_link,      frontend_link,
-    requests_link};
+constexpr LinkCheck kChain[] = {model_link,      operator_link, deletion_link,
+                                checkpoint_link, spec_link,     check_unnamed_weights,
+                                base_model_link, pods_link,     sickness_link,
+                                worker_api_link, gateway_link,  placement_link,
+                                source_link,     adapter_link,  check_content,
+                                check_answers,   rollout_link,  canary_link,
+                                graph_link,      frontend_link, requests_link};
 // This chain checks a base model that pods start from.
 constexpr LinkCheck kWeightsChain[] = {
     model_link,         operator_link, deletion_link,      spec_link,         check_pin,

@@ -296,11 +296,12 @@ Remedy capacity_exceeded(const Scene& scene, const Problem& problem) {
 
 // `dynamod serve` writes its graph again at each start, so an edit of the graph would not last.
 Remedy restart_serve_for(unsigned rank) {
-  return {.advice = fmt::format(
-              "Stop `dynamod serve`, and start it again with the same command. It keeps its "
-              "adapters, and raises the engine's rank limit to {0}. If you chose that limit, in the "
-              "command or for an engine of your own, change it to --max-lora-rank {0}.",
-              engines::smallest_rank_limit(rank))};
+  return {
+      .advice = fmt::format(
+          "Stop `dynamod serve`, and start it again with the same command. It keeps its "
+          "adapters, and raises the engine's rank limit to {0}. If you chose that limit, in the "
+          "command or for an engine of your own, change it to --max-lora-rank {0}.",
+          engines::smallest_rank_limit(rank))};
 }
 
 Remedy rank_too_high(const Scene& scene, const Problem& problem) {

@@ -8,6 +8,7 @@
 
 #include "base/document/json_fields.h"
 #include "cli/plugin/commands.h"
+#include "cli/plugin/demo_advice.h"
 #include "cli/plugin/model_follower.h"
 #include "cli/plugin/namespace_workers.h"
 #include "kinds/model/dynamo_model_validation.h"
@@ -146,13 +147,17 @@ Async<bool> await_applied(Session& session, FollowRequest request) {
   }
   bool has_failure = false;
   bool lacks_workers = false;
+  std::string advice;
   for (const AwaitedModel& model : followed.models) {
     CO_CHECK(report_applied(session, request.ns, model));
+    if (model.last.canary && advice.empty())
+      advice = demo_canary_advice(session, model.last.canary->reason);
     if (model.state == AwaitedModel::State::kReady) continue;
     const bool is_alone = model.state != AwaitedModel::State::kDeleted &&
                           model.last.reason == kinds::Reason::kNoEndpoints;
     (is_alone ? lacks_workers : has_failure) = true;
   }
+  if (!advice.empty()) Session::note(advice);
   if (has_failure || !lacks_workers) co_return !has_failure;
   const bool has_workers = co_await has_any_workers(&session.client(), request.ns);
   co_return !has_workers;

@@ -12,8 +12,11 @@ namespace dynamod::plugin {
 std::string demo_canary_advice(Session& session, const kinds::DynamoModel& model) {
   const kube::Condition* canary =
       kube::find_condition(model.status.conditions, kinds::kCanaryReadyCondition);
-  if (canary == nullptr || (canary->reason != kinds::Reason::kCanaryUnsupported &&
-                            canary->reason != kinds::Reason::kGatewayRequired))
+  return canary == nullptr ? "" : demo_canary_advice(session, canary->reason);
+}
+
+std::string demo_canary_advice(Session& session, std::string_view reason) {
+  if (reason != kinds::Reason::kCanaryUnsupported && reason != kinds::Reason::kGatewayRequired)
     return "";
   const std::string directory = session.directory();
   const auto engine = session.files().read(directory + "/demo" + local::kCanaryEngineFile);

@@ -1,7 +1,6 @@
 // `list`, `status` and `top`.
 #include <algorithm>
 #include <limits>
-#include <map>
 
 #include "cli/plugin/commands.h"
 #include "cli/plugin/observe.h"
@@ -79,16 +78,7 @@ Async<> print_list(Session& session, Arguments /*arguments*/) {
   const auto view =
       co_await start_observer(session, whole_view(session, session.scope())).complete_view();
   CO_CHECK(check_connection(*view));
-  std::map<std::string, std::vector<std::string>> names;  // The view's order is the same.
-  for (const view::Base& base : view->bases) names[base.ns].push_back(base.name);
-  std::vector<ui::ClientAddress> addresses;
-  for (const auto& [ns, own] : names) {
-    const auto found = co_await ui::find_client_addresses(session.client(), ns, own);
-    for (const Result<ui::ClientAddress>& address : found) {
-      const bool has_workers = view->bases[addresses.size()].workers > 0;
-      addresses.push_back(address && has_workers ? *address : ui::ClientAddress());
-    }
-  }
+  const auto addresses = co_await read_client_addresses(session, view.get());
   const std::set<std::string> newer = co_await find_newer_files(session);
   const std::vector<overview::ListedBase> bases = overview::list_models(*view, addresses, newer);
   if (session.wants_document()) co_return session.print_document(overview::list_document(bases));

@@ -1,5 +1,6 @@
 #include "cli/plugin/status_extras.h"
 
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -37,13 +38,26 @@ std::vector<std::string> other_unready_pods(const std::vector<kube::Pod>& pods,
 
 }  // namespace
 
+Task<std::vector<ui::ClientAddress>> read_client_addresses(Session& session,
+                                                           const view::View* view) {
+  std::map<std::string, std::vector<std::string>> names;  // The view's order is the same.
+  for (const view::Base& base : view->bases) names[base.ns].push_back(base.name);
+  std::vector<ui::ClientAddress> addresses;
+  for (const auto& [ns, own] : names) {
+    const auto found = co_await ui::find_client_addresses(session.client(), ns, own);
+    for (const Result<ui::ClientAddress>& address : found) {
+      const bool has_workers = view->bases[addresses.size()].workers > 0;
+      addresses.push_back(address && has_workers ? *address : ui::ClientAddress());
+    }
+  }
+  co_return addresses;
+}
+
 Task<overview::StatusExtras> read_status_extras(Session& session, const view::View* view,
                                                 overview::TextOptions options) {
   overview::StatusExtras extras;
-  for (const view::Base& base : view->bases) {
-    const auto url = co_await ui::find_base_url(session.client(), base.ns, base.name);
-    extras.urls.push_back(base.workers == 0 ? "" : url.value_or(""));
-  }
+  const auto addresses = co_await read_client_addresses(session, view);
+  for (const ui::ClientAddress& address : addresses) extras.urls.push_back(address.url);
   const std::string directory = session.directory();
   const auto running = cli::find_running(session.files(), cli::running_file(directory));
   if (directory.empty() || !running || options.wide) co_return extras;

@@ -31,9 +31,7 @@ std::string listed_base_status(const ListedBase& listed) {
 }
 
 std::string listed_adapter_status(const ListedAdapter& adapter) {
-  const std::size_t count = adapter.model->warnings.size();
-  return state_cell(*adapter.model) +
-         (count == 0 ? "" : fmt::format(", {} warning{}", count, count == 1 ? "" : "s")) +
+  return state_with_warnings(*adapter.model) +
          (adapter.has_newer_files ? ", newer files on disk" : "");
 }
 

@@ -126,6 +126,10 @@ def test_a_refused_canary_prints_the_commands_that_run_one(user, variables):
     refusal = user.run("dynamod canary set my-lora s3://my-bucket/loras/robot --weight 10", status=1)
     advice = refusal.partition("This demo cannot run canaries")[2]
     assert advice in user.run("dynamod why my-lora", status=1)
+    [manifest] = user.home.rglob("manifests/robot.yaml")
+    canary = "spec:\n  canary: {source: {uri: 's3://my-bucket/my-lora'}, weight: 5}"
+    (user.home / "robot.yaml").write_text(manifest.read_text().replace("spec:", canary))
+    assert advice in user.run("dynamod apply -f robot.yaml", status=1)
     assert "gets 10 % of the requests" in user.run(advice.partition("\n")[2])
 
 

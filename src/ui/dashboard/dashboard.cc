@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/with_timeout.h"
+#include "ui/dashboard/client_urls.h"
 #include "ui/dashboard/guard.h"
 #include "ui/dashboard/update_encoder.h"
 #include "ui/rollout/model_client.h"
@@ -22,6 +23,7 @@ constexpr Duration kRecordsLimit = std::chrono::seconds(5);
 // A page asks for details more often than this, and listing events is costly for an API server.
 constexpr Duration kRecordsLifetime = std::chrono::seconds(7);
 constexpr std::size_t kCachedRecordsMax = 64;
+constexpr Duration kUrlsLimit = std::chrono::seconds(20);  // The page asks again after a failure.
 
 int status_of(Error::Kind kind) {
   using enum Error::Kind;
@@ -114,6 +116,7 @@ Async<http::Response> Dashboard::route(http::Request request) {
   }
   if (is_question) co_return co_await ask(std::move(request));
   if (path == "/api/stream") co_return stream();
+  if (path == "/api/urls") co_return co_await urls();
   if (path.starts_with(kModelsPrefix))
     co_return co_await details(path.substr(kModelsPrefix.size()));
   co_return asset_response(path);
@@ -125,6 +128,15 @@ Result<http::Response> Dashboard::stream() {
                 fmt::format("{} pages of this dashboard are open; close one.", kStreamsMax));
   }
   return lines_response(std::make_unique<UpdateBody>(*this));
+}
+
+Async<http::Response> Dashboard::urls() {
+  const std::vector<view::Base> bases = observer_.view()->bases;
+  const Result<json::array> found =
+      co_await with_timeout(services_.clock, kUrlsLimit, "list pods and Services",
+                            read_client_urls(services_.client, bases));
+  if (!found) co_return error_response(503, found.error().message);
+  co_return http::json_response(200, encode_json(*found));
 }
 
 Async<http::Response> Dashboard::details(std::string encoded_key) {

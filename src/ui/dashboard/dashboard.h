@@ -49,6 +49,7 @@ class Dashboard final : public http::Handler {
 
   Async<http::Response> route(http::Request request);
   Result<http::Response> stream();
+  Async<http::Response> urls();
   Async<http::Response> details(std::string encoded_key);
   Task<ModelRecords> records_of(std::shared_ptr<const kinds::DynamoModel> model);
   Async<http::Response> ask(http::Request request);

@@ -108,7 +108,8 @@ TEST_F(DashboardRoutes, NeedTheTokenInItsHeader) {
   headers.set("Cookie", "token=right");
   for (const char* given : {"", "right", "Bearer ", "Bearer righ", "Bearer right1"}) {
     headers.set("Authorization", given);
-    for (const std::string path : {"/api/stream", "/api/models/ns/a", "/api/ask", "/api/other"})
+    for (const std::string path :
+         {"/api/stream", "/api/models/ns/a", "/api/ask", "/api/urls", "/api/other"})
       EXPECT_EQ(call("GET", path + "?token=right").status, 401) << given << path;
     EXPECT_EQ(ask("base").status, 401);
   }
@@ -166,6 +167,34 @@ TEST_F(DashboardRoutes, GiveASlowReaderOnlyTheLatestState) {
   }
   EXPECT_EQ(at(next_line(stream), "models[0].totalEndpoints"), "20");
   EXPECT_EQ(at(next_line(stream), "models"), "absent");
+}
+
+TEST_F(DashboardRoutes, StreamAnAdaptersRankWarningsAndSourceWithoutItsSecret) {
+  put_model("a", decode_json(R"({"adapter":{"rank":8,
+      "warnings":[{"reason":"IgnoredSetting","message":"it ignores x"}]}})")
+                     .value());
+  loop.run_for(1s);
+  const json::value first = next_line(call("GET", "/api/stream"));
+  EXPECT_EQ(at(first, "models[0].rank"), "8");
+  EXPECT_EQ(at(first, "models[0].warnings"), R"(["it ignores x"])");
+  EXPECT_TRUE(string_at(first, "models[0].source").starts_with("https://host/a"));
+  EXPECT_FALSE(encode_json(first).contains("secret"));
+}
+
+TEST_F(DashboardRoutes, GiveTheClientsUrlOrWhyThereIsNone) {
+  const auto urls = [this] { return decode_json(text_of(call("GET", "/api/urls"))).value(); };
+  const json::value served = urls().as_array().at(0);
+  EXPECT_EQ(string_at(served, "base"), "base");
+  EXPECT_TRUE(string_at(served, "url").ends_with(":8000/v1")) << encode_json(served);
+
+  api.remove("pods", "ns", "g");
+  const json::value unserved = urls().as_array().at(0);
+  EXPECT_EQ(at(unserved, "url"), "absent");
+  EXPECT_TRUE(string_at(unserved, "problem").contains("no frontend")) << encode_json(unserved);
+
+  api.remove("pods", "ns", "w0");
+  loop.run_for(1s);
+  EXPECT_EQ(encode_json(urls()), "[]");
 }
 
 TEST_F(DashboardRoutes, LimitStreams) {

@@ -14,6 +14,8 @@ export const routes = {
   /** GET: ModelDetails. */
   model: (namespace: string, name: string) =>
     `/api/models/${encodeURIComponent(namespace)}/${encodeURIComponent(name)}`,
+  /** GET: ClientUrl[], for the first 20 base models that have workers. */
+  urls: "/api/urls",
   /** POST a Question as application/json: a stream of AnswerEvent. Aborting cancels the request. */
   ask: "/api/ask",
 };
@@ -44,6 +46,8 @@ export interface Update {
   attention?: { items: Attention[]; total: number };
   /** null until a gateway has been sampled twice. */
   traffic?: Traffic | null;
+  /** The totals of up to 5 minutes, oldest first, as the gateways have recorded them. */
+  pastTraffic?: Sample[];
   /** New or changed, by `id`. */
   workers?: Worker[];
   removedWorkers?: number[];
@@ -60,6 +64,16 @@ export interface Scope {
   plugin: string;
   /** Ends a command so that it reaches this cluster: "", or quoted flags after a space. */
   clusterFlags: string;
+}
+
+/** Where OpenAI's clients reach a base model and its adapters. It has `url` or `problem`. */
+export interface ClientUrl {
+  namespace: string;
+  base: string;
+  url?: string;
+  /** At this URL, an adapter's name starts with it. */
+  adapterPrefix?: string;
+  problem?: string;
 }
 
 export interface Connection {
@@ -164,11 +178,19 @@ export interface Model {
   summary: string;
   readyEndpoints: number;
   totalEndpoints: number;
+  /** Redacted. */
+  source?: string;
+  /** Absent until an agent has read the adapter. */
+  rank?: number;
+  /** Why it may not answer as it was trained, even if it is Ready. Its canary's start with "canary: ". */
+  warnings?: string[];
   canary?: Canary;
   /** Of a base model with a source. */
   weights?: Weights;
   /** By a request through a gateway. */
   lastUsed?: number;
+  /** Since the gateways started. Absent if there were none, or the gateways are older than 0.5.0. */
+  requests?: number;
   /** Every request since then is known. */
   watchedSince?: number;
   /** A number is short for { worker: id, state: "Loaded", role: "Kept" }. A worker may have two. */
@@ -250,6 +272,11 @@ export interface Rates {
   firstToken?: Quantiles;
 }
 
+export interface Sample {
+  time: number;
+  all: Rates;
+}
+
 /** Per second, over the last 10 s. */
 export interface Tokens {
   input: number;
@@ -263,6 +290,8 @@ export interface TenantTraffic {
   name: string;
   /** Its gateways have no keys. */
   isModel: boolean;
+  /** Of a model, as in ModelTraffic. */
+  base?: string;
   all: Rates;
   /** Requests per second that were refused for its limits. */
   limited: number;
@@ -275,6 +304,8 @@ export interface TenantTraffic {
 export interface ModelTraffic {
   namespace: string;
   modelName: string;
+  /** Two base models may each have an adapter of this name. Absent if no gateway says which it is. */
+  base?: string;
   all: Rates;
   /** 0 to 1. */
   hitRate?: number;
@@ -320,7 +351,7 @@ export interface ModelDetails {
   /** Earlier sources, newest first. */
   history: PastSource[];
   historyProblem?: string;
-  /** The last 5 minutes, oldest first, about 2 s apart; with gaps while no page was open. */
+  /** The last 5 minutes, oldest first, 2 to 5 s apart. From before a page was open, it has no `firstToken`. */
   series: { time: number; stable: Rates; canary?: Rates }[];
 }
 

@@ -1,9 +1,12 @@
 // The frame of the page, and which screen it shows.
 import { useLayoutEffect, useRef } from "preact/hooks";
+import type { ClientUrl } from "./api";
 import { Blank } from "./components/layout";
 import type { Client } from "./data/client";
 import { type Fleet, keyOf } from "./data/fleet";
+import { commonUrl } from "./data/urls";
 import { useFleet } from "./data/use_fleet";
+import { useUrls } from "./data/use_urls";
 import { MatrixScreen } from "./matrix/screen";
 import { ModelScreen } from "./model/screen";
 import { OverviewScreen } from "./overview/screen";
@@ -27,6 +30,7 @@ export function App() {
   const live = useFleet(client);
   const [theme, chooseTheme] = useTheme();
   const problem = problemOf(live, client.token !== "");
+  const urls = useUrls(client, live.fleet, !problem);
   const title = route.screen === "model" ? route.model.name : TITLES[route.screen];
 
   const main = useRef<HTMLElement>(null);
@@ -48,6 +52,7 @@ export function App() {
       <TopBar
         screen={route.screen}
         scope={live.fleet.scope}
+        url={problem?.blocking ? undefined : commonUrl(urls)}
         problem={problem}
         theme={theme}
         onTheme={chooseTheme}
@@ -58,7 +63,7 @@ export function App() {
         ) : (
           <>
             <Banners problem={problem} notices={live.fleet.notices} />
-            <Screen route={route} fleet={live.fleet} client={client} isLive={!problem} />
+            <Screen route={route} fleet={live.fleet} client={client} urls={urls} isLive={!problem} />
           </>
         )}
       </main>
@@ -70,20 +75,24 @@ function Screen({
   route,
   fleet,
   client,
+  urls,
   isLive,
 }: {
   route: Route;
   fleet: Fleet;
   client: Client;
+  urls: ClientUrl[];
   isLive: boolean;
 }) {
   switch (route.screen) {
     case "overview":
-      return <OverviewScreen fleet={fleet} isLive={isLive} />;
+      return <OverviewScreen fleet={fleet} urls={urls} isLive={isLive} />;
     case "matrix":
       return <MatrixScreen fleet={fleet} filter={route.filter} />;
     case "model":
-      return <ModelScreen key={keyOf(route.model)} fleet={fleet} client={client} named={route.model} />;
+      return (
+        <ModelScreen key={keyOf(route.model)} fleet={fleet} client={client} urls={urls} named={route.model} />
+      );
     case "playground":
       return <PlaygroundScreen fleet={fleet} client={client} chosen={route.model} />;
     case "unknown":

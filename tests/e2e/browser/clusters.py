@@ -53,6 +53,11 @@ class Cluster:
         selector = "--selector=nvidia.com/dynamo-component-type=gateway"
         return self.kubectl("get", "pods", selector, "--output=jsonpath={.items[0].status.podIP}")
 
+    def activity(self) -> dict:
+        """Returns a gateway's report on its requests."""
+        with urllib.request.urlopen(f"http://{self._gateway}:8080/activity", timeout=WAIT_SECONDS) as answer:
+            return json.load(answer)
+
     def chat(self, name: str) -> None:
         """Sends one request through a gateway."""
         body = json.dumps(

@@ -37,7 +37,7 @@ def launch(playwright: Playwright) -> Browser:
 
 
 def row(page: Page, name: str) -> Locator:
-    """Returns an adapter's row of the matrix."""
+    """Returns an adapter's row of the list or the matrix."""
     return page.get_by_role("row").filter(has=page.get_by_role("link", name=name, exact=True))
 
 

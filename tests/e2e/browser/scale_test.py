@@ -1,12 +1,13 @@
 """10,000 models on 200 workers, through the real server. With DYNAMOD_FRAME_TIMES=1 and -s, it also prints frame times."""
 
 import os
+import re
 from concurrent.futures import ThreadPoolExecutor
 
 from playwright.sync_api import expect
 
 from clusters import model, status_of
-from dashboard import card, row, save_screenshot
+from dashboard import card, check_appearance, row, save_screenshot
 
 MODELS, WORKERS = 10_000, 200
 ON_EVERY_WORKER = 40
@@ -74,6 +75,28 @@ def test_a_large_fleet_keeps_the_document_small(page, bare, start_dashboard):
     page.get_by_role("link", name="Adapters", exact=True).click()
     expect(page.get_by_role("search")).to_contain_text("10,000 adapters · 200 workers")
     page.get_by_label("Order").select_option(label="By name")
+    tiles, legend = page.get_by_role("listbox"), page.get_by_role("list", name="Legend")
+    expect(legend).to_contain_text("Loaded 9,801")
+    assert tiles.evaluate("tiles => tiles.scrollHeight <= tiles.clientHeight")
+    tiles.hover(position={"x": 2, "y": 2})
+    expect(tiles.get_by_role("option")).to_have_accessible_name(re.compile("^customer-0000.*loaded on 200 workers"))
+    assert_small("map")
+    check_appearance(page, "large-map")
+    tiles.press("End")
+    expect(tiles.get_by_role("option")).to_have_accessible_name(re.compile("^customer-9999.*s3://loras/9999"))
+    page.keyboard.press("Enter")
+    expect(page.get_by_role("heading", level=1)).to_have_text("customer-9999")
+    page.go_back()
+    tiles.click(position={"x": 2, "y": 2})
+    expect(page.get_by_role("heading", level=1)).to_have_text("customer-0000")
+    page.go_back()
+
+    page.get_by_role("radio", name="List").check()
+    expect(row(page, "customer-0000")).to_contain_text("s3://loras/0")
+    assert_small("list")
+
+    page.get_by_role("radio", name="By worker").check()
+    expect(legend.get_by_role("listitem")).to_have_text(["Loaded", "Failed"])
     expect(row(page, "customer-0000")).to_be_visible()
     assert_small("matrix")
     if os.environ.get("DYNAMOD_FRAME_TIMES"):

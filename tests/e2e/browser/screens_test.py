@@ -1,6 +1,8 @@
 """The overview, the matrix and a model's page, on a working cluster."""
 
+import json
 import re
+import urllib.request
 
 import pytest
 from playwright.sync_api import expect
@@ -32,7 +34,7 @@ def test_the_overview_starts_with_what_needs_attention(page, dashboard, fleet):
     send_traffic_until(page, fleet, card(page, "Other models").get_by_role("cell", name=BASE), BASE)
     expect(card(page, "Other models")).not_to_contain_text("support")
     expect(page.get_by_text(re.compile(f"^{ABOVE_ZERO}.* in/s$"))).to_be_visible()
-    expect(card(page, "Load")).to_contain_text("Nothing is short.")
+    expect(card(page, "Load")).to_contain_text("The workers are keeping up.")
     check_appearance(page, "overview")
 
     attention.get_by_role("button", name="Copy").click()
@@ -43,8 +45,48 @@ def test_the_overview_starts_with_what_needs_attention(page, dashboard, fleet):
     expect(card(page, "Conditions")).to_contain_text("It is not ready")
     expect(card(page, "Conditions")).not_to_contain_text("no worker is ready")
     expect(card(page, "Events")).to_contain_text("SourceNotFound: (see above)")
-    expect(page.get_by_text(re.compile("Failed to .*s3://loras/missing"))).to_have_count(1)
+    expect(page.get_by_text("s3://loras/missing/: nothing is there")).to_have_count(1)
     check_appearance(page, "model-failed")
+
+
+def test_the_page_shows_a_url_at_which_clients_get_answers(page, dashboard, fleet):
+    dashboard.open(page)
+    page.get_by_role("banner").get_by_role("button", name="Copy").click()
+    expect(page.get_by_role("button", name="Copied")).to_be_visible()
+    url = page.evaluate("navigator.clipboard.readText()")
+    with urllib.request.urlopen(f"{url}/models", timeout=WAIT_SECONDS) as answer:
+        assert "support" in [each["id"] for each in json.load(answer)["data"]]
+    expect(card(page, "URL for clients")).to_contain_text(url)
+    server = fleet.kubectl("config", "view", "--output=jsonpath={.clusters[0].cluster.server}")
+    expect(page.get_by_role("banner")).not_to_contain_text(server.removeprefix("https://"))
+
+
+def test_the_chart_starts_with_the_requests_from_before_the_visit(page, fleet, start_dashboard):
+    def recorded() -> int:
+        fleet.chat("support")
+        return sum("requests" in period for period in fleet.activity()["past"])
+
+    fleet.process.wait_until(lambda: recorded() >= 3, WAIT_SECONDS, "three periods with requests")
+    start_dashboard(fleet.kubeconfig).open(page)
+    opened = page.evaluate("performance.timeOrigin")
+    start = card(page, "Traffic").locator("time")
+    expect(start).to_be_visible()
+    page.wait_for_function("([time, limit]) => Date.parse(time.dateTime) < limit", arg=[start.element_handle(), opened])
+
+
+def test_a_few_workers_get_a_list_with_rank_source_and_use(page, dashboard, fleet):
+    fleet.apply(model("counted", "s3://loras/pirate", placement={"policy": "OnDemand"}))
+    fleet.kubectl("wait", "dynamomodel/counted", "--for=condition=Ready", WAIT)
+    dashboard.open(page, "adapters")
+    cells = row(page, "counted").get_by_role("cell")
+    expect(cells).to_have_text(["Ready", re.compile("When called|On 1"), "4", "0", "not yet", "s3://loras/pirate", BASE])
+    for _ in range(3):
+        fleet.chat("counted")
+    used = ["Ready", re.compile(r"On \d of 2 workers"), "4", "3", re.compile("now|ago"), "s3://loras/pirate", BASE]
+    expect(cells).to_have_text(used)
+    expect(row(page, "broken")).to_contain_text("There is nothing at the source.")
+    check_appearance(page, "list")
+    fleet.kubectl("delete", "dynamomodel/counted")
 
 
 def test_unused_adapters_and_a_canarys_totals_are_one_click_away(page, dashboard, fleet):
@@ -62,7 +104,7 @@ def test_unused_adapters_and_a_canarys_totals_are_one_click_away(page, dashboard
 
 
 def test_the_matrix_follows_a_download_a_request_and_a_deletion(page, dashboard, fleet):
-    dashboard.open(page, "adapters")
+    dashboard.open(page, "adapters?view=workers")
     expect(row(page, "support").get_by_role("gridcell", name="Loaded; Canary loaded")).to_have_count(2)
     expect(row(page, "broken").get_by_role("gridcell", name="Failed: SourceNotFound")).to_have_count(2)
     expect(row(page, "slow").get_by_role("gridcell", name="another base model")).to_have_count(2)
@@ -76,7 +118,8 @@ def test_the_matrix_follows_a_download_a_request_and_a_deletion(page, dashboard,
     expect(row(page, "next").get_by_role("gridcell", name=re.compile(r"Loaded; Canary \d+% fetched"))).to_have_count(2)
     expect(row(page, "rare").get_by_role("gridcell", name="Not loaded")).to_have_count(2)
     fleet.chat("rare")
-    expect(row(page, "rare").get_by_role("gridcell", name="Loaded on demand")).to_have_text("On demand")
+    expect(row(page, "rare").get_by_role("gridcell", name="Loaded on demand")).to_have_text("Loaded")
+    expect(page.get_by_role("list", name="Legend")).to_have_count(0)
     check_appearance(page, "matrix")
 
     store.released.set()
@@ -114,6 +157,10 @@ def test_filters_survive_a_reload_and_the_way_back(page, dashboard):
 def test_a_model_shows_its_canary_and_traffic_by_version(page, dashboard, fleet):
     dashboard.open(page, "models/dynamo-system/support")
     expect(card(page, "Conditions")).to_contain_text("The model is ready.")
+    expect(page.get_by_role("heading", level=2).filter(has_text=re.compile("Conditions|Endpoints"))).to_have_text(
+        ["Endpoints", "Conditions"]
+    )
+    expect(page.locator(".title").get_by_text(re.compile("ready", re.IGNORECASE))).to_have_count(1)
     digest = fleet.kubectl("get", "dynamomodel/support", "--output=jsonpath={.status.endpoints[0].digest}")
     assert digest.startswith("sha256:")
     expect(card(page, "Details")).to_contain_text(digest)
@@ -148,12 +195,16 @@ def test_the_keyboard_reaches_a_model_through_the_matrix(page, dashboard):
         expect(focused).to_have_text(name)
         expect(focused).to_have_css("outline-style", "solid")
     press("Enter")
-    expect(page.get_by_role("grid")).to_be_visible()
+    expect(page.get_by_role("radio", name="List")).to_be_checked()
     press("/")
     page.keyboard.type("qwen/")
     expect(page.get_by_label("Search adapters")).to_have_value("qwen/")
     for _ in range(5):
         press("Tab")
+    press("ArrowRight")
+    press("ArrowRight")
+    expect(page.get_by_role("radio", name="By worker")).to_be_checked()
+    press("Tab")
     expect(page.get_by_role("grid")).to_be_focused()
     press("Control+End")
     active = page.locator(f"#{focused.get_attribute('aria-activedescendant')}")

@@ -6,7 +6,7 @@ import pytest
 from playwright.sync_api import expect
 
 from clusters import model, status_of
-from dashboard import NARROW, WIDE, card, check_appearance, overflows_sideways, save_screenshot
+from dashboard import NARROW, WIDE, card, check_appearance, overflows_sideways, row, save_screenshot
 
 MARKUP = "<img src=x onerror=alert(1)></p><script>alert(1)</script>"
 
@@ -57,6 +57,38 @@ def test_a_missing_permission_is_named(page, bare, start_dashboard):
     check_appearance(page, "forbidden")
 
 
+def test_a_warning_appears_wherever_ready_does(page, bare, start_dashboard):
+    bare.install_crd()
+    cause = f"the engine ignores alpha_pattern {MARKUP}"
+    ready = status_of({"worker": "Loaded"})
+    adapter = {"rank": 8, "warnings": [{"reason": "IgnoredSetting", "message": cause}]}
+    bare.add_worker("default", "worker", phase="Pending")
+    bare.add_model("default", model("healthy", "s3://loras/healthy"), ready | {"adapter": {"rank": 8}})
+    bare.add_model("default", model("warned", "s3://loras/warned"), ready | {"adapter": adapter})
+    dashboard = start_dashboard(bare.kubeconfig)
+    dashboard.open(page)
+    expect(card(page, "Needs attention")).to_contain_text(cause)
+    expect(card(page, "Base models")).to_contain_text("2 of 2, 1 with a warning")
+    expect(page.locator(".totals")).to_contain_text("1 with a warning")
+    for view in ("workers", "list"):
+        page.goto(f"{dashboard.origin}/#/adapters?view={view}")
+        expect(row(page, "warned")).to_contain_text("Ready, with a warning")
+        expect(row(page, "healthy")).not_to_contain_text("warning")
+    expect(row(page, "warned")).to_contain_text(cause)
+    page.get_by_role("radio", name="Heat map").check()
+    page.get_by_role("listbox").press("Home")
+    expect(page.locator(".tip")).to_contain_text(cause)
+    for route in ("playground?model=default/warned", "models/default/warned"):
+        page.goto(f"{dashboard.origin}/#/{route}")
+        expect(page.get_by_role("note").filter(has_text=cause)).to_be_visible()
+    expect(page.locator(".title")).to_contain_text("Ready, with a warning")
+    expect(page.locator("main img, main script")).to_have_count(0)
+    check_appearance(page, "model-warned")
+    page.goto(f"{dashboard.origin}/#/models/default/healthy")
+    expect(card(page, "Details")).to_contain_text("s3://loras/healthy")
+    expect(page.get_by_role("main")).not_to_contain_text("arning")
+
+
 def test_names_and_messages_stay_text(page, bare, start_dashboard):
     bare.install_crd()
     kubeconfig = bare.account("odd", "dynamomodels", "events")
@@ -67,7 +99,9 @@ def test_names_and_messages_stay_text(page, bare, start_dashboard):
     dashboard.open(page)
     for screen, route, holder in (
         ("overview", "", card(page, "Needs attention")),
-        ("matrix", "adapters", page.get_by_label("Base model")),
+        ("list", "adapters", page.get_by_role("table")),
+        ("map", "adapters?view=map", page.get_by_label("Base model")),
+        ("matrix", "adapters?view=workers", page.get_by_label("Base model")),
         ("model", f"models/odd/{name}", card(page, "Conditions")),
         ("playground", "playground", card(page, "Adapter")),
     ):

@@ -1,6 +1,7 @@
 // The shapes of a model's health and of a copy's state.
-import type { CopyState, Health } from "../api";
+import type { CopyState, Health, Model } from "../api";
 import type { CopyStatus } from "../text/copies";
+import { hasWarning, healthText } from "../text/state";
 import { Icon, type IconName, type Tone } from "./icon";
 
 interface Look {
@@ -27,22 +28,25 @@ const COPY: Record<CopyState, Look> = {
   Unavailable: { name: "unavailable", tone: "warn" },
 };
 
-export function HealthIcon({ health }: { health: Health }) {
-  return <Icon {...HEALTH[health]} />;
+function lookOf(model: Model): Look {
+  return HEALTH[model.health === "Ready" && hasWarning(model) ? "Degraded" : model.health];
 }
 
-export function HealthBadge({ health }: { health: Health }) {
+export function HealthIcon({ model }: { model: Model }) {
+  return <Icon {...lookOf(model)} />;
+}
+
+export function HealthBadge({ model }: { model: Model }) {
   return (
-    <span class={`badge ${HEALTH[health].tone}`}>
-      <HealthIcon health={health} />
-      {health}
+    <span class={`badge ${lookOf(model).tone}`}>
+      <HealthIcon model={model} />
+      {healthText(model)}
     </span>
   );
 }
 
 export function CopyIcon({ copy: { state, role } }: { copy: CopyStatus }) {
   if (state === "Loaded" && role === "Canary") return <Icon name="canary" tone="canary" />;
-  if (state === "Loaded" && role === "Demand") return <Icon name="ring" tone="good" />;
   return (
     <>
       {role === "Canary" && <Icon name="canaryOutline" tone="canary" />}

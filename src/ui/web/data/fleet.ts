@@ -6,7 +6,7 @@ import type {
   Connection,
   Gateway,
   Model,
-  Rates,
+  Sample,
   Scope,
   Traffic,
   Update,
@@ -14,6 +14,8 @@ import type {
 } from "../api";
 
 export const CHART_SPAN_MS = 5 * 60 * 1000;
+/** A recorded sample is left out if the page has one this near. They are recorded 5 s apart. */
+const NEAR_SAMPLE_MS = 4000;
 
 export interface Fleet {
   time: number;
@@ -25,8 +27,8 @@ export interface Fleet {
   gateways: Gateway[];
   attention: { items: Attention[]; total: number };
   traffic: Traffic | null;
-  /** The totals that this page has seen, oldest first. */
-  samples: { time: number; all: Rates }[];
+  /** The totals that this page has seen, and the gateways' record where it has none. Oldest first. */
+  samples: Sample[];
   workers: ReadonlyMap<number, Worker>;
   /** By keyOf(). */
   models: ReadonlyMap<string, Model>;
@@ -57,7 +59,14 @@ export function keyOf({ namespace, name }: Named): string {
 }
 
 export function applyUpdate(previous: Fleet, update: Update): Fleet {
-  const { workers = [], removedWorkers = [], models = [], removedModels = [], ...replaced } = update;
+  const {
+    workers = [],
+    removedWorkers = [],
+    models = [],
+    removedModels = [],
+    pastTraffic = [],
+    ...replaced
+  } = update;
   // The first update of a stream is the whole state.
   const fleet = update.scope ? { ...emptyFleet, samples: previous.samples } : previous;
   const removedKeys = removedModels.map(([namespace, name]) => keyOf({ namespace, name }));
@@ -67,7 +76,7 @@ export function applyUpdate(previous: Fleet, update: Update): Fleet {
     workers: merge(fleet.workers, removedWorkers, workers, (worker) => worker.id),
     models: merge(fleet.models, removedKeys, models, keyOf),
   };
-  return { ...next, samples: withSample(next) };
+  return { ...next, samples: withPast(withSample(next), pastTraffic) };
 }
 
 function merge<K, V>(map: ReadonlyMap<K, V>, removed: K[], changed: V[], key: (value: V) => K) {
@@ -86,14 +95,26 @@ function withSample({ samples, time, traffic, connection }: Fleet): Fleet["sampl
   return [...earlier, { time: second, all: traffic.all }];
 }
 
+function withPast(samples: Sample[], past: Sample[]): Sample[] {
+  const missing = past.filter(({ time }) =>
+    samples.every((own) => Math.abs(own.time - time) > NEAR_SAMPLE_MS),
+  );
+  return missing.length === 0 ? samples : [...samples, ...missing].sort((a, b) => a.time - b.time);
+}
+
 /** Whether names need their namespace to be told apart. */
 export function spansNamespaces(fleet: Fleet): boolean {
   return new Set(fleet.bases.map((base) => base.namespace)).size > 1;
 }
 
-/** By namespace and the name that clients use, as traffic is reported. */
-export function clientKey({ namespace, modelName }: { namespace: string; modelName: string }): string {
-  return `${namespace}/${modelName}`;
+/** Identifies traffic. Without a base model, it is that of every model of the name. */
+export function clientKey(model: { namespace: string; modelName: string; base?: string }): string {
+  return `${model.namespace}\n${model.modelName}\n${model.base ?? ""}`;
+}
+
+/** The keys under which a model's traffic may be reported, the exact one first. */
+export function clientKeysOf({ namespace, modelName, base }: Model): string[] {
+  return [clientKey({ namespace, modelName, base }), clientKey({ namespace, modelName })];
 }
 
 /** An adapter goes by the name that clients call. Several objects may hold one base model. */

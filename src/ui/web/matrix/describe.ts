@@ -1,8 +1,25 @@
 // The cells of the matrix as sentences, for tooltips, screen readers and the line below the matrix.
 import type { Copy, Model, Worker } from "../api";
-import { describeCopy } from "../text/copies";
+import { allCopies, type CopyStatus, describeCopy } from "../text/copies";
 import { plural } from "../text/format";
+import { warningsOf } from "../text/state";
 import { poolOf } from "./filter";
+
+export function describeModel(model: Model): string {
+  return [model.summary, ...warningsOf(model)].join(" ");
+}
+
+/** Returns one copy for each symbol that the models' cells have, by the symbol's name. */
+export function symbolsOf(models: Model[]): [name: string, copy: CopyStatus][] {
+  const symbols = new Map<string, CopyStatus>();
+  for (const { state, role } of models.flatMap(allCopies)) {
+    if (role === "Canary") symbols.set("Canary", { state: "Loaded", role });
+    if (role !== "Canary" || state !== "Loaded") symbols.set(state, { state, role: "Kept" });
+  }
+  return [...symbols].sort(
+    ([a], [b]) => Number(b === "Loaded") - Number(a === "Loaded") || a.localeCompare(b),
+  );
+}
 
 export function describeCell(model: Model, worker: Worker, copies: Copy[] | undefined): string {
   if (copies) return copies.map(describeCopy).join("; ");

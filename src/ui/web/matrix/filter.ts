@@ -1,12 +1,13 @@
-// Which models and workers the matrix shows, and in which order.
+// Which models and workers the screen of adapters shows, in which order, and in which view.
 import type { Health, Model, Worker } from "../api";
-import { clientKey, keyOf } from "../data/fleet";
+import { clientKeysOf, keyOf } from "../data/fleet";
+import { hasWarning } from "../text/state";
 
 export const STATES = {
   all: { label: "Any state", matches: () => true },
   attention: {
     label: "Needs attention",
-    matches: ({ health }) => health === "Failed" || health === "Degraded",
+    matches: (model) => model.health === "Failed" || model.health === "Degraded" || hasWarning(model),
   },
   progressing: { label: "Progressing", matches: ({ health }) => health === "Progressing" },
   suspended: { label: "Suspended", matches: ({ health }) => health === "Suspended" },
@@ -27,6 +28,13 @@ export const ORDERS = {
   idle: "Least recently used",
 };
 
+export const VIEWS = { list: "List", map: "Heat map", workers: "By worker" };
+export type View = keyof typeof VIEWS;
+
+/** With more adapters than this, a list or a matrix shows too few of them at once. */
+export const LISTED_MAX = 200;
+const FEW_WORKERS_MAX = 3;
+
 export interface Filter {
   /** Words, each of which must be in one of a model's names or its reason. */
   q: string;
@@ -36,9 +44,11 @@ export interface Filter {
   /** Part of a worker's name or of its node's. */
   worker: string;
   order: keyof typeof ORDERS;
+  /** "" lets the numbers of adapters and workers decide. */
+  view: View | "";
 }
 
-export const noFilter: Filter = { q: "", state: "all", base: "", worker: "", order: "state" };
+export const noFilter: Filter = { q: "", state: "all", base: "", worker: "", order: "state", view: "" };
 
 export function parseFilter(query: URLSearchParams): Filter {
   const text = (name: string) => query.get(name) ?? "";
@@ -50,7 +60,16 @@ export function parseFilter(query: URLSearchParams): Filter {
     base: text("base"),
     worker: text("worker"),
     order: choice("order", ORDERS, noFilter.order),
+    view: choice<Filter["view"]>("view", { ...VIEWS, "": "" }, noFilter.view),
   };
+}
+
+/** `shown` counts what the filter has left. */
+export function viewFor(filter: Filter, shown: { adapters: number; workers: number }): View {
+  if (filter.view) return filter.view;
+  if (filter.worker.trim()) return "workers";
+  if (shown.adapters > LISTED_MAX) return "map";
+  return shown.workers > FEW_WORKERS_MAX ? "workers" : "list";
 }
 
 /** A worker can hold the models of its own pool: the same namespace and base model. */
@@ -85,12 +104,25 @@ export function select(
       (!filter.base || model.base === filter.base) &&
       (!part || workerPools.has(poolOf(model))),
   );
-  const rate = (model: Model) => all.requests?.get(clientKey(model)) ?? 0;
-  if (filter.order === "state") rows.sort((a, b) => RANKS[a.health] - RANKS[b.health]);
-  if (filter.order === "requests") rows.sort((a, b) => rate(b) - rate(a));
+  if (filter.order === "state") rows.sort((a, b) => urgency(a) - urgency(b));
+  if (filter.order === "requests") sortByRequests(rows, all.requests);
   if (filter.order === "idle") rows.sort((a, b) => (a.lastUsed ?? 0) - (b.lastUsed ?? 0));
   const rowPools = new Set(rows.map(poolOf));
   return { rows, columns: workers.filter((worker) => rowPools.has(poolOf(worker))) };
+}
+
+function urgency(model: Model): number {
+  return Math.min(RANKS[model.health], hasWarning(model) ? RANKS.Degraded + 0.5 : Infinity);
+}
+
+/** The current rate comes first, and then the number of all requests. */
+function sortByRequests(rows: Model[], rates: ReadonlyMap<string, number> | undefined): void {
+  const rateOf = (model: Model) =>
+    clientKeysOf(model)
+      .map((key) => rates?.get(key))
+      .find((rate) => rate !== undefined);
+  const known = new Map(rows.map((model) => [model, rateOf(model)]));
+  rows.sort((a, b) => (known.get(b) ?? 0) - (known.get(a) ?? 0) || (b.requests ?? 0) - (a.requests ?? 0));
 }
 
 const collator = new Intl.Collator("en", { numeric: true });

@@ -1,25 +1,29 @@
-// Below the matrix: the selected cell in words, and what the shapes mean.
+// Below the matrix: the selected cell in words, and what the shapes mean that have no word beside them.
+import { useMemo } from "preact/hooks";
 import { shownName } from "../data/fleet";
 import type { Model, Worker } from "../api";
 import { CopyIcon } from "../components/status";
-import { copiesByWorker, copyLabel, type CopyStatus } from "../text/copies";
-import { describeCell, describeWorker } from "./describe";
+import { copiesByWorker } from "../text/copies";
+import { describeCell, describeModel, describeWorker, symbolsOf } from "./describe";
 
-const LEGEND: CopyStatus[] = [
-  ...(["Kept", "Demand", "Canary"] as const).map((role) => ({ state: "Loaded" as const, role })),
-  ...(["Waiting", "Fetching", "Verifying", "Loading", "Unloading", "Failed", "Unavailable"] as const).map(
-    (state) => ({ state, role: "Kept" as const }),
-  ),
-];
+interface Props {
+  model: Model | undefined;
+  worker: Worker | undefined;
+  /** The rows whose cells have shapes without words. */
+  unlabelled: Model[] | undefined;
+}
 
-export function Footer({ model, worker }: { model: Model | undefined; worker: Worker | undefined }) {
+export function Footer({ model, worker, unlabelled }: Props) {
+  const symbols = useMemo(() => symbolsOf(unlabelled ?? []), [unlabelled]);
   return (
     <div class="matrix-footer">
       <p class="selection clip">
         {model ? (
           <>
             <b>{shownName(model)}</b>{" "}
-            {worker ? describeCell(model, worker, copiesByWorker(model).get(worker.id)) : model.summary}
+            {worker
+              ? describeCell(model, worker, copiesByWorker(model).get(worker.id))
+              : describeModel(model)}
             {worker && <span class="muted"> · {describeWorker(worker)}</span>}
           </>
         ) : (
@@ -28,14 +32,16 @@ export function Footer({ model, worker }: { model: Model | undefined; worker: Wo
           </span>
         )}
       </p>
-      <ul class="legend" aria-label="Legend">
-        {LEGEND.map((copy) => (
-          <li key={copyLabel(copy)} class="inline">
-            <CopyIcon copy={copy} />
-            {copyLabel(copy)}
-          </li>
-        ))}
-      </ul>
+      {symbols.length > 0 && (
+        <ul class="legend" aria-label="Legend">
+          {symbols.map(([name, copy]) => (
+            <li key={name} class="inline">
+              <CopyIcon copy={copy} />
+              {name}
+            </li>
+          ))}
+        </ul>
+      )}
     </div>
   );
 }

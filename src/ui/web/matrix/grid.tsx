@@ -114,6 +114,7 @@ export function Grid({ rows, workers, qualified, address }: Props) {
       <Footer
         model={selection.model === undefined ? undefined : activeModel}
         worker={workers[active.column]}
+        unlabelled={labelled ? undefined : rows}
       />
     </div>
   );

@@ -1,13 +1,14 @@
 // The visible part of the matrix's header and of one row.
 import { useMemo } from "preact/hooks";
 import type { Copy, Model, Worker } from "../api";
+import { AdapterName } from "../components/adapter_name";
 import { Icon } from "../components/icon";
 import { Meter } from "../components/layout";
-import { CopyIcon, HealthIcon } from "../components/status";
-import { keyOf, shownName } from "../data/fleet";
-import { href } from "../route";
+import { CopyIcon } from "../components/status";
+import { keyOf } from "../data/fleet";
 import { copiesByWorker, copyLabel, downloaded } from "../text/copies";
-import { describeCell, describeWorker } from "./describe";
+import { reasonText } from "../text/state";
+import { describeCell, describeModel, describeWorker } from "./describe";
 import { poolOf } from "./filter";
 import { type Layout, ROW_HEIGHT, shortName } from "./geometry";
 
@@ -80,17 +81,10 @@ export function Row({ model, index, columns, active, qualified }: RowProps) {
           role="rowheader"
           aria-colindex={1}
           id={active === -1 ? ACTIVE_CELL_ID : undefined}
-          title={`${keyOf(model)}: ${model.summary}${lastUse(model)}`}
+          title={`${keyOf(model)}: ${describeModel(model)}${lastUse(model)}`}
         >
-          <HealthIcon health={model.health} />
-          <a class="clip keeps-end" href={href.model(model)} tabIndex={-1}>
-            <bdi>
-              {qualified && <span class="muted">{model.namespace}/</span>}
-              {shownName(model)}
-            </bdi>
-          </a>
-          {model.canary && <span class="tag canary">canary {model.canary.weight}%</span>}
-          <span class="reason clip">{model.health === "Ready" ? "Ready" : model.reason || model.health}</span>
+          <AdapterName model={model} qualified={qualified} tabIndex={-1} />
+          <span class="reason clip">{reasonText(model)}</span>
         </div>
         <Spacer columns={columns} />
         {columns.workers.map((worker, offset) => (

@@ -1,11 +1,19 @@
-// The matrix's search and filters. They live in the address.
+// The search, the filters and the choice of a view. They live in the address.
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { Icon } from "../components/icon";
 import { href } from "../route";
 import { replaceAddress } from "../use_address";
-import { type Filter, ORDERS, STATES } from "./filter";
+import { type Filter, ORDERS, STATES, type View, VIEWS } from "./filter";
 
-export function Toolbar({ filter, bases, summary }: { filter: Filter; bases: string[]; summary: string }) {
+interface Props {
+  filter: Filter;
+  /** The one that is shown, whether or not the filter names it. */
+  view: View;
+  bases: string[];
+  summary: string;
+}
+
+export function Toolbar({ filter, view, bases, summary }: Props) {
   const search = useRef<HTMLInputElement>(null);
   useLayoutEffect(() => {
     const onKeyDown = (event: KeyboardEvent) => {
@@ -71,6 +79,14 @@ export function Toolbar({ filter, bases, summary }: { filter: Filter; bases: str
       <span class="summary muted" aria-live="polite">
         {summary}
       </span>
+      <div class="segments" role="radiogroup" aria-label="View">
+        {Object.entries(VIEWS).map(([value, label]) => (
+          <label key={value}>
+            <input type="radio" name="view" {...bind("view")} value={value} checked={value === view} />
+            {label}
+          </label>
+        ))}
+      </div>
     </div>
   );
 }

@@ -1,17 +1,19 @@
 // The side of a model's page: its canary, its spec, and commands.
 import type { ComponentChildren } from "preact";
-import type { Canary, Model, ModelDetails, Scope } from "../api";
+import type { Canary, ClientUrl, Model, ModelDetails, Scope } from "../api";
 import { Command } from "../components/command";
 import { Icon } from "../components/icon";
 import { Card, Meter } from "../components/layout";
 import { Time } from "../components/time";
 import { href } from "../route";
 import { commandsFor } from "../text/commands";
-import { bytes, plural } from "../text/format";
+import { bytes, count, plural } from "../text/format";
 
 const POLICIES = { All: "On every worker", Replicas: "A fixed number of copies", OnDemand: "On demand" };
 
-export function CanaryCard({ canary }: { canary: Canary }) {
+export function CanaryCard({ canary, warnings = [] }: { canary: Canary; warnings?: string[] }) {
+  const isWarned = warnings.some((warning) => warning.startsWith("canary: "));
+  const ready = isWarned ? "Ready, with a warning" : "Ready";
   return (
     <Card title="Canary" aside={canary.weight !== canary.wantedWeight && `${canary.wantedWeight}% requested`}>
       <div class="split">
@@ -26,8 +28,8 @@ export function CanaryCard({ canary }: { canary: Canary }) {
       <dl class="facts">
         <Fact name="State">
           <span class="inline">
-            {canary.ready ? <Icon name="ok" tone="good" /> : <Icon name="warning" tone="warn" />}
-            {canary.ready ? "Ready" : (canary.reason ?? "Not ready")}
+            {canary.ready && !isWarned ? <Icon name="ok" tone="good" /> : <Icon name="warning" tone="warn" />}
+            {canary.ready ? ready : (canary.reason ?? "Not ready")}
           </span>
         </Fact>
         <Fact name="Source">{canary.source && <code>{canary.source}</code>}</Fact>
@@ -37,15 +39,25 @@ export function CanaryCard({ canary }: { canary: Canary }) {
   );
 }
 
-export function FactsCard({ model, details, now }: { model: Model; details: ModelDetails; now: number }) {
+interface FactsProps {
+  model: Model;
+  details: ModelDetails;
+  address: ClientUrl | undefined;
+  now: number;
+}
+
+export function FactsCard({ model, details, address, now }: FactsProps) {
+  const prefix = (model.lora && address?.adapterPrefix) || "";
   return (
     <Card title="Details">
       <dl class="facts">
-        <Fact name="Served as">{model.modelName}</Fact>
+        <Fact name="Served as">{prefix + model.modelName}</Fact>
+        <Fact name="URL">{address?.url && <code>{address.url}</code>}</Fact>
         <Fact name="Namespace">{model.namespace}</Fact>
         <Fact name="Base model">
           <a href={href.matrix({ base: model.base })}>{model.base}</a>
         </Fact>
+        <Fact name="Rank">{model.rank}</Fact>
         <Fact name="Placement">{model.lora && POLICIES[model.policy]}</Fact>
         <Fact name="Source">{details.source && <code>{details.source}</code>}</Fact>
         <Fact name="Digest">{details.digest && <code>{details.digest}</code>}</Fact>
@@ -54,6 +66,7 @@ export function FactsCard({ model, details, now }: { model: Model; details: Mode
           {model.weights?.revision &&
             `${bytes(model.weights.sizeBytes)} in ${plural(model.weights.files, "file")}`}
         </Fact>
+        <Fact name="Requests">{model.requests && count(model.requests)}</Fact>
         <Fact name="Last used">
           {model.lastUsed ? (
             <Time time={model.lastUsed} now={now} />

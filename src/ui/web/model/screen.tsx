@@ -1,8 +1,9 @@
 // One model: its state, traffic, copies and past, and the commands that act on it.
-import type { Model } from "../api";
+import type { ClientUrl, Model } from "../api";
 import { Icon } from "../components/icon";
 import { Blank, Note } from "../components/layout";
 import { HealthBadge } from "../components/status";
+import { Warnings } from "../components/warnings";
 import type { Client } from "../data/client";
 import { type Fleet, keyOf, type Named, shownName } from "../data/fleet";
 import { href } from "../route";
@@ -17,11 +18,12 @@ import { WeightsCard } from "./weights";
 interface Props {
   fleet: Fleet;
   client: Client;
+  urls: ClientUrl[];
 }
 
-export function ModelScreen({ fleet, client, named }: Props & { named: Named }) {
+export function ModelScreen({ fleet, client, urls, named }: Props & { named: Named }) {
   const model = fleet.models.get(keyOf(named));
-  if (model) return <Page fleet={fleet} client={client} model={model} />;
+  if (model) return <Page fleet={fleet} client={client} urls={urls} model={model} />;
   return (
     <Blank icon="search" title="No such model">
       <p>
@@ -32,19 +34,28 @@ export function ModelScreen({ fleet, client, named }: Props & { named: Named }) 
   );
 }
 
-function Page({ fleet, client, model }: Props & { model: Model }) {
+function Page({ fleet, client, urls, model }: Props & { model: Model }) {
   const { details, error } = useDetails(client, model);
   const now = fleet.time;
+  const address = urls.find((each) => each.namespace === model.namespace && each.base === model.base);
   const hasGateway = fleet.gateways.some((gateway) => gateway.namespace === model.namespace);
+  // While the model is ready, its conditions only repeat the badge, so they come last.
+  const isReady = model.health === "Ready" && model.canary?.ready !== false;
   return (
     <div class="screen">
       <div class="title">
         <div>
           <div class="inline">
             <h1>{shownName(model)}</h1>
-            <HealthBadge health={model.health} />
+            <HealthBadge model={model} />
           </div>
-          <p>{model.summary}</p>
+          {model.health === "Ready" && model.lora ? (
+            <p class="muted">
+              An adapter {model.rank !== undefined && `of rank ${model.rank} `}for {model.base}
+            </p>
+          ) : (
+            <p>{model.summary}</p>
+          )}
           {details?.message && <p class="muted">{details.message}</p>}
         </div>
         {model.lora && (
@@ -54,6 +65,7 @@ function Page({ fleet, client, model }: Props & { model: Model }) {
           </a>
         )}
       </div>
+      <Warnings model={model} />
       {error && (
         <div class="banner warn">
           <Icon name="warning" />
@@ -67,16 +79,17 @@ function Page({ fleet, client, model }: Props & { model: Model }) {
         <div class="with-sidebar">
           <div class="stack">
             {model.weights && <WeightsCard model={model} weights={model.weights} />}
-            <ConditionsCard details={details} now={now} />
+            {!isReady && <ConditionsCard details={details} now={now} />}
             {model.canary?.totals && <VersionsCard totals={model.canary.totals} now={now} />}
             {model.lora && <TrafficCard series={details.series} hasGateway={hasGateway} />}
             {!model.weights && <EndpointsCard model={model} details={details} />}
             <EventsCard details={details} now={now} />
             {model.lora && <HistoryCard details={details} now={now} />}
+            {isReady && <ConditionsCard details={details} now={now} />}
           </div>
           <div class="stack">
-            {model.canary && <CanaryCard canary={model.canary} />}
-            <FactsCard model={model} details={details} now={now} />
+            {model.canary && <CanaryCard canary={model.canary} warnings={model.warnings} />}
+            <FactsCard model={model} details={details} address={address} now={now} />
             <CommandsCard model={model} details={details} scope={fleet.scope} />
           </div>
         </div>

@@ -1,12 +1,21 @@
 // Base models with their workers, adapters and slots.
+import { useMemo } from "preact/hooks";
+import type { Base } from "../api";
 import { Icon } from "../components/icon";
 import { Card, Meter, Paged, Table } from "../components/layout";
 import { Time } from "../components/time";
 import { type Fleet, keyOf } from "../data/fleet";
 import { href } from "../route";
 import { count, NO_VALUE } from "../text/format";
+import { hasWarning } from "../text/state";
 
 export function BasesCard({ fleet }: { fleet: Fleet }) {
+  const warned = useMemo(
+    () => [...fleet.models.values()].filter((model) => model.health === "Ready" && hasWarning(model)),
+    [fleet.models],
+  );
+  const warnedOf = (base: Base) =>
+    warned.filter((model) => model.namespace === base.namespace && model.base === base.name).length;
   return (
     <Card title="Base models">
       <Paged items={fleet.bases} first={10}>
@@ -39,7 +48,7 @@ export function BasesCard({ fleet }: { fleet: Fleet }) {
                   )}
                 </td>
                 <td>
-                  <Ready ready={base.readyAdapters} all={base.adapters} />
+                  <Ready ready={base.readyAdapters} all={base.adapters} warned={warnedOf(base)} />
                 </td>
                 <td>
                   {base.watchedSince === undefined ? (
@@ -71,11 +80,12 @@ export function BasesCard({ fleet }: { fleet: Fleet }) {
   );
 }
 
-function Ready({ ready, all }: { ready: number; all: number }) {
+function Ready({ ready, all, warned = 0 }: { ready: number; all: number; warned?: number }) {
   return (
     <span class="inline">
-      {ready === all ? <Icon name="ok" tone="good" /> : <Icon name="warning" tone="warn" />}
+      {ready === all && warned === 0 ? <Icon name="ok" tone="good" /> : <Icon name="warning" tone="warn" />}
       {count(ready)} of {count(all)}
+      {warned > 0 && `, ${count(warned)} with a warning`}
     </span>
   );
 }

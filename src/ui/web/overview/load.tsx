@@ -4,7 +4,7 @@ import { Card, Meter, Paged, Table } from "../components/layout";
 import { type Fleet, keyOf, spansNamespaces } from "../data/fleet";
 import { count, NO_VALUE, percent, seconds } from "../text/format";
 
-const COLUMNS = ["Base model", "#Running", "#Waiting", "#Mean wait", "KV cache used", "What is short"];
+const COLUMNS = ["Base model", "#Running", "#Waiting", "#Mean wait", "KV cache used", "Capacity"];
 
 export function LoadCard({ fleet }: { fleet: Fleet }) {
   const loads = fleet.bases

@@ -28,8 +28,8 @@ export function TenantsCard({ fleet }: { fleet: Fleet }) {
         {(shown) => (
           <Table label={title} columns={[areModels ? "Model" : "Tenant", ...columns]}>
             {shown.map((tenant) => (
-              <tr key={`${String(tenant.isModel)}/${keyOf(tenant)}`}>
-                <td class="name" title={tenant.name}>
+              <tr key={`${String(tenant.isModel)}/${keyOf(tenant)}/${tenant.base ?? ""}`}>
+                <td class="name" title={tenant.base ? `${tenant.name} on ${tenant.base}` : tenant.name}>
                   {qualified ? keyOf(tenant) : tenant.name}
                 </td>
                 <td class="number">{decimal(tenant.all.requests)}</td>

@@ -2,12 +2,19 @@
 import { useMemo } from "preact/hooks";
 import type { Fleet } from "../data/fleet";
 import { count, decimal, NO_VALUE, percent, plural, seconds } from "../text/format";
+import { hasWarning } from "../text/state";
 
 export function Totals({ fleet: { models, workers, gateways, traffic } }: { fleet: Fleet }) {
   const adapters = useMemo(() => {
     const all = [...models.values()].filter((model) => model.lora);
     const ready = all.filter((model) => model.health === "Ready");
-    return { all: all.length, ready: ready.length, canaries: all.filter((model) => model.canary).length };
+    const warned = ready.filter(hasWarning).length;
+    return {
+      all: all.length,
+      ready: ready.length,
+      warned,
+      canaries: all.filter((model) => model.canary).length,
+    };
   }, [models]);
   const readyWorkers = [...workers.values()].filter((worker) => worker.ready).length;
   const readyGateways = gateways.filter((gateway) => gateway.ready).length;
@@ -21,7 +28,11 @@ export function Totals({ fleet: { models, workers, gateways, traffic } }: { flee
         label="Adapters ready"
         value={count(adapters.ready)}
         unit={`of ${count(adapters.all)}`}
-        detail={`${count(adapters.canaries)} with a canary`}
+        detail={
+          adapters.warned > 0
+            ? `${count(adapters.warned)} with a warning`
+            : `${count(adapters.canaries)} with a canary`
+        }
       />
       <Total
         label="Workers ready"

@@ -3,13 +3,19 @@ import { useMemo } from "preact/hooks";
 import { Chart } from "../components/chart";
 import { Card, Note, Paged, Table } from "../components/layout";
 import { NoTraffic } from "../components/no_traffic";
-import { clientKey, type Fleet, spansNamespaces } from "../data/fleet";
+import { clientKey, clientKeysOf, type Fleet, spansNamespaces } from "../data/fleet";
 import { href } from "../route";
-import { decimal, percent, seconds } from "../text/format";
+import { clock, decimal, percent, seconds } from "../text/format";
 
 export function TrafficCard({ fleet }: { fleet: Fleet }) {
+  const first = fleet.samples[0]?.time;
+  const aside = first !== undefined && (
+    <>
+      since <time dateTime={new Date(first).toISOString()}>{clock(first)}</time>
+    </>
+  );
   return (
-    <Card title="Traffic" aside="since this page opened">
+    <Card title="Traffic" aside={aside}>
       {fleet.samples.length === 0 ? (
         <NoTraffic hasGateway={fleet.gateways.length > 0} />
       ) : (
@@ -32,7 +38,10 @@ export function TrafficCard({ fleet }: { fleet: Fleet }) {
 export function BusiestCard({ fleet }: { fleet: Fleet }) {
   const { models, traffic } = fleet;
   const byClientKey = useMemo(
-    () => new Map([...models.values()].map((model) => [clientKey(model), model])),
+    () =>
+      new Map(
+        [...models.values()].flatMap((model) => clientKeysOf(model).map((key) => [key, model] as const)),
+      ),
     [models],
   );
   const busy = (traffic?.models ?? []).filter((each) => each.all.requests > 0 || each.inFlight > 0);
@@ -57,11 +66,22 @@ export function BusiestCard({ fleet }: { fleet: Fleet }) {
             >
               {shown.map((each) => {
                 const model = byClientKey.get(clientKey(each));
-                const name = qualified ? clientKey(each) : each.modelName;
+                const hasNamesake = busy.some(
+                  (other) =>
+                    other !== each &&
+                    other.namespace === each.namespace &&
+                    other.modelName === each.modelName,
+                );
+                const name = (qualified ? `${each.namespace}/` : "") + each.modelName;
                 return (
                   <tr key={clientKey(each)}>
                     <td class="name flexible keeps-end" title={name}>
                       <bdi>{model ? <a href={href.model(model)}>{name}</a> : name}</bdi>
+                      {hasNamesake && each.base && (
+                        <p class="muted clip">
+                          <bdi>{each.base}</bdi>
+                        </p>
+                      )}
                     </td>
                     <td class="number">{decimal(each.all.requests)}</td>
                     <td class="number">{decimal(each.all.errors)}</td>

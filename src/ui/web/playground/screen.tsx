@@ -4,6 +4,7 @@ import { limits, type Model } from "../api";
 import { Icon } from "../components/icon";
 import { Note } from "../components/layout";
 import { NoModels } from "../components/no_models";
+import { Warnings } from "../components/warnings";
 import type { Client } from "../data/client";
 import { type Fleet, keyOf, spansNamespaces } from "../data/fleet";
 import { sortModels } from "../matrix/filter";
@@ -107,6 +108,7 @@ export function PlaygroundScreen({
         </form>
       )}
       {chosen && !model && adapters.length > 0 && <Note>There is no adapter {chosen}. Choose another.</Note>}
+      {model && <Warnings model={model} />}
       {model && (
         <div class="panes">
           <Pane title="Base model" subtitle={model.base} answer={answers.base} />

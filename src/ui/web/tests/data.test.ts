@@ -7,6 +7,7 @@ import type { Client } from "../data/client";
 import { applyUpdate, CHART_SPAN_MS, emptyFleet } from "../data/fleet";
 import { follow, type Link, type Live } from "../data/follow";
 import { readLines } from "../data/lines";
+import { commonUrl } from "../data/urls";
 import { advance, waiting } from "../playground/answer";
 import { problemOf } from "../shell/problem";
 import { awkwardText, model, seeded, worker } from "./fixtures";
@@ -90,6 +91,27 @@ test("samples are bounded in age and rate", () => {
   });
   for (let time = 0; time <= 2 * CHART_SPAN_MS; time += 250) next = applyUpdate(next, { time });
   assert.equal(next.samples.length, CHART_SPAN_MS / 1000 + 1);
+});
+
+test("the gateways' record fills the chart where the page has no samples", () => {
+  const past = (...times: number[]) => times.map((time) => ({ time, all: { requests: 2, errors: 0 } }));
+  const own = { time: 12_000, all: { requests: 1, errors: 0 } };
+  const filled = applyUpdate(
+    { ...fleet, samples: [own] },
+    { time: 25_000, pastTraffic: past(0, 5000, 10_000, 20_000) },
+  );
+  assert.deepEqual(filled.samples, [...past(0, 5000), own, ...past(20_000)]);
+  const again = applyUpdate(filled, { time: 27_000, pastTraffic: past(2000, 7000, 12_000, 22_000) });
+  assert.equal(again.samples, filled.samples);
+});
+
+test("the header has a URL only if it is that of all base models", () => {
+  const of = (...urls: (string | undefined)[]) =>
+    commonUrl(urls.map((url) => ({ namespace: "", base: "", url })));
+  assert.deepEqual(
+    [of(), of("a"), of("a", "a"), of("a", "b"), of("a", undefined)],
+    [undefined, "a", "a", undefined, undefined],
+  );
 });
 
 test("a problem replaces the screen only if there is no data to show", () => {

@@ -1,7 +1,10 @@
 // What the matrix selects, renders and moves to.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Filter, noFilter, select, sortModels, sortWorkers } from "../matrix/filter";
+import type { Model } from "../api";
+import { clientKey } from "../data/fleet";
+import { symbolsOf } from "../matrix/describe";
+import { type Filter, noFilter, select, sortModels, sortWorkers, type View, viewFor } from "../matrix/filter";
 import { layoutFor, move, reveal, shortName, visibleRange } from "../matrix/geometry";
 import { model, seeded, worker } from "./fixtures";
 
@@ -14,7 +17,7 @@ const fleet = {
     model("d", { namespace: "other" }),
   ]),
   workers: sortWorkers([worker(10), worker(2), worker(3, { base: "llama", node: "gpu-7" })]),
-  requests: new Map([["team/Acme/Support", 5]]),
+  requests: new Map([[clientKey({ namespace: "team", modelName: "Acme/Support" }), 5]]),
 };
 
 test("filters choose rows, and the columns that could hold them", () => {
@@ -38,6 +41,55 @@ test("filters choose rows, and the columns that could hold them", () => {
     const found = [rows.map((row) => row.name).join(""), columns.map((column) => column.id)];
     assert.deepEqual(found, [names, ids], JSON.stringify(filter));
   }
+});
+
+test("a warning needs attention, after failures", () => {
+  const models = [model("a"), model("b", { warnings: ["x"] }), model("c", { health: "Failed" })];
+  const names = (filter: Partial<Filter>) =>
+    select({ models, workers: [] }, { ...noFilter, ...filter })
+      .rows.map((row) => row.name)
+      .join("");
+  assert.deepEqual(
+    [names({}), names({ state: "attention" }), names({ state: "ready" })],
+    ["cba", "cb", "ba"],
+  );
+});
+
+test("the busiest order keeps namesakes apart, and then goes by all requests", () => {
+  const busy = model("b", { modelName: "same", base: "llama" });
+  const models = [model("a", { modelName: "same" }), busy, model("c", { requests: 9 })];
+  const requests = new Map([[clientKey(busy), 5]]);
+  const { rows } = select({ models, workers: [], requests }, { ...noFilter, order: "requests" });
+  assert.deepEqual(
+    rows.map((row) => row.name),
+    ["b", "c", "a"],
+  );
+});
+
+test("the view fits the numbers of adapters and workers, unless it is chosen", () => {
+  const cases: [Partial<Filter>, number, number, View][] = [
+    [{}, 3, 0, "list"],
+    [{}, 3, 1, "list"],
+    [{}, 200, 3, "list"],
+    [{}, 200, 4, "workers"],
+    [{}, 1000, 2, "map"],
+    [{}, 10_000, 200, "map"],
+    [{ worker: "gpu-7" }, 1000, 1, "workers"],
+    [{ view: "list" }, 10_000, 200, "list"],
+  ];
+  for (const [filter, adapters, workers, view] of cases)
+    assert.equal(
+      viewFor({ ...noFilter, ...filter }, { adapters, workers }),
+      view,
+      `${adapters} on ${workers}`,
+    );
+});
+
+test("the legend has only the symbols that occur, and one for all loaded copies", () => {
+  const names = (...copies: Model["copies"]) => symbolsOf([model("a", { copies })]).map(([name]) => name);
+  assert.deepEqual(names(), []);
+  assert.deepEqual(names(1, { worker: 2, state: "Loaded", role: "Demand" }), ["Loaded"]);
+  assert.deepEqual(names({ worker: 1, state: "Failed", role: "Canary" }, 1), ["Loaded", "Canary", "Failed"]);
 });
 
 test("the rendered range is bounded, and has any item once it is revealed", () => {

@@ -9,6 +9,7 @@ import { href, parseRoute, tokenIn } from "../route";
 import { commandsFor, quote } from "../text/commands";
 import { copiesByWorker, copyLabel, describeCopy } from "../text/copies";
 import { ago, bytes, decimal, percent, seconds, withoutCause } from "../text/format";
+import { loadedText, reasonText, requestsOf } from "../text/state";
 import { awkwardText, model, seeded } from "./fixtures";
 
 test("any text survives an address, and any address is a route", () => {
@@ -53,6 +54,7 @@ test("commands fit the model's state and name its cluster", () => {
       .map(({ command }) => /^kd (.*) -n team --context c$/.exec(command)?.[1]);
   const canary = { source: "", wantedWeight: 10, weight: 10, ready: true };
   assert.deepEqual(commands({}, true), ["canary set m URI --weight 10", "rollout undo m"]);
+  assert.deepEqual(commands({ warnings: ["x"] }), ["why m", "canary set m URI --weight 10"]);
   assert.deepEqual(commands({ lora: false, health: "Failed" }), ["why m"]);
   assert.deepEqual(commands({ canary }), ["canary set m --weight 50", "canary promote m", "canary abort m"]);
   assert.deepEqual(commands({ canary: { ...canary, ready: false } }), ["why m", "canary abort m"]);
@@ -70,6 +72,44 @@ test("copies are described in words", () => {
   assert.deepEqual(copies.map(copyLabel), ["Loaded", "Canary 99%"]);
   assert.deepEqual(copies.map(describeCopy), ["Loaded", "Canary 99% fetched: 1,023 B of 1 KiB"]);
   assert.equal(describeCopy({ state: "Failed", role: "Kept", reason: "RankTooHigh" }), "Failed: RankTooHigh");
+});
+
+test("a row says where an adapter is loaded", () => {
+  const fetching = { worker: 2, state: "Fetching", role: "Kept", bytesDone: 1, bytesTotal: 4 } as const;
+  const cases: [Partial<Model>, number, string][] = [
+    [{ copies: [1] }, 1, "Yes"],
+    [{ copies: [1, { worker: 1, state: "Loaded", role: "Canary" }] }, 2, "On 1 of 2 workers"],
+    [{ policy: "OnDemand", copies: [{ worker: 1, state: "Loaded", role: "Demand" }] }, 1, "Yes"],
+    [{ policy: "OnDemand" }, 1, "When called"],
+    [{ policy: "OnDemand", health: "Failed" }, 1, "No"],
+    [{ copies: [1, fetching] }, 2, "Fetching 25%"],
+  ];
+  for (const [members, workers, text] of cases) assert.equal(loadedText(model("m", members), workers), text);
+});
+
+test("a warning is named beside Ready, and does not hide a failure", () => {
+  const states: Partial<Model>[] = [
+    {},
+    { warnings: ["x"] },
+    { warnings: ["x"], health: "Failed", reason: "NoSpace" },
+  ];
+  assert.deepEqual(
+    states.map((members) => reasonText(model("m", members))),
+    ["Ready", "Ready, with a warning", "NoSpace"],
+  );
+});
+
+test("requests are 0 only if a gateway has seen none", () => {
+  const uses: Partial<Model>[] = [
+    {},
+    { watchedSince: 1 },
+    { watchedSince: 1, lastUsed: 2 },
+    { lastUsed: 2, requests: 3 },
+  ];
+  assert.deepEqual(
+    uses.map((members) => requestsOf(model("m", members))),
+    [undefined, 0, undefined, 3],
+  );
 });
 
 test("numbers are short, and small ones are not zero", () => {

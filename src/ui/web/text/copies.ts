@@ -4,10 +4,15 @@ import { bytes, percent } from "./format";
 
 export type CopyStatus = Omit<Copy, "worker">;
 
+export function allCopies(model: Model): Copy[] {
+  return model.copies.map((each) =>
+    typeof each === "number" ? { worker: each, state: "Loaded", role: "Kept" } : each,
+  );
+}
+
 export function copiesByWorker(model: Model): Map<number, Copy[]> {
   const byWorker = new Map<number, Copy[]>();
-  for (const each of model.copies) {
-    const copy: Copy = typeof each === "number" ? { worker: each, state: "Loaded", role: "Kept" } : each;
+  for (const copy of allCopies(model)) {
     const copies = [...(byWorker.get(copy.worker) ?? []), copy];
     byWorker.set(
       copy.worker,
@@ -27,7 +32,6 @@ export function copyLabel(copy: CopyStatus): string {
   const fraction = downloaded(copy);
   // It shares its cell with the stable version, so it is always named. Its icon shows the state.
   if (copy.role === "Canary") return fraction === undefined ? "Canary" : `Canary ${percent(fraction)}`;
-  if (copy.state === "Loaded") return { Kept: "Loaded", Demand: "On demand" }[copy.role];
   return fraction === undefined ? copy.state : percent(fraction);
 }
 

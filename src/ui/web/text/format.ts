@@ -48,7 +48,7 @@ export function clock(time: number): string {
   return new Date(time).toLocaleTimeString("en-GB");
 }
 
-const REPEATED_LENGTH_MIN = 40;
+const REPEATED_LENGTH_MIN = 24;
 
 /** Replaces a long cause that the page already shows. `shown` may start with "pod: ". */
 export function withoutCause(text: string, shown: string | undefined): string {

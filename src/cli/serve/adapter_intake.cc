@@ -117,7 +117,11 @@ serve::AdapterSearch AdapterIntake::search_adapters() {
              return serve::is_at_or_below(served.at(name).uri, argument.uri);
            });
   });
-  return serve::find_adapters(others, mode);
+  search = serve::find_adapters(others, mode);
+  // The problems of the stranded directories kept every adapter from leaving.
+  absent_.leaving = serve::absent_adapters(setup_.memory.last_start, search).leaving;
+  for (const std::string& name : absent_.stranded) absent_.leaving.erase(name);
+  return search;
 }
 
 bool AdapterIntake::is_unchanged(const serve::FoundAdapter& adapter) {

@@ -47,7 +47,7 @@ dynamod_layer(adapter
     sources/aws/sigv4_test.cc sources/hf_source_test.cc sources/offered_digest_test.cc sources/source_faults_test.cc
     sources/sources_test.cc verify/adapter_config_test.cc verify/engine_verdicts_test.cc verify/inspector_test.cc
     verify/chat_template_test.cc store_warnings_test.cc verify/judge_test.cc verify/lora_options_test.cc verify/python_json_test.cc verify/safetensors_test.cc
-    verify/base_name_test.cc
+    verify/base_name_test.cc local_files_test.cc cache/snapshot_list_test.cc
     verify/slot_use_test.cc sources/cloud/cloud_identity_test.cc sources/cloud/cloud_source_test.cc
     secrets/source_secret_test.cc store_secrets_test.cc store_terms_test.cc store_cloud_secrets_test.cc
   TEST_USES testing)

@@ -18,6 +18,6 @@ dynamod_layer(kinds
     graph/graph_defaults_test.cc graph/graph_test.cc graph/graph_validation_test.cc graph/runtime_version_test.cc
     graph/scaled_replicas_test.cc
     model/dynamo_model_admission_test.cc model/dynamo_model_test.cc model/dynamo_model_validation_test.cc
-    model/canary_validation_test.cc model/source_validation_test.cc
+    model/canary_validation_test.cc model/source_validation_test.cc model/snapshots_test.cc
   TEST_USES kube/schema local/apiserver/validation testing
   TEST_LIBRARIES rapidcheck)

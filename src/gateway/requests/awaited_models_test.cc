@@ -16,6 +16,15 @@ class AwaitedModelsTest : public GatewayTest {
     propagate();
   }
 
+  // It was edited before the restart, so its generation is not the first.
+  void declare_restoring(const std::string& status) {
+    declare("a");
+    declare("a", parsed(R"({"metadata":{"annotations":{"dynamod.dev/restoring":"true"}},
+                            "spec":{"placement":{"maxReplicas":2}},"status":)" +
+                        status + "}"));
+    propagate();
+  }
+
   int get(const std::string& path) { return send({.target = path}).status; }
 };
 
@@ -36,6 +45,22 @@ TEST_F(AwaitedModelsTest, HealthNeedsAWorkerAndTheAwaitedAdapters) {
   declare_awaited(R"({"readyEndpoints":1})");
   EXPECT_EQ(get("/health"), 200);
   EXPECT_EQ(send(chat("typo")).status, 404);
+}
+
+// The status dates from before the restart, so only `serve` knows the outcome.
+TEST_F(AwaitedModelsTest, HealthWaitsForARestoredAdapterUntilTheAnnotationIsRemoved) {
+  add_worker();
+  start();
+  for (const char* status :
+       {R"({"readyEndpoints":1})",
+        R"({"observedGeneration":2,"readyEndpoints":0,"endpoints":[{"reason":"RankTooHigh"}]})"}) {
+    declare_restoring(status);
+    EXPECT_EQ(get("/health"), 503) << status;
+    api.put(parsed(R"({"apiVersion":"nvidia.com/v1alpha1","kind":"DynamoModel","metadata":{
+        "namespace":"ns","name":"a","annotations":{"dynamod.dev/restoring":null}}})"));
+    propagate();
+    EXPECT_EQ(get("/health"), 200) << status;
+  }
 }
 
 TEST_F(AwaitedModelsTest, ARequestWaitsBrieflyForAGatewayThatHasJustStarted) {
@@ -66,6 +91,8 @@ TEST_F(AwaitedModelsTest, WithoutTheFlagHealthIsTheGatewaysOwn) {
   start();
   EXPECT_EQ(get("/health"), 200);
   EXPECT_EQ(get("/v1/models"), 200);
+  declare_restoring("{}");
+  EXPECT_EQ(get("/health"), 200);
 }
 
 }  // namespace

@@ -15,6 +15,7 @@ dynamod_layer(local/up
   TESTS
     apiserver_folder_test.cc device_choice_test.cc gpus_test.cc graph_answers_test.cc running_file_test.cc
     engine_outcome_test.cc engine_start_test.cc served_kinds_test.cc pod_network_test.cc remembered_flags_test.cc
+    snapshot_edits_test.cc
   TEST_USES testing)
 
 # It compiles its sources again, because their library is among the last that can be linked.

@@ -42,6 +42,31 @@ Warning: chat:support: the engine ignores alpha_pattern
 )");
 }
 
+TEST(ListModels, SayWhichAdapterHasNewerFilesAndHowToServeThem) {
+  view::View view = view_to_list();
+  view.models.front().warnings.clear();
+  view.models.push_back(view.models.front());
+  view::Model& retrained = view.models.back();
+  retrained.uid = "uid-2";
+  retrained.name = retrained.model_name = "sql";
+  retrained.source = "file:///runs/my sql";
+  const auto bases = list_models(view, {{"http://e/v1", "chat"}}, {"uid-2"});
+  EXPECT_EQ(list_text(view, bases, {.ns = "n"}), R"(NAME      TYPE      STATUS
+chat      base      Ready
+support   adapter   Ready
+sql       adapter   Ready, newer files on disk
+URL: http://e/v1
+
+To serve the newer files:
+  kubectl dynamo set sql '/runs/my sql'
+)");
+  const json::object document = list_document(bases);
+  std::vector<bool> newer;
+  for (const json::value& model : document.at("models").as_array())
+    newer.push_back(model.at("newerFiles").as_bool());
+  EXPECT_THAT(newer, ::testing::ElementsAre(false, false, true));
+}
+
 TEST(ListText, FitsEightyColumnsAndLimitsTheWarnings) {
   view::View view = view_to_list();
   view.models.front().model_name = std::string(55, 'a');
@@ -58,10 +83,11 @@ TEST(ListDocument, HasEveryFieldForEveryName) {
   EXPECT_EQ(encode_json(document),
             R"({"models":[{"name":"org/base","url":null,"type":"base","namespace":"n",)"
             R"("object":null,"baseModel":"org/base","health":"Failed","reason":"Unreachable",)"
-            R"("serves":false,"digest":null,"warnings":[]},)"
+            R"("serves":false,"digest":null,"newerFiles":false,"warnings":[]},)"
             R"({"name":"support","url":null,"type":"adapter","namespace":"n","object":"object",)"
             R"("baseModel":"org/base","health":"Ready","reason":"Ready","serves":true,)"
-            R"("digest":"sha256:ab","warnings":["the engine ignores alpha_pattern"]}]})");
+            R"("digest":"sha256:ab","newerFiles":false,)"
+            R"("warnings":["the engine ignores alpha_pattern"]}]})");
 }
 
 }  // namespace

@@ -61,6 +61,7 @@ nav:
       - Manage adapters:
           - Daily commands: kubectl.md
           - Canaries and rollback: rollouts.md
+          - Retrain into the same directory: retraining.md
           - QLoRA and chat templates: qlora.md
           - Follow a trainer: publishing.md
           - Thousands of adapters: placement.md

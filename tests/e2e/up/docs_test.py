@@ -25,6 +25,7 @@ from walkthrough import Step, Walkthrough, matches, steps_of
         ("docs/publishing.md", "mock answer from adapter policy@", 1),
         ("docs/serving.md", "mock answer from adapter robot", 1),
         ("docs/rollouts.md", "mock answer from adapter support", 1),
+        ("docs/retraining.md", "mock answer from adapter support@", 2),
         ("docs/one-machine.md", "mock answer from adapter my-custom-lora", 1),
         ("docs/placement.md", "mock answer from adapter rare", 1),
         ("docs/clients.md", "mock answer from adapter support", 3),

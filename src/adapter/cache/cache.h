@@ -221,6 +221,7 @@ class Cache {
   [[nodiscard]] static Result<std::optional<DiskFile>> lock_partial(const std::string& folder);
   [[nodiscard]] Result<std::vector<Partial>> broken_downloads() const;
   KeptSnapshots find_snapshots(const std::vector<CachedAdapter>& adapters);
+  [[nodiscard]] std::uint64_t only_copy_bytes(const std::vector<CachedAdapter>& adapters);
   Result<Removed> remove_locked(std::uint64_t bytes_wanted);
   [[nodiscard]] Result<> remove_adapter(const std::string& digest) const;
   [[nodiscard]] Result<> sweep() const;

@@ -296,6 +296,20 @@ KeptSnapshots Cache::find_snapshots(const std::vector<CachedAdapter>& adapters) 
   return only_copies_.among(options_.root, removable);
 }
 
+// It counts those that an engine holds too, because unloading them would make no room.
+std::uint64_t Cache::only_copy_bytes(const std::vector<CachedAdapter>& adapters) {
+  std::set<std::string> held;
+  for (const CachedAdapter& adapter : adapters) {
+    if (adapter.held) held.insert(adapter.digest);
+  }
+  const KeptSnapshots snapshots = only_copies_.among(options_.root, held);
+  std::uint64_t bytes = 0;
+  for (const CachedAdapter& adapter : adapters) {
+    if (snapshots.only_copies.contains(adapter.digest)) bytes += adapter.bytes;
+  }
+  return bytes;
+}
+
 // Broken downloads go first, then adapters.
 Result<Cache::Removed> Cache::remove_locked(std::uint64_t bytes_wanted) {
   CHECK_OK(sweep());
@@ -311,13 +325,9 @@ Result<Cache::Removed> Cache::remove_locked(std::uint64_t bytes_wanted) {
   std::ranges::move(others, std::back_inserter(adapters));
   std::uint64_t used = 0;
   std::uint64_t held = 0;  // of that, by engines or as an only copy
-  std::uint64_t only_copies = 0;
   for (CachedAdapter& adapter : adapters) {
     used += adapter.bytes;
-    if (snapshots.only_copies.contains(adapter.digest)) {
-      adapter.held = true;
-      only_copies += adapter.bytes;
-    }
+    adapter.held |= snapshots.only_copies.contains(adapter.digest);
     if (adapter.held) held += adapter.bytes;
   }
   std::uint64_t broken = 0;
@@ -335,6 +345,7 @@ Result<Cache::Removed> Cache::remove_locked(std::uint64_t bytes_wanted) {
     const auto free = static_cast<std::int64_t>(used - held + broken);
     if (bytes_wanted > 0 && room + free < wanted) {
       TRY(const DiskSpace disk, disk_space(options_.root));
+      const std::uint64_t only_copies = only_copy_bytes(adapters);
       return fail(Error::Kind::kTooLarge, no_room_text({.root = options_.root,
                                                         .disk = disk,
                                                         .limit_bytes = options_.bytes_max,

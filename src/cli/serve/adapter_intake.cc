@@ -16,6 +16,7 @@
 #include "cli/serve/serve_directory.h"
 #include "kinds/names.h"
 #include "ui/check_report.h"
+#include "ui/shell_command.h"
 #include "ui/terminal_text.h"
 
 namespace dynamod::cli {
@@ -66,6 +67,7 @@ Async<AdapterNeeds> AdapterIntake::run() {
   setup_.refusals = search.problems;
 
   serve::ModelManifests& manifests = setup_.manifests.emplace(setup_.plan);
+  fit_kept_adapters(manifests.kept_max());
   for (const serve::RememberedModel& one : live) {
     const kinds::DynamoModel& model = one.model;
     const bool leaves = absent_.leaving.contains(model.spec.model_name);
@@ -73,7 +75,7 @@ Async<AdapterNeeds> AdapterIntake::run() {
                        !leaves && !is_on_demand_model(model));
     if (leaves) {
       setup_.leaving[model.spec.model_name] = model.metadata.name;
-      changes_.push_back(model.spec.model_name + " is removed, as it has left the command line");
+      changes_.push_back(model.spec.model_name + " is removed with its history, as it has left the command line");
     } else {
       setup_.kept.insert(model.metadata.name);
     }
@@ -106,7 +108,12 @@ serve::AdapterSearch AdapterIntake::search_adapters() {
   serve::LastStart served = setup_.memory.last_start;
   std::erase_if(served, [this](const auto& one) { return remembered(one.first) == nullptr; });
   serve::AdapterSearch search = serve::find_adapters(setup_.arguments, mode);
-  absent_ = serve::absent_adapters(setup_.memory.last_start, search);
+  const auto sort_absent = [&] {
+    return serve::absent_adapters(setup_.memory.last_start, search, [this](const std::string& uri) {
+      return serve::awaits_files(uri, setup_.arguments);
+    });
+  };
+  absent_ = sort_absent();
   std::erase_if(absent_.stranded, [&](const std::string& name) { return !served.contains(name); });
   if (absent_.stranded.empty()) return search;
   named_and_served_ += absent_.stranded.size();
@@ -118,16 +125,40 @@ serve::AdapterSearch AdapterIntake::search_adapters() {
            });
   });
   search = serve::find_adapters(others, mode);
-  // The problems of the stranded directories kept every adapter from leaving.
-  absent_.leaving = serve::absent_adapters(setup_.memory.last_start, search).leaving;
-  for (const std::string& name : absent_.stranded) absent_.leaving.erase(name);
+  // The problems of the stranded directories have spared every adapter.
+  serve::Absent again = sort_absent();
+  for (const std::string& name : absent_.stranded) {
+    again.leaving.erase(name);
+    again.spared.erase(name);
+  }
+  absent_.leaving = std::move(again.leaving);
+  absent_.spared = std::move(again.spared);
   return search;
+}
+
+// With fewer host slots than before, the kept adapters could leave none for an update or for a load
+// on demand. Those of the command line then give way, as they would at a first start.
+void AdapterIntake::fit_kept_adapters(std::size_t kept_max) {
+  std::vector<serve::RememberedModel*> kept;
+  for (serve::RememberedModel& one : setup_.memory.recalled.live) {
+    const kinds::DynamoModelSpec& spec = one.model.spec;
+    if (one.is_from_command_line && !spec.placement && !spec.suspend &&
+        !absent_.leaving.contains(spec.model_name))
+      kept.push_back(&one);
+  }
+  if (kept.size() <= kept_max) return;
+  for (serve::RememberedModel* one : std::span(kept).subspan(kept_max))
+    one->model.spec.placement = {.policy = kinds::PlacementPolicy::kOnDemand};
+  changes_.push_back(fmt::format("the engine has fewer host slots, so it loads {} on demand",
+                                 adapters_text(kept.size() - kept_max)));
 }
 
 bool AdapterIntake::is_unchanged(const serve::FoundAdapter& adapter) {
   serve::RememberedModel* known = remembered(adapter.name);
   kinds::DynamoModel* model = known == nullptr ? nullptr : &known->model;
-  const serve::SeenFiles seen = serve::seen_files(adapter, setup_.memory.last_start, model);
+  const serve::SeenFiles seen = 
+      known == nullptr ? serve::seen_files(adapter, setup_.memory.last_start, nullptr)
+                       : serve::seen_files(adapter, setup_.memory.last_start, model, known->history);
   if (!seen.is_same_source) return false;
   serve::NamedAdapter& named = setup_.memory.last_start.at(adapter.name);
   std::optional<kinds::Snapshots> snapshots = model ? kinds::snapshots_of(*model) : std::nullopt;
@@ -188,7 +219,9 @@ Task<> AdapterIntake::take_changed(serve::FoundAdapter adapter) {
     const bool is_update = has_served ? known_digest(earlier->model) != digest
                                       : earlier->model.spec.source->uri != adapter.uri;
     if (is_update)
-      changes_.push_back(adapter.name + " gets new files; `dynamod rollout undo` goes back");
+      changes_.push_back(adapter.name + " gets new files" +
+                         (earlier->model.spec.canary ? ", and keeps its canary" : "") +
+                         "; `dynamod rollout undo` goes back");
   }
   setup_.models.push_back({adapter, *std::move(manifest), earlier != nullptr});
   setup_.memory.fetched.insert(checked->digest);
@@ -230,16 +263,20 @@ Task<> AdapterIntake::take_remembered(serve::RememberedModel* remembered) {
   const std::vector<kinds::ModelSource> sources = serve::needed_sources(model, remembered->history);
   for (const kinds::ModelSource& source : sources) {
     const auto checked = co_await read_remembered(source, model.metadata.uid);
-    if (!checked) continue;
-    count(*checked);
-    if (is_kept && &source == &sources.front()) list(model.spec.model_name, *checked);
+    const bool is_current = is_kept && &source == &sources.front();
+    if (checked) count(*checked);
+    if (checked && is_current) list(model.spec.model_name, *checked);
+    // No worker would notice before the first request.
+    if (!checked && is_current && is_on_demand_model(model) &&
+        checked.error().kind != Error::Kind::kUnavailable)
+      setup_.unloadable[model.metadata.name] = report_line(checked.error().message);
   }
   // New workers would otherwise load the directory's present files.
   if (is_kept && model.spec.source && !is_on_demand_model(model))
     model.spec.source->digest = known_digest(model);
 }
 
-Task<std::optional<CheckedAdapter>> AdapterIntake::read_remembered(kinds::ModelSource source,
+Async<CheckedAdapter> AdapterIntake::read_remembered(kinds::ModelSource source,
                                                                    std::string uid) {
   const std::string& cache_dir = setup_.plan.machine->cache_dir;
   const auto cached_uri = [&cache_dir](const std::string& digest) {
@@ -254,15 +291,18 @@ Task<std::optional<CheckedAdapter>> AdapterIntake::read_remembered(kinds::ModelS
     for (const std::string& digest : adapter::load_record(cache_dir, uid).served)
       uris.push_back(cached_uri(digest));
   }
+  std::optional<Error> of_source;
   for (const std::string& uri : uris) {
     auto check = checker_.check(uri, CheckDepth::kHeader);
     if (!uri.starts_with("file:"))
       check = with_timeout(*doors_.clock, kRememberedSourceLimit, "its source", std::move(check));
     Result<CheckedAdapter> checked = co_await std::move(check);
-    if (checked) co_return *std::move(checked);
+    if (checked) co_return checked;
     has_slow_source_ |= checked.error().is_timeout();
+    if (uri == source.uri) of_source = checked.error();
   }
-  co_return std::nullopt;
+  co_return of_source ? std::unexpected(*of_source)
+                      : fail(Error::Kind::kUnavailable, "its source was not asked");
 }
 
 void AdapterIntake::count(const CheckedAdapter& checked) {
@@ -291,8 +331,9 @@ void AdapterIntake::report_memory() const {
     const std::string& name = one.model.spec.model_name;
     if (!setup_.kept.contains(one.model.metadata.name)) continue;
     std::string text = serve::kept_text(one.model, setup_.memory.last_start);
-    if (absent_.stranded.contains(name))
-      text += text.empty() ? "its directory has no files" : ", and its directory has no files";
+    const auto add = [&text](const char* part) { text += (text.empty() ? "" : ", and ") + std::string(part); };
+    if (absent_.stranded.contains(name)) add("its directory has no files");
+    if (absent_.spared.contains(name)) add("stays until a start finds adapters in every argument");
     if (!text.empty()) kept.push_back(fmt::format("{}: {}", name, text));
   }
   for (const std::string& name : deleted_)
@@ -302,13 +343,17 @@ void AdapterIntake::report_memory() const {
                    " from trainers: served again with --publish-from");
   std::map<std::string, std::size_t> bases;
   for (const serve::RememberedModel& one : recalled.of_other_bases)
-    ++bases[one.model.spec.base_model_name];
+    ++bases[one.base_path.empty() ? one.model.spec.base_model_name : one.base_path];
   say_lines(say_, "Kept from the last run (--fresh forgets this):", kept);
   say_lines(say_, "Changed since the last start:", changes_);
   if (recalled.forgotten > 0)
     say_(fmt::format("--fresh forgets {} of the last run.", adapters_text(recalled.forgotten)));
   for (const auto& [base, adapters] : bases)
     say_(fmt::format("Kept for a start with {}: {}.", base, adapters_text(adapters)));
+  if (const std::string& other = setup_.memory.other_data_dir; !other.empty()) {
+    say_("Another port has served this base model. To keep its adapters, add --data-dir " +
+         ui::shell_quote(other));
+  }
 }
 
 serve::RememberedModel* AdapterIntake::remembered(const std::string& name) const {

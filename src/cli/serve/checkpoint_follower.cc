@@ -55,6 +55,12 @@ Task<> CheckpointFollower::follow_directories(serve::AdapterSearch search) {
   for (const std::string& name : changes.gone) {
     suspected_.erase(name);
     retried_.erase(name);
+    const auto named = setup_.memory.last_start.find(name);
+    if (named != setup_.memory.last_start.end() &&
+        serve::awaits_files(named->second.uri, setup_.arguments)) {
+      report(name + ": its files are gone, and its snapshot serves until new ones are saved");
+      continue;
+    }
     has_new_names_ |= setup_.memory.last_start.erase(name) > 0;
     const kube::ObjectKey key = model_key(setup_.manifests->forget(name));
     if (key.name.empty()) continue;

@@ -27,7 +27,8 @@ namespace {
 using kinds::DynamoModel;
 
 constexpr Duration kAddressLimit = std::chrono::seconds(30);
-// An adapter of an earlier run may have a source that hangs. It goes on loading after this time.
+// An adapter that an earlier run has added may have a source that hangs. The start goes on without
+// it once no model has come to an outcome for this long.
 constexpr Duration kKeptModelLimit = std::chrono::seconds(30);
 constexpr std::size_t kNamedModelsMax = 16;
 
@@ -35,6 +36,12 @@ constexpr std::size_t kNamedModelsMax = 16;
 bool is_inactive(const DynamoModel& model) {
   return model.spec.suspend || model.metadata.deleting() ||
          model.spec.model_type != kinds::ModelType::kLora;
+}
+
+bool is_named(const DynamoModel& model, const serve::LastStart& command_line) {
+  const auto named = command_line.find(model.spec.model_name);
+  return named != command_line.end() && model.spec.source &&
+         model.spec.source->uri == named->second.uri;
 }
 
 }  // namespace
@@ -93,6 +100,8 @@ Async<> ServeGuide::report_serving() {
   for (const std::string& refusal :
        std::span(setup_.refusals).first(std::min(setup_.refusals.size(), kNamedModelsMax)))
     screen_.say("  NOT SERVED: " + ui::terminal_line(refusal));
+  if (setup_.refusals.size() > kNamedModelsMax)
+    screen_.say(fmt::format("  NOT SERVED: {} more", setup_.refusals.size() - kNamedModelsMax));
   for (const std::string& refusal : std::span(setup_.refused_updates)
                                         .first(std::min(setup_.refused_updates.size(), kNamedModelsMax)))
     screen_.say("  NOT UPDATED: " + ui::terminal_line(refusal));
@@ -112,15 +121,22 @@ Async<> ServeGuide::await_models() {
   Clock& clock = *doors_->clock;
   const client::ListQuery query{.ns = std::string(kDefaultNamespace)};
   const SteadyTime begun = clock.now();
+  SteadyTime progressed = begun;
+  std::ptrdiff_t most_outcomes = 0;
   for (;;) {
     const SteadyTime started = clock.now();
     CO_TRY(std::vector<DynamoModel> models, co_await machine_.client().list<DynamoModel>(query));
     std::vector<std::string> restored;
     bool is_waiting = false;
+    if (const auto outcomes = std::ranges::count_if(models, has_outcome); outcomes > most_outcomes) {
+      most_outcomes = outcomes;
+      progressed = started;
+    }
     for (const DynamoModel& model : models) {
-      const Duration limit =
-          setup_.kept.contains(model.metadata.name) ? kKeptModelLimit : options_.up.ready_timeout;
-      if (!is_inactive(model) && !has_outcome(model) && started - begun < limit) {
+      const bool has_time = is_named(model, setup_.memory.last_start)
+                                ? started - begun < options_.up.ready_timeout
+                                : started - progressed < kKeptModelLimit;
+      if (!is_inactive(model) && !has_outcome(model) && has_time) {
         is_waiting = true;
       } else if (!model.metadata.annotation(kinds::kRestoringAnnotation).empty()) {
         restored.push_back(model.metadata.name);
@@ -134,6 +150,11 @@ Async<> ServeGuide::await_models() {
     std::erase_if(models, is_inactive);
     for (const DynamoModel& model : models) {
       const kinds::Assessment found = kinds::assess(model);
+      if (const auto cause = setup_.unloadable.find(model.metadata.name);
+          cause != setup_.unloadable.end()) {
+        setup_.refusals.push_back(model.spec.model_name + ": " + cause->second);
+        continue;
+      }
       if (found.is_ready() || found.serves) served_.emplace_back(model.spec.model_name);
       if (!found.is_ready())
         (found.serves ? setup_.refused_updates : setup_.refusals).push_back(failure_text(model));

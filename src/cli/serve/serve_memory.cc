@@ -2,21 +2,25 @@
 
 #include <algorithm>
 #include <array>
+#include <filesystem>
 #include <utility>
 
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include "adapter/cache/disk.h"
 #include "adapter/copies/record_files.h"
 #include "base/document/json_fields.h"
 #include "base/system/folders.h"
+#include "base/text/ascii.h"
 #include "base/text/hash.h"
 #include "cli/serve/serve_directory.h"
 #include "install/install_names.h"
 #include "kinds/model/assessment.h"
 #include "kinds/names.h"
 #include "kube/decode.h"
+#include "kube/encode.h"
 #include "local/apiserver/store/sqlite_journal.h"
 
 namespace dynamod::cli {
@@ -25,6 +29,10 @@ namespace {
 
 // An object's namespace there is its own collection, and its name is its UID.
 constexpr const char* kParkedCollection = "parked-1";
+// An object there has a model's UID as its name, and its base model's directory as `path`. The one
+// that is named kLastRun stands for the models that the last run has served.
+constexpr const char* kBasePathsCollection = "base-paths-1";
+constexpr const char* kLastRun = "last-run";
 constexpr const char* kSecretsCollection = "secrets";
 constexpr std::size_t kLastStartBytesMax = std::size_t{64} << 20;
 constexpr std::size_t kWritesAtOnce = 1024;
@@ -80,9 +88,9 @@ void prepare_for_start(const kinds::DynamoModel& model, json::object& document) 
   annotations.erase(kinds::kRestoringAnnotation);
   if (model.spec.policy() != kinds::PlacementPolicy::kOnDemand)
     annotations[kinds::kRestoringAnnotation] = "true";
-  if (model.spec.source && model.spec.source->digest != text_at(document, "spec.source.digest")) {
+  if (model.spec != typed_object<kinds::DynamoModel>(document).spec) {
     metadata["generation"] = model.metadata.generation + 1;
-    make_object(make_object(document, "spec"), "source")["digest"] = model.spec.source->digest;
+    document["spec"] = kube::to_json(model.spec);
   }
   if (kinds::assess(model).health != kinds::Health::kReady && document.contains("status"))
     make_object(document, "status").erase("conditions");
@@ -98,6 +106,32 @@ Result<> remove_database(const std::string& path) {
   return {};
 }
 
+// A directory that no longer exists may have been moved to `own`.
+std::set<std::string> other_base_paths(const std::vector<serve::RememberedModel>& models,
+                                       const std::string& own) {
+  std::set<std::string> paths;
+  if (own.empty()) return paths;
+  for (const serve::RememberedModel& one : models) paths.insert(one.base_path);
+  std::erase_if(paths, [&own](const std::string& path) {
+    std::error_code error;
+    return !std::filesystem::exists(path, error) || std::filesystem::equivalent(path, own, error);
+  });
+  return paths;
+}
+
+// The default data directories lie side by side, and each has its port as its name.
+std::string find_other_data_dir(const std::filesystem::path& own, const std::string& record) {
+  const auto is_port = [](const std::string& name) { return std::ranges::all_of(name, is_digit); };
+  if (!is_port(own.filename())) return "";
+  const std::filesystem::path parent = own.parent_path();
+  for (const std::string& name : adapter::list_folder(parent).value_or(std::vector<std::string>())) {
+    std::error_code error;
+    if (is_port(name) && std::filesystem::exists(parent / name / record, error))
+      return parent / name;
+  }
+  return "";
+}
+
 Error with_fresh_advice(Error error, const std::string& what) {
   error.message = fmt::format("the adapters of the last start cannot be read from {}: {}", what,
                               error.message);
@@ -107,17 +141,23 @@ Error with_fresh_advice(Error error, const std::string& what) {
 
 }  // namespace
 
-Async<> ServeMemory::recall(ProcessDoors* doors, serve::RecallFor start) {
+Async<> ServeMemory::recall(ProcessDoors* doors, serve::RecallFor start, std::string base_path) {
   if (data_dir_.empty()) co_return Result<>();
   std::vector<serve::RememberedModel> models;
   const Result<> read = co_await read_database(doors, &models);
   if (!read && !(start.is_fresh && read.error().kind == Error::Kind::kInvalid))
     co_return std::unexpected(with_fresh_advice(read.error(), data_dir_));
   if (!read) CO_CHECK(remove_database(data_dir_ + "/dynamod.db"));
+  base_path_ = std::move(base_path);
+  start.other_base_paths = other_base_paths(models, base_path_);
   recalled = serve::recall(std::move(models), start);
 
-  last_start_path_ = fmt::format("{}/serve/starts-1/{}.json", data_dir_, sha256_hex(start.base_name));
+  const std::string record = fmt::format(
+      "serve/starts-1/{}.json", sha256_hex(base_path_.empty() ? start.base_name : base_path_));
+  last_start_path_ = data_dir_ + "/" + record;
   const bool has_record = !start.is_fresh && doors->files->exists(last_start_path_);
+  if (!has_record && !start.is_fresh && recalled.live.empty())
+    other_data_dir = find_other_data_dir(data_dir_, record);
   last_start = serve::infer_last_start(recalled.live);
   if (has_record) {
     const auto text = doors->files->read(last_start_path_, kLastStartBytesMax);
@@ -145,9 +185,13 @@ Async<> ServeMemory::read_database(ProcessDoors* doors, std::vector<serve::Remem
         histories[std::string(revision.metadata.label(kinds::kModelUidLabel))];
     history.push_back(std::move(revision));
   }
+  std::map<std::string, std::string> base_paths;
+  for (const apiserver::ObjectPtr& object : store->list(kBasePathsCollection, kDefaultNamespace))
+    base_paths[object->key.name] = text_in(document_of(*object), "path");
   for (const apiserver::ObjectPtr& object : stored_objects<kinds::DynamoModel>(*store)) {
     serve::RememberedModel& one = models->emplace_back(remembered_model(document_of(*object)));
     stored_[object->uid] = object;
+    one.base_path = base_paths[object->key.ns == kDefaultNamespace ? kLastRun : object->uid];
     one.history = std::move(histories[object->uid]);
     std::ranges::sort(one.history, {}, &kinds::SourceRevision::revision);
   }
@@ -187,17 +231,12 @@ Result<> ServeMemory::protect_snapshots() const {
 
 Async<> ServeMemory::commit(ProcessDoors* doors) {
   const std::string path = data_dir_ + "/dynamod.db";
-  // SQLite would apply a log that it could not fold into the old database to the new one.
-  if (has_log(path)) {
-    co_return fail(Error::Kind::kUnavailable,
-                   fmt::format("{} cannot be written: free some disk space there", path));
-  }
   const std::string draft = path + ".new";
-  CO_CHECK(remove_database(draft));
-  const Result<> written = co_await write_database(doors, draft);
+  // Old versions in the cache may be what has filled the disk.
+  const Result<> written = co_await write_draft(doors, path);
   if (!written) {
-    (void)remove_database(draft);
-    co_return written;
+    prune_cache();
+    CO_CHECK(co_await write_draft(doors, path));
   }
   // After --fresh, the old record would make its adapters count as deleted.
   CO_CHECK(write_last_start());
@@ -211,8 +250,34 @@ Async<> ServeMemory::commit(ProcessDoors* doors) {
   co_return Result<>();
 }
 
+// SQLite would apply a log that it could not fold into the old database to the new one. It folds
+// the log when the database is closed.
+Async<> ServeMemory::write_draft(ProcessDoors* doors, std::string path) const {
+  if (has_log(path)) {
+    const auto pool = make_thread_offload(doors->executor, 1);
+    CO_TRY(const auto store, co_await open_database(doors, pool.get(), path));
+    co_await store->close();
+  }
+  if (has_log(path)) {
+    co_return fail(Error::Kind::kUnavailable,
+                   fmt::format("{} cannot be written: free some disk space there", path));
+  }
+  const std::string draft = path + ".new";
+  CO_CHECK(remove_database(draft));
+  const Result<> written = co_await write_database(doors, draft);
+  if (!written) (void)remove_database(draft);
+  co_return written;
+}
+
 std::vector<apiserver::Write> ServeMemory::objects_to_store() const {
   std::vector<apiserver::Write> writes;
+  const auto add_base_path = [&writes](const std::string& name, const std::string& path) {
+    if (path.empty()) return;
+    writes.emplace_back(kBasePathsCollection,
+                        apiserver::StoredObject{.key = {std::string(kDefaultNamespace), name},
+                                                .uid = "base-path-" + name,
+                                                .bytes = encode_json(json::object{{"path", path}})});
+  };
   const auto add = [&](const kube::ResourceType& type, const kube::ObjectMeta& metadata,
                        bool is_live) {
     apiserver::Write& write = writes.emplace_back(
@@ -228,11 +293,14 @@ std::vector<apiserver::Write> ServeMemory::objects_to_store() const {
       writes.back().object.bytes = encode_json(document);
       for (const kinds::SourceRevision& past : one.history)
         add(kinds::SourceRevision::kType, past.metadata, is_live);
+      if (!is_live) add_base_path(one.model.metadata.uid, one.base_path);
     }
   }
-  // Nothing needs them once all models are forgotten.
-  if (writes.empty()) return writes;
-  for (const apiserver::ObjectPtr& secret : secrets_) writes.emplace_back(kSecretsCollection, *secret);
+  // Nothing needs the Secrets once all models are forgotten.
+  if (!writes.empty()) {
+    for (const apiserver::ObjectPtr& secret : secrets_) writes.emplace_back(kSecretsCollection, *secret);
+  }
+  add_base_path(kLastRun, base_path_);
   return writes;
 }
 

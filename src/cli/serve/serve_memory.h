@@ -23,7 +23,7 @@ class ServeMemory {
   explicit ServeMemory(std::string data_dir = {}) : data_dir_(std::move(data_dir)) {}
 
   // Reads what is stored, and protects its snapshots in the cache.
-  [[nodiscard]] Async<> recall(ProcessDoors* doors, serve::RecallFor start);
+  [[nodiscard]] Async<> recall(ProcessDoors* doors, serve::RecallFor start, std::string base_path);
 
   // Replaces the database, removes from the cache what no model needs, and empties `recalled`.
   [[nodiscard]] Async<> commit(ProcessDoors* doors);
@@ -34,6 +34,8 @@ class ServeMemory {
   serve::Recalled recalled;
   serve::LastStart last_start;    // It becomes this start's, as the command line is applied.
   std::set<std::string> fetched;  // This start has put these digests into the cache.
+  // Only this directory, which belongs to another port, remembers the base model. It may be "".
+  std::string other_data_dir;
 
  private:
   Async<> read_database(ProcessDoors* doors, std::vector<serve::RememberedModel>* models);
@@ -41,9 +43,11 @@ class ServeMemory {
   [[nodiscard]] Result<> protect_snapshots() const;
   [[nodiscard]] std::vector<apiserver::Write> objects_to_store() const;
   Async<> write_database(ProcessDoors* doors, std::string path) const;
+  Async<> write_draft(ProcessDoors* doors, std::string path) const;
   void prune_cache() const;
 
   std::string data_dir_;
+  std::string base_path_;
   std::string last_start_path_;
   std::map<std::string, apiserver::ObjectPtr> stored_;  // The key is the UID.
   std::vector<apiserver::ObjectPtr> secrets_;

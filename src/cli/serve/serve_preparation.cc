@@ -97,6 +97,8 @@ Async<> ServePreparation::plan(ServeSetup* setup) {
   const bool derives_rank = plan.rank_limit == 0 && plan.engine_url.empty();
   limits.rank_max = derives_rank ? serve::kRankMax : plan.rank_limit;
   if (starts_vllm(plan)) limits.slots = plan.engine_flags.slots;
+  // An engine that someone else has started may have any chat template.
+  if (!plan.engine_url.empty()) limits.slots.has_template_flag = true;
   CO_CHECK(co_await check_adapters(setup));
   if (derives_rank) {
     const bool gets_more = options_.watch || !plan.publish_flags.empty();
@@ -248,7 +250,7 @@ Async<> ServePreparation::find_running_engine(ServeSetup* setup) {
 Async<> ServePreparation::check_adapters(ServeSetup* setup) {
   const serve::RecallFor start{setup->plan.base_name, !setup->plan.publish_flags.empty(),
                                options_.fresh};
-  CO_CHECK(co_await setup->memory.recall(&doors_, start));
+  CO_CHECK(co_await setup->memory.recall(&doors_, start, setup->plan.base_path));
   checker_ = std::make_unique<AdapterChecker>(env_, cache_dir_, setup->expected);
   AdapterIntake intake(doors_, options_, *checker_, *setup,
                        std::bind_front(&ServePreparation::say, this));

@@ -4,12 +4,16 @@
 #include <algorithm>
 #include <map>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "adapter/copies/record_files.h"
+#include "adapter/revision.h"
 #include "base/document/json_fields.h"
+#include "base/text/hash.h"
 #include "cli/serve/serve_directory.h"
 #include "install/install_names.h"
+#include "local/up/instance.h"
 
 namespace dynamod::cli {
 
@@ -24,8 +28,25 @@ using KeptRevision = runtime::Informer<kinds::SourceRevision>::Object;
 
 struct Review {
   std::vector<std::pair<KeptModel, std::string>> annotations = {};
+  std::set<std::string> replaced = {};  // These models had to take other files than they had served.
   Result<> listed = {};
 };
+
+// An agent takes a snapshot only for a model whose record names it. The agent that copies the files
+// of a new model on demand does not know for which model it does so.
+void record_pin(const kinds::DynamoModel& model, const adapter::ModelRecord& record,
+                const std::string& cache_dir) {
+  const kinds::ModelSource& source = *model.spec.source;
+  const std::string digest = source.digest.substr(source.digest.find(':') + 1);
+  adapter::ContentRead read{.source = sha256_hex(source.uri), .digest = digest};
+  if (std::ranges::any_of(record.reads, [&read](const adapter::ContentRead& one) {
+        return one.source == read.source && one.digest == read.digest;
+      }))
+    return;
+  read.revision = adapter::content_revision(digest);
+  (void)adapter::update_record(cache_dir, model.metadata.uid,
+                               [&read](adapter::ModelRecord& stored) { add_read(stored, read); });
+}
 
 // Blocking.
 Review review_models(const std::vector<KeptModel>& models,
@@ -40,9 +61,15 @@ Review review_models(const std::vector<KeptModel>& models,
     std::ranges::sort(history, {}, &kinds::SourceRevision::revision);
     const std::optional<kinds::Snapshots> stored = kinds::snapshots_of(*model);
     std::optional<kinds::Snapshots> snapshots = stored;
-    if (snapshots) {
-      serve::note_first_loads(*model, history, adapter::load_record(cache_dir, model->metadata.uid),
-                              adapter::local_stamp, *snapshots);
+    if (snapshots && model->spec.source) {
+      const kinds::ModelSource& source = *model->spec.source;
+      const adapter::ModelRecord record = adapter::load_record(cache_dir, model->metadata.uid);
+      if (snapshots->has_pinned(source) && model->spec.policy() == kinds::PlacementPolicy::kOnDemand)
+        record_pin(*model, record, cache_dir);
+      serve::note_first_loads(*model, history, record, adapter::local_stamp, *snapshots);
+      const std::string before = stored->digest_of(source);
+      if (!before.empty() && before != snapshots->digest_of(source))
+        review.replaced.insert(model->metadata.name);
     }
     if (snapshots == stored) {
       serve::list_snapshots(*model, history, list);
@@ -107,6 +134,8 @@ Task<bool> SnapshotKeeper::review() {
     const client::PatchOptions options{.resource_version = model->metadata.resource_version};
     const Result<json::value> patched = co_await client_.merge_patch(
         kinds::DynamoModel::kType, model->metadata.key(), std::move(patch), options);
+    if (patched && found.replaced.contains(model->metadata.name))
+      report_lost_snapshot(doors_, model->metadata.key());
     // After a conflict, the newer model causes another review.
     is_written &= patched || patched.error().kind == Error::Kind::kConflict;
   }

@@ -172,6 +172,24 @@ AdapterSearch find_adapters(const std::vector<AdapterArgument>& arguments, Searc
   return std::move(searcher).result();
 }
 
+bool awaits_files(std::string_view uri, const std::vector<AdapterArgument>& arguments) {
+  if (!uri.starts_with(kFileScheme)) return false;
+  const std::string path(uri.substr(kFileScheme.size()));
+  std::error_code error;
+  if (fs::is_regular_file(path, error) ||
+      exists_at(fmt::format("{}/{}", path, adapter::kAdapterConfigFile)))
+    return false;
+  const bool is_directory = fs::is_directory(path, error);
+  return std::ranges::any_of(arguments, [&](const AdapterArgument& argument) {
+    return is_directory ? is_at_or_below(uri, argument.uri) : uri == argument.uri;
+  });
+}
+
+bool is_at_or_below(std::string_view uri, std::string_view directory_uri) {
+  return uri.starts_with(directory_uri) &&
+         (uri.size() == directory_uri.size() || uri[directory_uri.size()] == '/');
+}
+
 bool is_being_written(const std::string& path) {
   return std::ranges::any_of(adapter::local_files(path), has_writer);
 }

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/result.h"
@@ -54,6 +55,12 @@ enum class SearchMode : std::uint8_t {
 // An adapter inside a directory is named by its relative path, after "NAME/" if there is a name.
 [[nodiscard]] AdapterSearch find_adapters(const std::vector<AdapterArgument>& arguments,
                                           SearchMode mode);
+
+// Returns whether the arguments still name a place that holds no adapter now, as while a trainer
+// fills it again. A directory that was removed from below an argument is no longer named.
+[[nodiscard]] bool awaits_files(std::string_view uri, const std::vector<AdapterArgument>& arguments);
+
+[[nodiscard]] bool is_at_or_below(std::string_view uri, std::string_view directory_uri);
 
 // Whether a process has one of its files open for writing. A writer may give a file its final size
 // first, so its length proves nothing. False where the kernel cannot tell: for another user's

@@ -30,12 +30,17 @@ Result<LastStart> decode_last_start(std::string_view text) {
   const Result<json::value> document = decode_json(text);
   const json::object* object = document ? document->if_object() : nullptr;
   if (object == nullptr) return fail(Error::Kind::kInvalid, "it is damaged");
-  if (integer_in(*object, "format") != kLastStartFormat)
+  const auto format = integer_in(*object, "format");
+  if (format > kLastStartFormat)
     return fail(Error::Kind::kInvalid, "a later release of dynamod has written it");
+  const json::value* adapters = value_in(*object, "adapters");
+  if (format != kLastStartFormat || adapters == nullptr || !adapters->is_object())
+    return fail(Error::Kind::kInvalid, "it is damaged");
   LastStart start;
-  for (const auto& entry : object_in(*object, "adapters")) {
+  for (const auto& entry : adapters->get_object()) {
     const json::object* one = entry.value().if_object();
-    if (one == nullptr) return fail(Error::Kind::kInvalid, "it is damaged");
+    if (one == nullptr || text_in(*one, "uri").empty())
+      return fail(Error::Kind::kInvalid, "it is damaged");
     start[entry.key()] = {std::string(text_in(*one, "uri")), std::string(text_in(*one, "stamp")),
                           std::string(text_in(*one, "digest"))};
   }
@@ -54,7 +59,8 @@ LastStart infer_last_start(std::span<const RememberedModel> models) {
 }
 
 SeenFiles seen_files(const FoundAdapter& adapter, const LastStart& start,
-                     const kinds::DynamoModel* model) {
+                     const kinds::DynamoModel* model,
+                     std::span<const kinds::SourceRevision> history) {
   const auto named = start.find(adapter.name);
   if (named == start.end() || named->second.uri != adapter.uri) return {};
   SeenFiles seen{.is_same_source = true, .stamp = named->second.stamp};
@@ -76,28 +82,38 @@ SeenFiles seen_files(const FoundAdapter& adapter, const LastStart& start,
   } else {
     seen.digests = {named->second.digest};
   }
+  // The snapshots do not record the digests that the user has written.
+  const auto add_given = [&](const kinds::ModelSource& one) {
+    if (one.uri == adapter.uri && !snapshots.has_pinned(one)) seen.digests.insert(one.digest);
+  };
+  if (model != nullptr && model->spec.canary) add_given(model->spec.canary->source);
+  for (const kinds::SourceRevision& past : history) add_given(past.data.source);
   seen.digests.erase("");
   seen.accepts_any = is_decided || (named->second.stamp.empty() && seen.digests.empty());
   return seen;
 }
 
-bool is_at_or_below(std::string_view uri, std::string_view directory_uri) {
-  return uri.starts_with(directory_uri) &&
-         (uri.size() == directory_uri.size() || uri[directory_uri.size()] == '/');
-}
-
-Absent absent_adapters(const LastStart& start, const AdapterSearch& search) {
+Absent absent_adapters(const LastStart& start, const AdapterSearch& search,
+                       const std::function<bool(const std::string&)>& awaits_files) {
   std::set<std::string_view> found;
   for (const FoundAdapter& adapter : search.adapters) found.insert(adapter.name);
+  std::set<std::string> new_and_empty(search.without_adapters.begin(),
+                                      search.without_adapters.end());
   Absent absent;
   for (const auto& [name, one] : start) {
-    const auto holds_it = [&one](const std::string& uri) { return is_at_or_below(one.uri, uri); };
-    if (std::ranges::any_of(search.without_adapters, holds_it)) {
+    bool has_empty_argument = false;
+    for (const std::string& uri : search.without_adapters) {
+      if (!is_at_or_below(one.uri, uri)) continue;
+      has_empty_argument = true;
+      new_and_empty.erase(uri);
+    }
+    if (has_empty_argument || (!found.contains(name) && awaits_files(one.uri))) {
       absent.stranded.insert(name);
-    } else if (!found.contains(name) && search.problems.empty()) {
+    } else if (!found.contains(name)) {
       absent.leaving.insert(name);
     }
   }
+  if (!search.problems.empty() || !new_and_empty.empty()) std::swap(absent.leaving, absent.spared);
   return absent;
 }
 

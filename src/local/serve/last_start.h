@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <set>
 #include <span>
@@ -43,18 +44,20 @@ struct SeenFiles {
 // Files that `set`, `canary set` or --watch has taken since then count as seen, so that they stay
 // a canary, or stay rolled back. `model` is null if the adapter has none.
 [[nodiscard]] SeenFiles seen_files(const FoundAdapter& adapter, const LastStart& start,
-                                   const kinds::DynamoModel* model);
+                                   const kinds::DynamoModel* model,
+                                   std::span<const kinds::SourceRevision> history = {});
 
 struct Absent {
   std::set<std::string> leaving = {};   // The command line no longer names them.
+  std::set<std::string> spared = {};    // They would leave, but an argument may be mistyped.
   std::set<std::string> stranded = {};  // It names their directory, which is missing or empty.
 };
 
-// Sorts the adapters of the last start that the search has not found. None leaves while the search
-// has a problem, because a mistyped path must not delete anything.
-[[nodiscard]] Absent absent_adapters(const LastStart& start, const AdapterSearch& search);
-
-[[nodiscard]] bool is_at_or_below(std::string_view uri, std::string_view directory_uri);
+// Sorts the adapters of the last start that the search has not found. A mistyped path must not
+// delete anything, so none leaves while the search has a problem or a new argument has no adapters.
+// `awaits_files` takes a URI, and answers as the function of that name.
+[[nodiscard]] Absent absent_adapters(const LastStart& start, const AdapterSearch& search,
+                                     const std::function<bool(const std::string&)>& awaits_files);
 
 // Says how the model differs from what a first start would make of the command line, such as
 // "added" or "has a canary at 10 %". Returns "" if it does not.

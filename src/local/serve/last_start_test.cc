@@ -35,6 +35,9 @@ TEST(LastStart, IsRefusedIfDamagedOrOfALaterRelease) {
            {"[]", "damaged"},
            {R"({"format":1,"adapters":{"a":{"uri)", "damaged"},
            {R"({"format":1,"adapters":{"a":1}})", "damaged"},
+           {"{}", "damaged"},
+           {R"({"format":1,"adapters":[]})", "damaged"},
+           {R"({"format":1,"adapters":{"a":{}}})", "damaged"},
            {R"({"format":2,"adapters":{}})", "later release"}}) {
     const Result<LastStart> start = decode_last_start(text);
     ASSERT_FALSE(start) << text;
@@ -90,6 +93,18 @@ TEST(SeenFiles, AreThoseOfTheLastStartOrOfALaterRelease) {
   EXPECT_TRUE(seen_files({"m", "hf://o/m"}, {{"m", {"hf://o/m"}}}, nullptr).accepts_any);
 }
 
+TEST(SeenFiles, IncludeTheDigestsThatTheUserHasGiven) {
+  kinds::DynamoModel model =
+      started_model({.uri = kNamedUri, .digest = "a"}, {{kNamedUri, "s1", "a"}, {kNamedUri, "", "z"}});
+  model.spec.canary = {.source = {.uri = kNamedUri, .digest = "b"}};
+  const std::vector<kinds::SourceRevision> history{
+      {.data = {.source = {.uri = kNamedUri, .digest = "z"}}},
+      {.data = {.source = {.uri = kNamedUri, .digest = "c"}}},
+      {.data = {.source = {.uri = "file:///other", .digest = "d"}}}};
+  EXPECT_THAT(seen_files({"m", kNamedUri}, {{"m", {kNamedUri, "s1", "a"}}}, &model, history).digests,
+              ::testing::ElementsAre("a", "b", "c"));
+}
+
 TEST(AbsentAdapters, LeaveOnlyIfTheCommandLineNoLongerNamesThem) {
   const LastStart start{{"a", {"file:///runs/a"}}, {"b", {"file:///runs2"}}};
   const FoundAdapter b{"b", "file:///runs2"};
@@ -97,15 +112,21 @@ TEST(AbsentAdapters, LeaveOnlyIfTheCommandLineNoLongerNamesThem) {
        std::vector<std::tuple<const char*, AdapterSearch, Absent>>{
            {"nothing is named", {}, {.leaving = {"a", "b"}}},
            {"one is named", {.adapters = {b}}, {.leaving = {"a"}}},
-           {"a problem", {.adapters = {b}, .problems = {"mistyped"}}, {}},
+           {"a problem", {.adapters = {b}, .problems = {"mistyped"}}, {.spared = {"a"}}},
+           {"a new directory without adapters",
+            {.adapters = {b}, .without_adapters = {"file:///rnus"}},
+            {.spared = {"a"}}},
            {"an empty directory",
             {.adapters = {b}, .without_adapters = {"file:///runs/a"}},
             {.stranded = {"a"}}},
-           {"an empty parent", {.without_adapters = {"file:///runs"}}, {{"b"}, {"a"}}}}) {
-    const Absent absent = absent_adapters(start, search);
+           {"an empty parent", {.without_adapters = {"file:///runs"}}, {{"b"}, {}, {"a"}}}}) {
+    const Absent absent = absent_adapters(start, search, [](const auto&) { return false; });
     EXPECT_EQ(absent.leaving, wanted.leaving) << name;
+    EXPECT_EQ(absent.spared, wanted.spared) << name;
     EXPECT_EQ(absent.stranded, wanted.stranded) << name;
   }
+  EXPECT_EQ(absent_adapters(start, {.adapters = {b}}, [](const auto&) { return true; }).stranded,
+            std::set<std::string>{"a"});
 }
 
 TEST(KeptText, SaysHowAModelDiffersFromAFirstStart) {

@@ -61,7 +61,7 @@ Recalled recall(std::vector<RememberedModel> stored, const RecallFor& start) {
   for (RememberedModel& one : stored) {
     const kinds::DynamoModel& model = one.model;
     if (model.metadata.deleting() || is_placeholder(model)) continue;
-    if (model.spec.base_model_name != start.base_name) {
+    if (model.spec.base_model_name != start.base_name || start.other_base_paths.contains(one.base_path)) {
       recalled.of_other_bases.push_back(std::move(one));
     } else if (start.is_fresh) {
       ++recalled.forgotten;

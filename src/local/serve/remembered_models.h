@@ -25,12 +25,15 @@ struct RememberedModel {
   std::vector<kinds::SourceRevision> history = {};  // oldest first
   bool is_from_command_line = false;
   bool is_from_manifest = false;  // `apply` has written it.
+  std::string base_path = {};     // It was served on this directory. It is "" if that is unknown.
 };
 
 struct RecallFor {
   std::string base_name = {};
   bool publishes = false;
   bool is_fresh = false;
+  // These directories hold other base models, although a directory's name is its model's name.
+  std::set<std::string> other_base_paths = {};
 };
 
 // Each model is in one of the three lists, or is forgotten.

@@ -60,7 +60,10 @@ json::object agent_pod_spec(const ServePlan& plan) {
                                  "--cache-dir=" + plan.machine->cache_dir,
                                  fmt::format("--max-lora-rank={}", plan.rank_limit),
                                  fmt::format("--host-slots={}", host_slots(plan))};
-  if (!plan.engine_url.empty()) words.push_back("--engine-url=" + plan.engine_url);
+  if (!plan.engine_url.empty()) {
+    words.push_back("--engine-url=" + plan.engine_url);
+    words.emplace_back("--engine-flags=--chat-template=custom");  // Its template is not known.
+  }
   if (!plan.base_path.empty()) words.push_back("--base-dir=" + plan.base_path);
   json::object agent{{"name", "main"}, {"image", "dynamod"}, {"args", container_args(words)}};
   if (!plan.engine_url.empty()) {

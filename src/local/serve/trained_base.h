@@ -14,8 +14,8 @@ namespace dynamod::serve {
 [[nodiscard]] bool names_adapters(const std::string& text, const std::string& home);
 
 // Returns the argument BASE for the base_model_name_or_path of an adapter's config. A path in a hub
-// cache becomes the repository's name. A copy that bitsandbytes has quantized becomes the same
-// owner's original, on which such an adapter is served. Pure.
+// cache becomes the repository's name. Unsloth's 4-bit copy becomes its unquantized
+// one, on which such an adapter is served. Pure.
 [[nodiscard]] std::string base_argument(std::string_view trained_on);
 
 // Reads the configs of the local adapters. Error kInvalid unless they name one base model that this

@@ -70,6 +70,13 @@ Async<> Instance::start() {
   co_return Result<>();
 }
 
+void report_lost_snapshot(MachineDoors& doors, const kube::ObjectKey& model) {
+  doors.log.warning("A snapshot is lost; the model takes its directory's present files",
+                    {{"model", model.text()}});
+  doors.engine_notes.push_back(fmt::format(
+      "warning: the snapshot of {} is lost, so it takes its directory's present files", model.name));
+}
+
 // The alternative is a model that answers nothing until the user sets it again.
 Async<> Instance::replace_lost_snapshots() {
   for (;;) {
@@ -92,11 +99,7 @@ Async<> Instance::replace_lost_snapshots() {
       const Result<json::value> patched = co_await machine.client().merge_patch(
           kinds::DynamoModel::kType, key, std::move(patch), options);
       if (!patched) continue;
-      doors.log.warning("A snapshot is lost; the model takes its directory's present files",
-                        {{"model", key.text()}});
-      doors.engine_notes.push_back(fmt::format(
-          "warning: the snapshot of {} is lost, so it takes its directory's present files",
-          key.name));
+      report_lost_snapshot(doors, key);
     }
   }
 }

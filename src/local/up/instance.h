@@ -79,4 +79,7 @@ class Instance {
   TaskGroup tasks_;
 };
 
+// Tells the user, on the terminal and in the log.
+void report_lost_snapshot(MachineDoors& doors, const kube::ObjectKey& model);
+
 }  // namespace dynamod::cli

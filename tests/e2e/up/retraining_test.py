@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from conftest import EXAMPLES, WORKERS, eventually
+from harness import tiny_model
 from harness.paths import DYNAMOD
 from harness.ports import free_port
 from harness.up import lora
@@ -146,6 +147,64 @@ def test_the_command_line_applies_only_where_it_has_changed(user):
     assert "--fresh forgets 5 adapters" in user.restart("deleted", "--fresh")
     assert (user.weights("deleted"), user.weights("added")) == (digests["deleted"], 404)
     assert user.snapshots() == {digests["deleted"]}
+
+
+@pytest.mark.parametrize("flags", [(), ("--watch",)])
+def test_a_restart_during_training_or_with_a_mistyped_path_deletes_nothing(user, flags):
+    first, other = user.train("output"), user.train("all/other")
+    user.serve("support=output", "all", *flags)
+    shutil.rmtree(user.folder / "output")
+    for file in (user.folder / "all/other").iterdir():
+        file.unlink()
+    user.train("all/new")
+    user.train("output/checkpoint-500")
+    if flags:
+        log = user.data / "dynamod.log"
+        eventually(lambda: "support: its files are gone, and its snapshot" in log.read_text(), "the missing files")
+    user.restart("support=output", "all", *flags)
+    assert (user.weights("support"), user.weights("other")) == (first, other)
+    assert "support: stays until a start finds adapters" in user.restart("ouptut", "all", *flags)
+    second = user.train("output")
+    user.restart("support=output", "all", *flags)
+    assert user.weights("support") == second
+    user.do("rollout", "undo", "support")
+    user.await_weights("support", first)
+
+
+def test_base_directories_of_one_name_are_told_apart(user):
+    digests = {name: user.train(name) for name in ("a", "b")}
+    for run in ("run1", "run2"):
+        tiny_model.write_model(user.folder / run / "merged")
+    user.serve("a", base="run1/merged")
+    user.do("add", "added", "b")
+    for _ in range(2):
+        assert f"{user.folder}/run1/merged: 2 adapters" in user.restart("b", base="run2/merged")
+    assert (user.weights("a"), user.weights("added")) == (404, 404)
+    (user.folder / "run1").rename(user.folder / "moved")
+    user.restart("a", base="moved/merged")
+    assert [user.weights(name) for name in ("a", "added", "b")] == [digests["a"], digests["b"], 404]
+
+
+def test_fewer_host_slots_leave_room_for_every_adapter(user):
+    digests = {name: user.train(f"all/{name}") for name in "abcdef"}
+    user.serve("all")
+    assert "loads 4 adapters on demand" in user.restart("all", *FEW_SLOTS)
+    assert {name: user.weights(name) for name in digests} == digests
+
+
+def test_an_added_adapter_on_demand_has_its_snapshot_before_its_first_request(user):
+    for name in ("a", "b", "never"):
+        user.train(f"all/{name}")
+    first = user.train("rare")
+    user.serve("all", *FEW_SLOTS)
+    user.do("add", "rare", "rare", "--placement=OnDemand")
+    user.train("rare")
+    user.await_weights("rare", first)
+
+    (user.folder / "all/never/adapter_config.json").unlink()
+    printed = user.restart("all", *FEW_SLOTS)
+    assert "NOT SERVED: never: " in printed
+    assert "adapters:   a, b, rare\n" in printed
 
 
 def test_bad_new_files_leave_the_served_version_at_a_restart(user):

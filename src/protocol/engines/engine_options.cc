@@ -107,6 +107,7 @@ constexpr Spelling kVllmSpellings[] = {
     {"--ssl-certfile", Option::kCertificate},
     {"--tensor-parallel-size", Option::kTensorParallelSize},
     {"-tp", Option::kTensorParallelSize},
+    {"--tokenizer", Option::kChatTemplate},  // The template comes with the tokenizer.
     {"--uds", Option::kUnixSocket}};
 
 constexpr Spelling kSglangSpellings[] = {
@@ -163,6 +164,7 @@ constexpr Spelling kSglangSpellings[] = {
     {"--ssl-certfile", Option::kCertificate},
     {"--tensor-parallel-size", Option::kTensorParallelSize},
     {"--tp-size", Option::kTensorParallelSize},
+    {"--tokenizer-path", Option::kChatTemplate},
     {"--tokenizer-worker-num", Option::kTokenizerWorkers}};
 
 // Since 0.33, vLLM pairs each --enable-X with --disable-X.

@@ -82,6 +82,10 @@ std::uint32_t bytes_per_weight_of(const Options& options) {
   return type == "float" || type == "float32" ? 4 : 2;
 }
 
+bool may_set_template(const Options& options) {
+  return options.has(Option::kChatTemplate) || !options.is_complete();
+}
+
 }  // namespace
 
 SlotSettings read_slot_settings(const Options& options, EngineKind engine) {
@@ -99,7 +103,7 @@ SlotSettings read_slot_settings(const Options& options, EngineKind engine) {
                         .has_vocabulary_flag = options.is_on(Option::kLoraEmbeddings),
                         .shares_expert_factors = options.is_on(Option::kSharedExpertLoras),
                         .splits_fused_experts = options.is_on(Option::kMixedExpertFormat),
-                        .has_template_flag = options.has(Option::kChatTemplate)};
+                        .has_template_flag = may_set_template(options)};
   if (options.is_on(Option::kExpertParallel)) {
     settings.expert_ranks = static_cast<std::uint32_t>(
         std::min(std::int64_t{settings.tensor_ranks} * settings.data_ranks, kSettingMax));
@@ -123,8 +127,8 @@ std::string slot_settings_text(const Options& options, EngineKind engine) {
     if (form == SettingForm::kType && !word.empty() && bytes_per_weight_of(options) != 2)
       flags.push_back(fmt::format("{}={}", name, word));
   }
-  // The value may be a whole template, and the agent only needs to know that there is one.
-  if (options.has(Option::kChatTemplate)) flags.emplace_back("--chat-template=custom");
+  // The value may be a whole template, and the agent only needs to know that there may be one.
+  if (may_set_template(options)) flags.emplace_back("--chat-template=custom");
   if (const std::vector<std::string> targets = listed_targets(options); !targets.empty())
     flags.push_back(fmt::format("--lora-target-modules {}", fmt::join(targets, " ")));
   return fmt::format("{}", fmt::join(flags, " "));

@@ -27,9 +27,13 @@ TEST(SlotSettingsText, HasOnlyReadableFlagsThatChangeTheCost) {
       {"vllm, serve, m, --lora_target_modules, q_proj, o_proj, --dtype, float32",
        "--dtype=float32 --lora-target-modules q_proj o_proj"},
       {"vllm, serve, m, --chat-template, '{{ a }} b'", "--chat-template=custom"},
+      {"vllm, serve, m, --config, engine.yaml", "--chat-template=custom"},
+      {"vllm, serve, m, --tokenizer, acme/tokenizer", "--chat-template=custom"},
+      {"sglang, serve, m, --tokenizer-path=acme/tokenizer", "--chat-template=custom"},
+      {"vllm, serve, m, --tokenizer-mode, auto", ""},
       {"vllm, serve, m, --chat-template-content-format, string", ""},
       {"vllm, serve, m, -tp=$(UNKNOWN), --lora-target-modules, q_proj, 'a b'", ""},
-      {"vllm, serve, m, --lora-target-modules, q_proj, $(UNKNOWN)", ""},
+      {"vllm, serve, m, --lora-target-modules, q_proj, $(UNKNOWN)", "--chat-template=custom"},
       {"vllm, serve, m, --lora-target-modules, $$(SECRET)", ""},
       {"sglang, serve, m, --tp-size=4, --ep-size=4, --lora-target-modules, all",
        "--tensor-parallel-size=4 --expert-parallel-size=4"},
@@ -55,6 +59,12 @@ TEST(ParseSlotSettings, ReadsTheFlagsOfTheEngineThatTheTextNames) {
       parse_slot_settings("sglang --ep-size 2", EngineKind::kDynamo).value();
   EXPECT_EQ(sglang.engine, EngineKind::kSglang);
   EXPECT_EQ(sglang.expert_ranks, 2U);
+}
+
+TEST(ParseSlotSettings, KnowsTheTemplateOnlyIfNoFlagCanReplaceIt) {
+  for (const char* text : {"--chat-template=custom", "--config a.yaml", "--tokenizer acme/t"})
+    EXPECT_TRUE(parse_slot_settings(text, EngineKind::kVllm).value().has_template_flag) << text;
+  EXPECT_FALSE(parse_slot_settings("-tp 2", EngineKind::kVllm).value().has_template_flag);
 }
 
 TEST(ParseSlotSettings, RefusesACountThatIsNoNumber) {

@@ -345,6 +345,8 @@ TEST(InjectedAgent, GetsTheFlagsThatDecideWhatSlotsCostAndHold) {
   EXPECT_EQ(shared("vllm, serve, m, --lora-target-modules, q_proj, o_proj, -tp=2"),
             "--tensor-parallel-size=2 --lora-target-modules q_proj o_proj");
   EXPECT_EQ(shared("python3, -m, dynamo.sglang"), "sglang");
+  for (const char* command : {"vllm, serve, m, --config=a.yaml", "/start-vllm.sh", "/start-vllm"})
+    EXPECT_EQ(shared(command), "--chat-template=custom") << command;
 }
 
 TEST(StockWorker, WaitsBeforeItStopsOnlyWithTheAnnotation) {

@@ -65,7 +65,11 @@ bool has_own_slots(const json::object& agent) {
 }
 
 void share_slot_settings(json::object& agent, const engines::CommandLine& line, AgentRole role) {
-  std::string text = engines::slot_settings_text(line.options, line.engine);
+  // A script or a program of the user's can pass any further flag to the engine.
+  engines::Options options = line.options;
+  options.has_unreadable_word |= line.form == engines::CommandForm::kScript ||
+                                 (line.launcher == engines::Launcher::kUnnamed && line.program);
+  std::string text = engines::slot_settings_text(options, line.engine);
   // Beside Dynamo's worker, the agent assumes vLLM.
   if (is_beside_dynamo(role) && line.engine != engines::EngineKind::kVllm)
     text = trimmed(fmt::format("{} {}", engines::traits_of(line.engine).name, text));

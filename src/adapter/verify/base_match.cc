@@ -15,7 +15,7 @@ namespace {
 // of any model with its own edition.
 bool has_other_edition(const AdapterConfig& config, const BaseModel& base) {
   return config.is_from_unsloth || lower(base.name).contains("unsloth") ||
-         are_different_repositories(config.base_model, base.name);
+         may_be_different_editions(config.base_model, base.name);
 }
 
 }  // namespace

@@ -56,6 +56,7 @@ constexpr auto kTuningWords =
 struct ModelName {
   std::string text;  // It omits the owner and the parent directories.
   bool is_repository = false;
+  bool has_copy_word = false;
   std::string repository;  // It is in lower case, with its owner.
   std::string family;      // its words in lower case, joined
   std::string tuning;      // Joins its words that are in kTuningWords.
@@ -76,6 +77,8 @@ void split_into_words(ModelName& name) {
     const bool names_copy =
         std::ranges::any_of(kFormatWords, starts_word) || is_listed(kCopyWords, word);
     is_format = is_format || (!name.family.empty() && names_copy);
+    // Makers put "hf" into the names of their own repositories.
+    name.has_copy_word = name.has_copy_word || (is_format && names_copy && word != "hf");
     if (is_listed(kTuningWords, word)) {
       name.tuning += word;
     } else if (!is_format) {
@@ -148,11 +151,15 @@ bool are_variants_of_one_model(std::string_view first, std::string_view second) 
          have_same_family(model_name_in(first), model_name_in(second));
 }
 
-bool are_different_repositories(std::string_view first, std::string_view second) {
-  if (std::max(first.size(), second.size()) > kModelNameMax) return false;
+bool may_be_different_editions(std::string_view first, std::string_view second) {
+  if (first.empty() || second.empty() || std::max(first.size(), second.size()) > kModelNameMax)
+    return false;
   const ModelName one = model_name_in(first);
   const ModelName other = model_name_in(second);
-  return one.is_repository && other.is_repository && one.repository != other.repository;
+  if (one.is_repository == other.is_repository)
+    return one.is_repository && one.repository != other.repository;
+  const ModelName& on_hub = one.is_repository ? one : other;
+  return on_hub.has_copy_word || on_hub.repository.starts_with("unsloth/");
 }
 
 }  // namespace dynamod::adapter

@@ -13,7 +13,8 @@ namespace dynamod::adapter {
 // Returns true only for different models of one family and size, such as Base and Instruct.
 [[nodiscard]] bool are_variants_of_one_model(std::string_view first, std::string_view second);
 
-// Returns true if both name a repository, and not the same one. One may be a copy of the other.
-[[nodiscard]] bool are_different_repositories(std::string_view first, std::string_view second);
+// Returns true if one may be another publisher's copy of the other: they are two different
+// repositories, or a directory and a repository whose name marks it as a copy.
+[[nodiscard]] bool may_be_different_editions(std::string_view first, std::string_view second);
 
 }  // namespace dynamod::adapter

@@ -62,5 +62,23 @@ TEST(BaseName, ConcludesNothingFromAnArbitraryPath) {
                    false);
 }
 
+TEST(BaseName, TakesACopyForAnotherEditionOfARepositoryOrADirectory) {
+  const NamePairs editions = {{"acme/Qwen3-8B", "Qwen/Qwen3-8B"},
+                              {"acme/Qwen3-8B-reupload", "/models/qwen"},
+                              {"acme/Qwen3-8B-bnb-4bit", "./base"},
+                              {"unsloth/Qwen3-8B", "/models/qwen"}};
+  for (const auto& [one, other] : editions)
+    EXPECT_TRUE(may_be_different_editions(one, other) && may_be_different_editions(other, one))
+        << one;
+  const NamePairs others = {{"Qwen/Qwen3-8B", "qwen/qwen3-8b"},
+                            {"Qwen/Qwen3-8B", "/models/qwen3-8b-copy"},
+                            {"meta-llama/Llama-2-7b-chat-hf", "/models/llama"},
+                            {"/train/qwen-awq", "/models/qwen"},
+                            {"acme/Qwen3-8B-reupload", ""}};
+  for (const auto& [one, other] : others)
+    EXPECT_FALSE(may_be_different_editions(one, other) || may_be_different_editions(other, one))
+        << one;
+}
+
 }  // namespace
 }  // namespace dynamod::adapter

@@ -285,15 +285,12 @@ class StatusScreen {
       : view_(view),
         options_(options),
         extras_(extras),
-        table_options_(options),
         bases_(base_table(view, extras.urls)),
         workers_(worker_table(view)),
         weights_(weights_table(view, options.wide)),
         starting_(starting_table(view)),
         models_(model_table(view)) {
-    if (options.wide) return;
-    if (options.columns == 0) table_options_.columns = ui::kUsualColumns;
-    if (view.bases.size() > 1) return;
+    if (options.wide || view.bases.size() > 1) return;
     workers_.drop_column("BASE MODEL");
     models_.drop_column("BASE MODEL");
   }
@@ -310,7 +307,8 @@ class StatusScreen {
   }
 
   [[nodiscard]] bool fits(std::string_view text) const {
-    const std::size_t columns = table_options_.columns;
+    const std::size_t columns = options_.columns;
+    if (columns == 0) return std::cmp_less_equal(std::ranges::count(text, '\n'), kScreenLines);
     const std::string lines = ui::wrapped_lines(text.substr(0, text.size() - 1), columns);
     std::size_t rows = 0;
     for (const auto line : std::views::split(lines, '\n')) {
@@ -322,21 +320,21 @@ class StatusScreen {
 
  private:
   [[nodiscard]] std::string fleet_text(const RowLimits& limits) const {
-    std::string text = bases_.text(limits.bases, table_options_);
+    std::string text = bases_.text(limits.bases, options_);
     if (const std::string url = common_url(extras_.urls); !url.empty())
       text += "URL: " + url + "\n";
     if (!options_.wide && !view_.gateways.empty())
       text += (text.empty() ? "\n" : "") + gateways_line(view_);
-    text += workers_.text(limits.workers, table_options_);
-    if (options_.wide) text += gateway_table(view_).text(SIZE_MAX, table_options_);
-    return text + weights_.text(limits.weights, table_options_) +
-           starting_.text(limits.starting, table_options_) + unlisted_workers_line(view_);
+    text += workers_.text(limits.workers, options_);
+    if (options_.wide) text += gateway_table(view_).text(SIZE_MAX, options_);
+    return text + weights_.text(limits.weights, options_) +
+           starting_.text(limits.starting, options_) + unlisted_workers_line(view_);
   }
 
   [[nodiscard]] std::string models_text(const RowLimits& limits) const {
-    std::string text = models_.text(limits.models, table_options_);
+    std::string text = models_.text(limits.models, options_);
     if (limits.unused > 0) text += unused_text(view_);
-    text += comparison_text(view_, table_options_, limits.comparisons);
+    text += comparison_text(view_, options_, limits.comparisons);
     if (view_.models.empty()) {
       text += fmt::format("\nThere are no models yet. `{}` adds one.\n",
                           options_.commands.plugin({"add", "NAME", "URI"}));
@@ -351,7 +349,6 @@ class StatusScreen {
   const view::View& view_;
   const TextOptions& options_;
   const StatusExtras& extras_;
-  TextOptions table_options_;  // Tables fit the usual screen in a pipe too.
   StatusTable bases_;
   StatusTable workers_;
   StatusTable weights_;

@@ -28,7 +28,8 @@ struct StatusExtras {
 // first. On a terminal, what needs attention comes last so that it does not scroll away.
 //
 // Unless it is wide, it fits one screen of 80 by 24: tables lose columns and rows, the least useful
-// first. Only errors, and a URL or a heading that is too long, can make it larger.
+// first. Only errors, and a URL or a heading that is too long, can make it larger. Without a
+// terminal it has as few lines, but names and columns stay whole, because a script may read them.
 [[nodiscard]] std::string status_text(const view::View& view, const TextOptions& options,
                                       const StatusExtras& extras = {});
 

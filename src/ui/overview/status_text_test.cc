@@ -106,11 +106,21 @@ TEST(StatusText, AHealthyFleetOfAnySizeFitsOneScreenWithItsUrlAndACanary) {
     for (const TextOptions& options : {TextOptions{.ns = "team"}, TextOptions{.columns = 80}}) {
       const std::string text = status_text(view, options, extras);
       EXPECT_LT(std::ranges::count(text, '\n'), 24) << text;
-      for (const auto line : std::views::split(text, '\n')) EXPECT_LE(line.size(), 80U) << text;
+      for (const auto line : std::views::split(text, '\n'))
+        EXPECT_TRUE(options.columns == 0 || line.size() <= options.columns) << text;
       EXPECT_THAT(text, HasSubstr("URL: " + extras.urls.front()));
       EXPECT_THAT(text, HasSubstr("10%"));
     }
   }
+}
+
+TEST(StatusText, KeepsWholeNamesAndAllColumnsWithoutATerminal) {
+  StatusExtras extras;
+  const view::View view = healthy_fleet(1, 2, 5, extras);
+  const std::string text = status_text(view, {.ns = "team"}, extras);
+  for (const view::Model& model : view.models) EXPECT_THAT(text, HasSubstr(model.model_name + " "));
+  for (const char* title : {"PLACEMENT", "COPIES", "LAST USED"})
+    EXPECT_THAT(text, HasSubstr(title));
 }
 
 TEST(StatusText, PutsAModelWithAWarningBeforeTheOthers) {

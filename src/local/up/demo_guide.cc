@@ -5,9 +5,11 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "base/document/json_fields.h"
 #include "base/text/hash.h"
+#include "controllers/graph/gateway/gateway_args.h"
 #include "install/install_names.h"
 #include "kinds/graph/graph_deployment.h"
 #include "kube/client/curl_options.h"
@@ -33,6 +35,19 @@ static_assert(local::on_demand_weights(kFirstAsked) != local::on_demand_weights(
 auto not_its_own(const std::string& model) {
   return fail(Error::Kind::kInternal,
               "the answer of " + model + " is empty or not its own: see `dynamod logs engine`");
+}
+
+// Adds the fixed port to the user's flags, or removes it if this start does not have the port.
+std::string with_fixed_port_of(const local::DemoSetup& setup, std::string_view own) {
+  auto args = controllers::graph::parse_gateway_args(own);
+  if (!args) return std::string(own);
+  const std::vector<std::string> before = args->flags;
+  const std::string fixed = local::fixed_port_argument();
+  if (!setup.has_fixed_port) std::erase(args->flags, fixed);
+  if (setup.has_fixed_port && !args->has(fixed)) args->flags.push_back(fixed);
+  if (args->flags == before) return std::string(own);
+  return own.contains('"') ? encode_json(json::value_from(args->flags))
+                           : fmt::format("{}", fmt::join(args->flags, " "));
 }
 
 }  // namespace
@@ -86,8 +101,9 @@ Task<> DemoGuide::keep_gateway_arguments() {
     if (!stored) continue;
     const std::string_view own =
         text_in(object_at(stored->get_object(), "metadata.annotations"), kArguments);
-    if (!own.empty() && own != local::fixed_port_argument())
-      make_object(make_object(graph, "metadata"), "annotations")[kArguments] = own;
+    if (own.empty() || own == local::fixed_port_argument()) continue;
+    make_object(make_object(graph, "metadata"), "annotations")[kArguments] =
+        with_fixed_port_of(setup_, own);
   }
 }
 

@@ -28,8 +28,8 @@ class DemoGuide {
   [[nodiscard]] Result<> start_store();
   // Removes what a user has added to the demo's models, such as a pin, which an apply would keep.
   [[nodiscard]] Async<> restore_models();
-  // Puts the user's own dynamod.dev/gateway-args into the graph's manifest, in place of the fixed
-  // port. They may be what makes the gateway require keys.
+  // Puts the user's own dynamod.dev/gateway-args into the graph's manifest, because they may be
+  // what makes the gateway require keys. They get the fixed port unless they have --extra-address.
   Task<> keep_gateway_arguments();
   // Fails unless every model answers, each with its own text, and an adapter that was loaded on
   // demand is found by the next request.

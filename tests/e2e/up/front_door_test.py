@@ -119,6 +119,23 @@ def test_the_demo_keeps_the_users_own_flags_for_the_gateway(user):
     assert "adapter robot" in user.ask(URL.replace("8800", "8801"), "robot")
 
 
+@pytest.mark.parametrize("flags", ["--hold-limit 31s", '["--hold-limit=31s"]'])
+def test_the_next_start_adds_the_port_to_the_users_own_flags(user, flags):
+    user.run(DEMO)
+    [manifest] = user.home.rglob("manifests/my-deployment.yaml")
+    user.environment["KUBECONFIG"] = str(manifest.parents[2] / "kubeconfig")
+    user.run(f"kubectl annotate --overwrite dgd --all dynamod.dev/gateway-args={shlex.quote(flags)}; dynamod down")
+    assert url_in(user.run(DEMO)) == URL
+    assert "adapter robot" in user.ask(URL, "robot")
+    assert "--hold-limit=31s" in user.run("kubectl get deployments -o yaml; dynamod down")
+
+    listen = f"exec {sys.executable} -c {shlex.quote(LISTENER)}"
+    with user.start(listen, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as listener:
+        assert listener.stdout.readline()
+        assert url_in(user.run(DEMO)) != URL
+        assert "--hold-limit=31s" in user.run("kubectl get deployments -o yaml")
+
+
 @pytest.mark.parametrize("variables", [{}, {"DYNAMOD_DATA_DIR": "my data"}])
 def test_a_refused_canary_prints_the_commands_that_run_one(user, variables):
     user.environment |= variables

@@ -9,7 +9,9 @@
 #include <unistd.h>
 
 #include "adapter/download/archive.h"
+#include "adapter/sources/hub_config.h"
 #include "adapter/verify/slot_use.h"
+#include "agent/base_config.h"
 #include "base/system/process_doors.h"
 #include "cli/adapters/adapter_argument.h"
 #include "cli/adapters/adapter_world.h"
@@ -103,8 +105,25 @@ std::string base_model_remark(const CheckFlags& flags, const Result<bool>& is_ba
   return may_hide_model ? "; it could not be checked as a base model: " + error.message : "";
 }
 
-Async<> check(AdapterDoors* doors, const CheckFlags* flags,
-              std::optional<adapter::BaseModel> base) {
+Async<adapter::BaseModel> read_hub_base(AdapterDoors* doors, std::string name) {
+  const adapter::HubAccess access = adapter::hub_access(doors->env, *doors->files);
+  const adapter::HubRevision model{name};
+  const Result<std::string> cached = adapter::read_cached_config(*doors->files, access, model);
+  if (cached) {
+    CO_TRY(adapter::BaseModel base, adapter::parse_base_config(*cached, name));
+    base.chat_template = adapter::read_cached_template(*doors->files, access, model);
+    co_return base;
+  }
+  CO_TRY(const std::string text,
+         co_await adapter::download_config(doors->hub.get(), doors->clock.get(), access, model));
+  CO_TRY(adapter::BaseModel base, adapter::parse_base_config(text, name));
+  base.chat_template =
+      co_await adapter::download_template(doors->hub.get(), doors->clock.get(), access, model);
+  co_return base;
+}
+
+Async<> check(AdapterDoors* doors, const CheckFlags* flags) {
+  CO_TRY(const std::optional<adapter::BaseModel> base, co_await read_checked_base(doors, flags));
   CO_TRY(const adapter::EngineLimits engine, checked_engine(*flags));
   CO_TRY(const lora::SourceTerms terms, checked_terms(*flags, *doors->files));
   adapter::Store store(doors->services(), make_sources(*doors),
@@ -157,6 +176,21 @@ Async<> show_progress(Clock* clock, std::shared_ptr<adapter::Watch> watch) {
   }
 }
 
+Async<std::optional<adapter::BaseModel>> read_checked_base(AdapterDoors* doors,
+                                                           const CheckFlags* flags) {
+  const std::string& text = flags->base_dir;
+  const std::string name = text.starts_with("hf://") ? text.substr(5) : text;
+  const std::vector<agent::BasePlace> places = agent::base_places(name, name);
+  const bool is_hub_name = name.contains('/') && !name.ends_with(".json") && !places.empty() &&
+                           places.front().kind == agent::BasePlace::Kind::kRepository;
+  std::error_code ignored;
+  if (!is_hub_name || std::filesystem::exists(text, ignored)) co_return read_base(text);
+  Result<adapter::BaseModel> base = co_await read_hub_base(doors, name);
+  if (base) co_return std::optional(*std::move(base));
+  co_return std::unexpected(std::move(base).error().within(
+      fmt::format("the base model {} is no directory, and cannot be read from the hub", name)));
+}
+
 Result<adapter::EngineLimits> checked_engine(const CheckFlags& flags) {
   adapter::EngineLimits engine{.rank_max = flags.rank_max};
   if (flags.engine == "sglang") engine.loader = adapter::Loader::kSglang;
@@ -174,7 +208,8 @@ Result<adapter::EngineLimits> checked_engine(const CheckFlags& flags) {
 void add_engine_flags(Command& command, CheckFlags& flags) {
   const auto note_given = [&flags] { flags.is_about_adapter = true; };
   add_flag(command, "base", flags.base_dir,
-           "directory or config.json of the base model, to check the adapter's shapes against")
+           "hub name, directory or config.json of the base model, to check the adapter's shapes "
+           "and chat template against")
       .then(note_given);
   add_flag(command, "engine", flags.engine,
            "the engine whose rules apply; dynamo and mock have those of vllm")
@@ -209,11 +244,10 @@ void add_check_flags(Command& command, CheckFlags& flags) {
 }
 
 Result<> run_check(const CheckFlags& flags, const Env& env) {
-  TRY(auto base, read_base(flags.base_dir));
   ProcessDoors process(LogLevel::kWarning);
   process.stop.reset();  // a signal ends it the usual way: the cache is safe to kill
   AdapterDoors doors(process.executor, env);
-  return run_to_end(process, check(&doors, &flags, std::move(base)));
+  return run_to_end(process, check(&doors, &flags));
 }
 
 }  // namespace dynamod::cli

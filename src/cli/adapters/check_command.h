@@ -35,4 +35,11 @@ void add_engine_flags(Command& command, CheckFlags& flags);
 // An Error when the adapter cannot be served: its message is what to do.
 [[nodiscard]] Result<> run_check(const CheckFlags& flags, const Env& env);
 
+struct AdapterDoors;
+
+// Reads the model that --base names: a path, or else a repository in the hub's cache or on the hub.
+// Returns nothing without the flag. Both arguments outlive the call.
+[[nodiscard]] Async<std::optional<adapter::BaseModel>> read_checked_base(AdapterDoors* doors,
+                                                                         const CheckFlags* flags);
+
 }  // namespace dynamod::cli

@@ -89,9 +89,9 @@ std::string pushed_content_digest(const std::vector<adapter::SourceFile>& files)
 }
 
 Result<adapter::AdapterReport> check_push_content(const adapter::PushContent& content,
-                                                  const CheckFlags& flags) {
+                                                  const CheckFlags& flags,
+                                                  std::optional<adapter::BaseModel> base) {
   TRY(const adapter::EngineLimits engine, checked_engine(flags));
-  TRY(auto base, read_base(flags.base_dir));
   const auto weights =
       std::ranges::find(content.files, adapter::kWeightsFile, &adapter::SourceFile::name);
   adapter::Inspector inspector({.engine = engine, .base = std::move(base)});
@@ -157,7 +157,9 @@ Async<> push(AdapterDoors* doors, const PushFlags* flags) {
   std::error_code ignored;
   const std::string directory = std::filesystem::absolute(flags->directory, ignored);
   CO_TRY(const adapter::PushContent content, co_await read_push_content(&files, directory));
-  CO_TRY(const adapter::AdapterReport report, check_push_content(content, flags->check));
+  CO_TRY(auto base, co_await read_checked_base(doors, &flags->check));
+  CO_TRY(const adapter::AdapterReport report,
+         check_push_content(content, flags->check, std::move(base)));
   lora::SourceUri pinned = target;
   pinned.revision = content.manifest_digest();
   CO_TRY(const json::object model, pushed_model(*flags, pinned, content, report));

@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::string_view kModelKind = "DynamoModel";
 constexpr std::size_t kListedFailuresMax = 5;
+constexpr std::size_t kListedWarningsMax = 5;
 
 bool is_model_entry(const ObjectWatch::Objects::value_type& entry) {
   return entry.first.first == kModelKind;
@@ -25,6 +26,7 @@ ObjectWatch::Objects summarize_models(const ObjectWatch::Objects& objects) {
   ObjectWatch::Objects shown;
   std::size_t ready = 0;
   std::size_t failed = 0;
+  std::size_t warned = 0;
   const WatchedObject* waiting = nullptr;  // the one that has waited longest
   WatchedObject summary;
   for (const auto& entry : objects) {
@@ -36,6 +38,7 @@ ObjectWatch::Objects summarize_models(const ObjectWatch::Objects& objects) {
     summary.since = std::max(summary.since, object.since);
     if (object.state.progress == Progress::kReady) {
       ++ready;
+      if (object.state.has_warning && ++warned <= kListedWarningsMax) shown.insert(entry);
     } else if (object.state.progress == Progress::kFailed) {
       if (++failed <= kListedFailuresMax) shown.insert(entry);
     } else if (waiting == nullptr || object.since < waiting->since) {
@@ -50,6 +53,9 @@ ObjectWatch::Objects summarize_models(const ObjectWatch::Objects& objects) {
     summary.state.progress = Progress::kWaiting;
     if (ready == 0) summary.state.text += ": " + waiting->state.text;
   }
+  // While models still become ready, this count would give a log one line for each.
+  if (warned > 0 && waiting == nullptr)
+    summary.state.text += fmt::format("; {} with a warning", warned);
   if (failed > 0) {
     summary.state.progress = Progress::kFailed;
     summary.state.text += fmt::format("; {} failed", failed);

@@ -11,7 +11,8 @@ namespace dynamod::cli {
 inline constexpr std::size_t kListedModelsMax = 100;
 
 // Above that limit, replaces the models with one entry, "dynamomodel/*", and the first few that
-// have failed. Its count moves in steps of a tenth, so that a log gets few lines.
+// have failed or have a warning. Its count moves in steps of a tenth, so that a log gets few
+// lines.
 [[nodiscard]] ObjectWatch::Objects summarize_models(const ObjectWatch::Objects& objects);
 
 }  // namespace dynamod::cli

@@ -33,5 +33,15 @@ TEST(SummarizeModels, CountsManyModelsAndListsTheFirstFailures) {
   EXPECT_EQ(shown_for(0, 0, 200).size(), 7U);
 }
 
+TEST(SummarizeModels, CountsWarningsAndListsTheFirst) {
+  ObjectWatch::Objects objects;
+  for (int i = 0; i < 200; ++i)
+    objects[{"DynamoModel", {"ns", std::to_string(i)}}].state.has_warning = i >= 180;
+  const ObjectWatch::Objects shown = summarize_models(objects);
+  EXPECT_EQ(shown.begin()->second.state.text, "all 200 models; 20 with a warning");
+  EXPECT_EQ(shown.size(), 6U);
+  EXPECT_TRUE(shown.contains({"DynamoModel", {"ns", "180"}}));
+}
+
 }  // namespace
 }  // namespace dynamod::cli

@@ -135,8 +135,9 @@ ObjectState of_model(const json::object& object) {
                            ? "loaded on demand"
                            : fmt::format("{} of {} endpoints ready", status.ready_endpoints,
                                          status.total_endpoints);
-    for (const std::string& warning : kinds::warnings_of(model)) text += "; warning: " + warning;
-    return {.text = std::move(text)};
+    const std::vector<std::string> warnings = kinds::warnings_of(model);
+    for (const std::string& warning : warnings) text += "; warning: " + warning;
+    return {.text = std::move(text), .has_warning = !warnings.empty()};
   }
   if (found.health == kinds::Health::kSuspended)
     return {.text = model.spec.suspend ? "suspended" : "scaled to zero"};

@@ -18,6 +18,7 @@ struct ObjectState {
   std::int64_t restarts = 0;
   std::string crashing_container = {};
   std::string reason = {};  // This says why a model is waiting, for kinds::ModelWait.
+  bool has_warning = false;  // A ready model will not answer as it was trained; `text` says why.
 
   friend bool operator==(const ObjectState&, const ObjectState&) = default;
 };

@@ -50,8 +50,13 @@ Async<> print_overview(Session& session, Arguments /*arguments*/) {
   view::Observer& observer = start_observer(session, whole_view(session, session.scope()));
   const auto view = co_await observer.complete_view();
   CO_CHECK(check_connection(*view));
-  if (session.wants_document()) co_return session.print_document(overview::status_document(*view));
-  co_return co_await print_status(session, view.get(), text_options(session));
+  if (!session.wants_document())
+    co_return co_await print_status(session, view.get(), text_options(session));
+  const auto addresses = co_await read_client_addresses(session, view.get());
+  std::vector<std::string> urls;
+  urls.reserve(addresses.size());
+  for (const ui::ClientAddress& address : addresses) urls.push_back(address.url);
+  co_return session.print_document(overview::status_document(*view, urls));
 }
 
 // The exit status says only whether the instance answers.

@@ -12,10 +12,12 @@
 #include "base/document/json_fields.h"
 #include "base/text/hash.h"
 #include "base/text/timestamp.h"
+#include "base/with_timeout.h"
 #include "gateway/publishing/keepers.h"
 #include "gateway/requests/errors.h"
 #include "kinds/model/dynamo_model_validation.h"
 #include "kinds/model/reasons.h"
+#include "kinds/model/warnings.h"
 #include "kube/wire/merge_difference.h"
 
 namespace dynamod::gateway {
@@ -32,6 +34,15 @@ constexpr Duration kCatalogueLimit = std::chrono::seconds(5);
 constexpr Duration kSecondCopyLimit = std::chrono::seconds(6);
 // This is long enough for another operator to take over the lease.
 constexpr Duration kOperatorLimit = std::chrono::seconds(30);
+// The version already serves, so a slow API server must not hold up the answer.
+constexpr Duration kWarningsLimit = std::chrono::seconds(1);
+
+// The status may already describe the version of a later call.
+void add_answer_warnings(const DynamoModel& model, std::string_view digest, json::object& answer) {
+  if (!model.status.accepted || model.status.accepted->digest != digest) return;
+  const std::vector<std::string> warnings = kinds::warnings_of(model);
+  if (!warnings.empty()) answer["warnings"] = json::value_from(warnings);
+}
 
 // Replaces only the fields that a call owns. Users may have edited others, such as the placement.
 kinds::DynamoModelSpec with_content(kinds::DynamoModelSpec spec, const kinds::ModelSource& from) {
@@ -106,8 +117,13 @@ Task<CallResult> Publication::load(BasePtr base, std::string digest) {
   }
   Step step = co_await write(std::move(wanted));
   if (step) step = co_await await_copies(std::move(base));
-  if (step)
-    co_return json::object{{"status", "success"}, {"lora_name", call_.name}, {"digest", digest}};
+  if (step) {
+    json::object answer{{"status", "success"}, {"lora_name", call_.name}, {"digest", digest}};
+    const Result<Found> stored =
+        co_await with_timeout(context_.clock, kWarningsLimit, "the API server", read());
+    if (stored && *stored) add_answer_warnings(**stored, digest, answer);
+    co_return answer;
+  }
   const bool is_restored = co_await restore();
   if (!is_restored) {
     step.error().message +=

@@ -211,10 +211,12 @@ json::object document_of(const view::Model& model) {
       {"placement", model.is_lora ? json::value(model.policy) : json::value()},
       {"source", model.source},
       {"digest", model.digest},
+      {"rank", model.rank == 0 ? json::value() : json::value(model.rank)},
       {"lastUsed", time_or_null(model.last_used)},
       {"watchedSince", time_or_null(model.watched_since)},
       {"symptom", model.symptom ? json::value(model.symptom->summary) : json::value()},
       {"canary", model.canary ? json::value(document_of(*model.canary)) : json::value()}};
+  document["warnings"] = json::value_from(model.warnings);
   document["copies"] = std::move(copies);
   document["weights"] = model.weights ? document_of(*model.weights) : json::value();
   return document;
@@ -229,13 +231,18 @@ json::array documents_of(const std::vector<Item>& items) {
 
 }  // namespace
 
-json::object status_document(const view::View& view) {
+json::object status_document(const view::View& view, const std::vector<std::string>& urls) {
+  json::array bases = documents_of(view.bases);
+  for (std::size_t i = 0; i < bases.size(); ++i) {
+    const bool has_url = i < urls.size() && !urls[i].empty();
+    bases[i].as_object()["url"] = has_url ? json::value(urls[i]) : json::value();
+  }
   json::object document;
   document["attentionTotal"] = view.attention_total;
   document["attention"] = documents_of(view.attention);
   document["seesRequests"] = view.sees_requests;
   document["notices"] = json::value_from(view::all_notices(view));
-  document["baseModels"] = documents_of(view.bases);
+  document["baseModels"] = std::move(bases);
   document["workers"] = documents_of(view.workers);
   document["gateways"] = documents_of(view.gateways);
   document["stops"] = documents_of(view.stops);

@@ -8,7 +8,9 @@
 
 namespace dynamod::overview {
 
-[[nodiscard]] json::object status_document(const view::View& view);
+// `urls` has the clients' URL for each of the view's base models, or "" for none.
+[[nodiscard]] json::object status_document(const view::View& view,
+                                           const std::vector<std::string>& urls = {});
 [[nodiscard]] json::object traffic_document(const view::Traffic& traffic,
                                             const std::vector<view::Base>& bases);
 

@@ -1,10 +1,16 @@
 """A warning about an adapter's answers appears wherever "ready" does, and a healthy adapter gets none."""
 
 import json
+import os
+import sys
+import urllib.request
 
 import pytest
 
+from conftest import REPOSITORY
 from harness import tiny_model
+from harness.ports import free_port
+from harness.process import Process
 from serve_test import served  # noqa: F401 (a fixture)
 
 BASE_TEMPLATE = "{% for m in messages %}<|im_start|>{{ m.role }}\n{{ m.content }}<|im_end|>{% endfor %}"
@@ -77,3 +83,44 @@ def test_a_model_that_no_worker_has_loaded_has_its_warning_too(machine):
     model = {"apiVersion": "nvidia.com/v1alpha1", "kind": "DynamoModel", "metadata": {"name": "applied"}}
     manifest.write_text(json.dumps(model | {"spec": spec}))
     assert TEMPLATE in output(machine, "apply", "-f", str(manifest))
+
+
+def test_a_publishing_call_and_the_status_document_have_the_warning(machine):
+    def publish(name, path):
+        body = json.dumps({"lora_name": name, "lora_path": path}).encode()
+        url = f"http://127.0.0.1:{machine.port}/v1/load_lora_adapter"
+        with urllib.request.urlopen(urllib.request.Request(url, body, {"Content-Type": "application/json"})) as answer:
+            return json.load(answer)
+
+    healthy, pissa = save(machine, "run/1", 1), save(machine, "run/2", 2, init_lora_weights="pissa")
+    machine.serve("base", save(machine, "support", 3), "--engine=mock", "--publish-from=run")
+    [warning] = publish("policy", pissa)["warnings"]
+    assert PISSA in warning
+
+    status = json.loads(machine.dynamod("status", "-o", "json", "--data-dir", machine.data).stdout)
+    models = {model["modelName"]: (model["rank"], model["warnings"]) for model in status["models"]}
+    assert models == {"support": (4, []), "policy": (4, [warning])}
+    assert [base["url"] for base in status["baseModels"]] == [f"http://127.0.0.1:{machine.port}/v1"]
+    assert "warnings" not in publish("policy", healthy)
+
+
+def test_check_compares_with_a_base_model_on_the_hub(machine, monkeypatch):
+    (machine.folder / "hub/org").mkdir(parents=True)
+    os.rename(machine.folder / "base", machine.folder / "hub/org/base")
+    port = free_port()
+    monkeypatch.setenv("HF_ENDPOINT", f"http://127.0.0.1:{port}")
+    monkeypatch.setenv("HF_HOME", str(machine.folder / "hf"))
+    monkeypatch.delenv("HF_HUB_OFFLINE", raising=False)
+    healthy = save(machine, "support", 1, base_model_name_or_path="org/base")
+    tickets = save(machine, "tickets", 2, OWN_TEMPLATE, base_model_name_or_path="org/base")
+    command = [sys.executable, REPOSITORY / "tests/e2e/sources/hub.py", str(port), machine.folder / "hub"]
+    hub = Process("hub", command, machine.folder / "hub.log")
+    try:
+        hub.wait_until(lambda: machine.dynamod("check", healthy, "--base=org/base").returncode == 0, 30, "the hub")
+        assert "WARNING" not in machine.dynamod("check", healthy, "--base=org/base").stdout
+        assert TEMPLATE in machine.dynamod("check", tickets, "--base=hf://org/base").stdout
+        missing = machine.dynamod("check", healthy, "--base=org/missing")
+        assert missing.returncode == 1
+        assert "org/missing is no directory, and cannot be read from the hub" in missing.stderr
+    finally:
+        hub.kill()

@@ -29,6 +29,7 @@ constexpr auto kFamiliarWords = std::to_array<std::pair<std::string_view, std::s
     {"ls", "list history"},
     {"ps", "status"},
     {"remove", "delete rm revoke abort gc"},
+    {"restart", "down"},
     {"rm", "delete revoke abort gc"},
     {"run", "serve ask"},
     {"show", "why"},
@@ -123,8 +124,9 @@ std::string path_text(const CommandPath& path) {
 std::string unknown_command_text(const Command& parent, const std::string& word) {
   const std::vector<std::string> meant = suggest_commands(parent, word);
   if (meant.empty()) return fmt::format("unknown command {:?}", word);
-  return fmt::format(R"(unknown command {:?}. Did you mean "{}"?)", word,
-                     fmt::join(meant, R"(" or ")"));
+  return fmt::format(R"(unknown command {:?}. Did you mean "{}"?{})", word,
+                     fmt::join(meant, R"(" or ")"),
+                     word == "restart" ? " Then repeat the command that started it." : "");
 }
 
 CommandLine parse_command_line(const Command& program, std::vector<std::string> words,

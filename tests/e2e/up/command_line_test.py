@@ -28,6 +28,7 @@ def test_help_describes_a_command_as_its_own_flag_does(machine, command):
     ("words", "meant"),
     [
         ("stop", '"down"'),
+        ("restart", '"down"'),
         ("run", '"serve" or "ask"'),
         ("get", '"list"'),
         ("ls", '"list"'),

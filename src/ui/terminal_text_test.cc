@@ -29,7 +29,7 @@ TEST(WrappedLines, BreaksBetweenWordsAndKeepsTheIndentation) {
 TEST(WrappedLines, LeavesCommandsAndWideTablesWhole) {
   for (const char* line :
        {"  dynamod ask support 'Who  wrote Hamlet?'",
-        "  /work/build/dynamod ask support 'Who wrote Hamlet?'",
+        "  /opt/tools/dynamod ask support 'Who wrote Hamlet?'",
         "  '/my home/dynamod' ask support 'Who wrote Hamlet?'",
         "$ dynamod ask support 'Who wrote Hamlet?'", "export KUBECONFIG=/home/me/.local/kubeconfig",
         "  HF_TOKEN=secret dynamod serve Qwen/Qwen3-0.6B",

@@ -169,6 +169,7 @@ def _to_statement_end(code: str, start: int) -> str:
 MESSAGE_READERS = {
     # Our own text, from another release or process. Rewording it needs a change here.
     "protocol/placement/legacy_refusal.cc": (1, "the refusals of released agents"),
+    "protocol/lora/adapter_summary.cc": (1, "the notes of released agents"),
     "ui/diagnosis/why/status_message.cc": (4, "a stored status that has no cause, as those of older releases"),
     "ui/rollout/edits.cc": (1, "the reason that begins a stored message"),
     "controllers/model/status/degraded.cc": (1, "the reason that begins a stored message"),
@@ -196,6 +197,7 @@ MESSAGE_READERS = {
     "controllers/graph/status/pod_trouble.cc": (1, "the scheduler"),
     "controllers/model/workers/batch_slots.cc": (1, "a command line"),
     "kube/wire/api_error.cc": (1, "the API server"),
+    "protocol/lora/plain_message.cc": (2, "a Dynamo worker, whose prefixes our agent repeats"),
     "protocol/worker/frontend_api.cc": (2, "Dynamo's frontend"),
     "kube/client/apply_plan.cc": (1, "the API server"),
     "local/up/control_plane.cc": (1, "the C library"),

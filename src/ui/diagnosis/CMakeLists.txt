@@ -7,5 +7,5 @@ dynamod_layer(ui/diagnosis
     why/status_message.cc why/version.cc why/weights.cc why/workload.cc
     doctor/checks.cc doctor/facts.cc doctor/permissions.cc doctor/platform.cc doctor/slot_check.cc doctor/webhooks.cc
     bundle/bundle.cc bundle/collect.cc
-  TESTS redactor_test.cc why/chain_test.cc doctor/checks_test.cc doctor/platform_test.cc doctor/slot_check_test.cc
-    bundle/bundle_test.cc)
+  TESTS redactor_test.cc why/chain_test.cc why/weights_test.cc doctor/checks_test.cc doctor/platform_test.cc
+    doctor/slot_check_test.cc bundle/bundle_test.cc)

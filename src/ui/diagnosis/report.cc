@@ -126,13 +126,13 @@ std::string report_text(const Report& report, std::size_t columns) {
   std::istringstream starts(ui::aligned_table(std::move(rows)));
   for (std::string start; const Finding& finding : report.findings) {
     std::getline(starts, start);
-    const std::string message = ui::terminal_line(finding.message);
+    const std::string cell = ui::terminal_line(finding.message);
     // A digest or a path that does not fit gets a line of its own, so that it can be copied.
-    if (!message.contains(' ') && start.size() + message.size() > columns) {
+    if (!cell.contains(' ') && start.size() + cell.size() > columns) {
       text += start.substr(0, start.find_last_not_of(' ') + 1) + "\n";
       start = "    ";
     }
-    text += ui::wrapped(start, message, columns);
+    text += ui::wrapped(start, cell, columns);
   }
   return text + remedies;
 }

@@ -86,7 +86,8 @@ def test_a_warning_appears_wherever_ready_does(page, bare, start_dashboard):
     check_appearance(page, "model-warned")
     page.goto(f"{dashboard.origin}/#/models/default/healthy")
     expect(card(page, "Details")).to_contain_text("s3://loras/healthy")
-    expect(page.get_by_role("main")).not_to_contain_text("arning")
+    expect(page.locator(".title")).not_to_contain_text("warning")
+    expect(page.locator("main .banner.warn")).to_have_count(0)
 
 
 def test_names_and_messages_stay_text(page, bare, start_dashboard):

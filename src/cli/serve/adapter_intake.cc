@@ -75,7 +75,8 @@ Async<AdapterNeeds> AdapterIntake::run() {
                        !leaves && !is_on_demand_model(model));
     if (leaves) {
       setup_.leaving[model.spec.model_name] = model.metadata.name;
-      changes_.push_back(model.spec.model_name + " is removed with its history, as it has left the command line");
+      changes_.push_back(model.spec.model_name +
+                         " is removed with its history, as it has left the command line");
     } else {
       setup_.kept.insert(model.metadata.name);
     }
@@ -92,7 +93,8 @@ Async<AdapterNeeds> AdapterIntake::run() {
   if (healthy_ > kListedAdaptersMax)
     say_(fmt::format("  ok       {} more", healthy_ - kListedAdaptersMax));
   if (warned_ > kListedAdaptersMax)
-    say_(fmt::format("  WARNING  {} more, which `dynamod list` marks", warned_ - kListedAdaptersMax));
+    say_(fmt::format("  WARNING  {} more, which `dynamod list` marks",
+                     warned_ - kListedAdaptersMax));
   for (const auto* refusals : {&setup_.refusals, &setup_.refused_updates}) {
     for (const std::string& refusal : *refusals) say_("  REFUSED  " + refusal);
   }
@@ -156,9 +158,10 @@ void AdapterIntake::fit_kept_adapters(std::size_t kept_max) {
 bool AdapterIntake::is_unchanged(const serve::FoundAdapter& adapter) {
   serve::RememberedModel* known = remembered(adapter.name);
   kinds::DynamoModel* model = known == nullptr ? nullptr : &known->model;
-  const serve::SeenFiles seen = 
-      known == nullptr ? serve::seen_files(adapter, setup_.memory.last_start, nullptr)
-                       : serve::seen_files(adapter, setup_.memory.last_start, model, known->history);
+  const serve::SeenFiles seen =
+      known == nullptr
+          ? serve::seen_files(adapter, setup_.memory.last_start, nullptr)
+          : serve::seen_files(adapter, setup_.memory.last_start, model, known->history);
   if (!seen.is_same_source) return false;
   serve::NamedAdapter& named = setup_.memory.last_start.at(adapter.name);
   std::optional<kinds::Snapshots> snapshots = model ? kinds::snapshots_of(*model) : std::nullopt;
@@ -167,7 +170,8 @@ bool AdapterIntake::is_unchanged(const serve::FoundAdapter& adapter) {
         seen.digests.empty() ? std::nullopt : adapter::read_local_content(adapter.path);
     if (!content || !seen.digests.contains(content->digest)) return false;
     named.digest = content->digest;
-    if (snapshots) snapshots->note_seen({adapter.uri, content->stamp, content->digest}, model->spec);
+    if (snapshots)
+      snapshots->note_seen({adapter.uri, content->stamp, content->digest}, model->spec);
   }
   named.stamp = adapter.stamp;
   setup_.tracker.done(adapter);
@@ -276,8 +280,7 @@ Task<> AdapterIntake::take_remembered(serve::RememberedModel* remembered) {
     model.spec.source->digest = known_digest(model);
 }
 
-Async<CheckedAdapter> AdapterIntake::read_remembered(kinds::ModelSource source,
-                                                                   std::string uid) {
+Async<CheckedAdapter> AdapterIntake::read_remembered(kinds::ModelSource source, std::string uid) {
   const std::string& cache_dir = setup_.plan.machine->cache_dir;
   const auto cached_uri = [&cache_dir](const std::string& digest) {
     return "file://" +
@@ -331,7 +334,9 @@ void AdapterIntake::report_memory() const {
     const std::string& name = one.model.spec.model_name;
     if (!setup_.kept.contains(one.model.metadata.name)) continue;
     std::string text = serve::kept_text(one.model, setup_.memory.last_start);
-    const auto add = [&text](const char* part) { text += (text.empty() ? "" : ", and ") + std::string(part); };
+    const auto add = [&text](const char* part) {
+      text += (text.empty() ? "" : ", and ") + std::string(part);
+    };
     if (absent_.stranded.contains(name)) add("its directory has no files");
     if (absent_.spared.contains(name)) add("stays until a start finds adapters in every argument");
     if (!text.empty()) kept.push_back(fmt::format("{}: {}", name, text));

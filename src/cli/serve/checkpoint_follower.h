@@ -45,7 +45,7 @@ class CheckpointFollower {
   client::KubeClient* client_ = nullptr;
   InstanceScreen* screen_ = nullptr;
   std::set<std::string> search_problems_;  // The last search found these, and they were reported.
-  bool has_new_names_ = false;  // The record of this start lacks some, or has too many.
+  bool has_new_names_ = false;             // The record of this start lacks some, or has too many.
   // These are by the adapter's name.
   std::map<std::string, Error> suspected_;  // what its last copy between saves failed with
   std::set<std::string> retried_;           // its passing error was reported

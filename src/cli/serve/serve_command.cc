@@ -112,6 +112,7 @@ Result<serve::ServePlan> read_options(ServeOptions& options, const Env& env) {
     up.data_dir = fmt::format("{}-serve/{}", default_data_dir(env), options.port);
   up.data_dir = serve::parse_adapter_argument(std::filesystem::absolute(up.data_dir), "").path;
   up.busy_port = BusyPort::kTakeAnother;
+  up.paces_health = false;
   if (!options.api_keys_file.empty())
     plan.api_keys_file = std::filesystem::absolute(options.api_keys_file);
   return plan;
@@ -182,9 +183,8 @@ Result<> print_cluster_manifests(const ServeOptions& options, const ServeSetup& 
   const serve::ServePlan& plan = setup.plan;
   if (!plan.base_path.empty())
     print_warning("the workers need a volume with the base model at " + plan.base_path);
-  if (std::ranges::any_of(setup.models, [](const CheckedModel& model) {
-        return !model.adapter.path.empty();
-      }))
+  if (std::ranges::any_of(setup.models,
+                          [](const CheckedModel& model) { return !model.adapter.path.empty(); }))
     print_warning(
         "a cluster's workers cannot read this machine's directories: upload each adapter with "
         "`dynamod push DIRECTORY oci://REGISTRY/NAME`, and name that URI");
@@ -289,7 +289,8 @@ Command serve_command(const Env& env) {
       .name = "serve",
       .help = "serve your own base model and adapters with OpenAI's API",
       .examples = {"Qwen/Qwen3-0.6B ./adapters support=hf://acme/support -- --max-model-len 8192",
-                   "./output", "Qwen/Qwen3-0.6B ./checkpoints --watch", "Qwen/Qwen3-0.6B --publish-from ./run",
+                   "./output", "Qwen/Qwen3-0.6B ./checkpoints --watch",
+                   "Qwen/Qwen3-0.6B --publish-from ./run",
                    "--engine-url localhost:8000 ./adapters"}};
   const auto options = std::make_shared<ServeOptions>();
   add_serve_flags(command, *options);

@@ -102,8 +102,9 @@ Async<> ServeGuide::report_serving() {
     screen_.say("  NOT SERVED: " + ui::terminal_line(refusal));
   if (setup_.refusals.size() > kNamedModelsMax)
     screen_.say(fmt::format("  NOT SERVED: {} more", setup_.refusals.size() - kNamedModelsMax));
-  for (const std::string& refusal : std::span(setup_.refused_updates)
-                                        .first(std::min(setup_.refused_updates.size(), kNamedModelsMax)))
+  for (const std::string& refusal :
+       std::span(setup_.refused_updates)
+           .first(std::min(setup_.refused_updates.size(), kNamedModelsMax)))
     screen_.say("  NOT UPDATED: " + ui::terminal_line(refusal));
   if (options_.watch) screen_.say("  New and changed checkpoints are served as they are saved.");
   for (const gateway::PublishSource& source : options_.publish.sources)
@@ -128,7 +129,8 @@ Async<> ServeGuide::await_models() {
     CO_TRY(std::vector<DynamoModel> models, co_await machine_.client().list<DynamoModel>(query));
     std::vector<std::string> restored;
     bool is_waiting = false;
-    if (const auto outcomes = std::ranges::count_if(models, has_outcome); outcomes > most_outcomes) {
+    if (const auto outcomes = std::ranges::count_if(models, has_outcome);
+        outcomes > most_outcomes) {
       most_outcomes = outcomes;
       progressed = started;
     }

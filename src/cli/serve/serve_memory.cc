@@ -52,7 +52,8 @@ Async<std::unique_ptr<apiserver::Store>> open_database(ProcessDoors* doors, Offl
 // The live objects come first.
 template <class T>
 std::vector<apiserver::ObjectPtr> stored_objects(const apiserver::Store& store) {
-  std::vector<apiserver::ObjectPtr> objects = store.list(T::kType.resource_name(), kDefaultNamespace);
+  std::vector<apiserver::ObjectPtr> objects =
+      store.list(T::kType.resource_name(), kDefaultNamespace);
   std::ranges::copy(store.list(kParkedCollection, T::kType.resource_name()),
                     std::back_inserter(objects));
   return objects;
@@ -124,7 +125,8 @@ std::string find_other_data_dir(const std::filesystem::path& own, const std::str
   const auto is_port = [](const std::string& name) { return std::ranges::all_of(name, is_digit); };
   if (!is_port(own.filename())) return "";
   const std::filesystem::path parent = own.parent_path();
-  for (const std::string& name : adapter::list_folder(parent).value_or(std::vector<std::string>())) {
+  for (const std::string& name :
+       adapter::list_folder(parent).value_or(std::vector<std::string>())) {
     std::error_code error;
     if (is_port(name) && std::filesystem::exists(parent / name / record, error))
       return parent / name;
@@ -133,8 +135,8 @@ std::string find_other_data_dir(const std::filesystem::path& own, const std::str
 }
 
 Error with_fresh_advice(Error error, const std::string& what) {
-  error.message = fmt::format("the adapters of the last start cannot be read from {}: {}", what,
-                              error.message);
+  error.message =
+      fmt::format("the adapters of the last start cannot be read from {}: {}", what, error.message);
   if (error.kind == Error::Kind::kInvalid) error.message += ". --fresh starts without them";
   return error;
 }
@@ -172,7 +174,8 @@ Async<> ServeMemory::recall(ProcessDoors* doors, serve::RecallFor start, std::st
   co_return protect_snapshots();
 }
 
-Async<> ServeMemory::read_database(ProcessDoors* doors, std::vector<serve::RememberedModel>* models) {
+Async<> ServeMemory::read_database(ProcessDoors* doors,
+                                   std::vector<serve::RememberedModel>* models) {
   const std::string path = data_dir_ + "/dynamod.db";
   if (!doors->files->exists(path)) co_return Result<>();
   const auto pool = make_thread_offload(doors->executor, 1);
@@ -273,16 +276,18 @@ std::vector<apiserver::Write> ServeMemory::objects_to_store() const {
   std::vector<apiserver::Write> writes;
   const auto add_base_path = [&writes](const std::string& name, const std::string& path) {
     if (path.empty()) return;
-    writes.emplace_back(kBasePathsCollection,
-                        apiserver::StoredObject{.key = {std::string(kDefaultNamespace), name},
-                                                .uid = "base-path-" + name,
-                                                .bytes = encode_json(json::object{{"path", path}})});
+    writes.emplace_back(
+        kBasePathsCollection,
+        apiserver::StoredObject{.key = {std::string(kDefaultNamespace), name},
+                                .uid = "base-path-" + name,
+                                .bytes = encode_json(json::object{{"path", path}})});
   };
   const auto add = [&](const kube::ResourceType& type, const kube::ObjectMeta& metadata,
                        bool is_live) {
     apiserver::Write& write = writes.emplace_back(
         is_live ? type.resource_name() : kParkedCollection, *stored_.at(metadata.uid));
-    write.object.key = is_live ? metadata.key() : kube::ObjectKey{type.resource_name(), metadata.uid};
+    write.object.key =
+        is_live ? metadata.key() : kube::ObjectKey{type.resource_name(), metadata.uid};
   };
   for (const auto* models : {&recalled.live, &recalled.unpublished, &recalled.of_other_bases}) {
     const bool is_live = models == &recalled.live;
@@ -298,7 +303,8 @@ std::vector<apiserver::Write> ServeMemory::objects_to_store() const {
   }
   // Nothing needs the Secrets once all models are forgotten.
   if (!writes.empty()) {
-    for (const apiserver::ObjectPtr& secret : secrets_) writes.emplace_back(kSecretsCollection, *secret);
+    for (const apiserver::ObjectPtr& secret : secrets_)
+      writes.emplace_back(kSecretsCollection, *secret);
   }
   add_base_path(kLastRun, base_path_);
   return writes;
@@ -338,7 +344,8 @@ void ServeMemory::prune_cache() const {
     for (const serve::RememberedModel& one : *models) {
       for (const kinds::ModelSource& source : serve::needed_sources(one.model, one.history))
         needed.insert(source.digest);
-      const kinds::Snapshots snapshots = kinds::snapshots_of(one.model).value_or(kinds::Snapshots());
+      const kinds::Snapshots snapshots =
+          kinds::snapshots_of(one.model).value_or(kinds::Snapshots());
       for (const kinds::SourceRevision& past : one.history)
         needed.insert({past.data.digest, snapshots.digest_of(past.data.source)});
       for (const std::string& digest : adapter::load_record(root, one.model.metadata.uid).served)

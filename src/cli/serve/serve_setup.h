@@ -25,10 +25,10 @@ struct ServeSetup {
   std::vector<CheckedModel> models = {};  // These adapters are new or changed, and have passed.
   // These adapters have left the command line. The value is the object's name, or "".
   std::map<std::string, std::string> leaving = {};
-  std::set<std::string> kept = {};        // These objects are as the last run left them.
+  std::set<std::string> kept = {};  // These objects are as the last run left them.
   // These kept objects are loaded on demand, and their files fail the checks for the given cause.
   std::map<std::string, std::string> unloadable = {};
-  serve::AdapterTracker tracker = {};     // knows which files were checked
+  serve::AdapterTracker tracker = {};  // knows which files were checked
   // Each adapter that did not pass has a line in one of these. In the second, an earlier version of
   // it still serves.
   std::vector<std::string> refusals = {};

@@ -61,7 +61,8 @@ kinds::Snapshots with_seen(kinds::Snapshots snapshots, const CheckedModel& model
 
 json::object update_patch(const DynamoModel& stored, const CheckedModel& model) {
   kinds::DynamoModelSpec spec = stored.spec;
-  if (!spec.source || spec.source->uri != model.adapter.uri) spec.source = {.uri = model.adapter.uri};
+  if (!spec.source || spec.source->uri != model.adapter.uri)
+    spec.source = {.uri = model.adapter.uri};
   spec.source->digest = kinds::takes_snapshots(*spec.source) ? model.digest() : "";
   const bool was_refused = !stored.metadata.annotation(kinds::kRefusedCheckpointAnnotation).empty();
   if (was_refused && !stored.status.accepted) spec.suspend = false;
@@ -100,8 +101,8 @@ Async<> apply_checked_model(client::KubeClient* client, Offload* pool, std::stri
     // The record must be there before an agent hears of the digest.
     co_await record_read(pool, cache_dir, stored->metadata.uid, model);
     const client::PatchOptions options{.resource_version = stored->metadata.resource_version};
-    const Result<json::value> patched =
-        co_await client->merge_patch(DynamoModel::kType, key, update_patch(*stored, model), options);
+    const Result<json::value> patched = co_await client->merge_patch(
+        DynamoModel::kType, key, update_patch(*stored, model), options);
     if (patched) co_return Result<>();
     if (patched.error().kind != Error::Kind::kConflict || attempt == kServePatchAttemptsMax)
       co_return std::unexpected(patched.error());

@@ -28,7 +28,8 @@ using KeptRevision = runtime::Informer<kinds::SourceRevision>::Object;
 
 struct Review {
   std::vector<std::pair<KeptModel, std::string>> annotations = {};
-  std::set<std::string> replaced = {};  // These models had to take other files than they had served.
+  std::set<std::string> replaced =
+      {};  // These models had to take other files than they had served.
   Result<> listed = {};
 };
 
@@ -64,7 +65,8 @@ Review review_models(const std::vector<KeptModel>& models,
     if (snapshots && model->spec.source) {
       const kinds::ModelSource& source = *model->spec.source;
       const adapter::ModelRecord record = adapter::load_record(cache_dir, model->metadata.uid);
-      if (snapshots->has_pinned(source) && model->spec.policy() == kinds::PlacementPolicy::kOnDemand)
+      if (snapshots->has_pinned(source) &&
+          model->spec.policy() == kinds::PlacementPolicy::kOnDemand)
         record_pin(*model, record, cache_dir);
       serve::note_first_loads(*model, history, record, adapter::local_stamp, *snapshots);
       const std::string before = stored->digest_of(source);
@@ -92,8 +94,9 @@ SnapshotKeeper::SnapshotKeeper(MachineDoors& doors, client::KubeClient& client,
       client_(client),
       cache_dir_(std::move(cache_dir)),
       models_({doors.context(), client}, {.ns = std::string(kDefaultNamespace)}),
-      revisions_({doors.context(), client}, {.ns = std::string(kDefaultNamespace),
-                                             .label_selector = std::string(kinds::kModelUidLabel)}) {
+      revisions_({doors.context(), client},
+                 {.ns = std::string(kDefaultNamespace),
+                  .label_selector = std::string(kinds::kModelUidLabel)}) {
   const auto note_change = [this](const auto& /*before*/, const auto& /*now*/) {
     has_changed_ = true;
   };

@@ -172,7 +172,8 @@ std::optional<Model> read_model(const json::object& object, TextPool& texts) {
   if (text_in(annotations, kinds::kAwaitedAnnotation) == "true" &&
       integer_in(metadata, "generation") <= 1)
     model.startup = startup_of(model);
-  if (text_in(annotations, kinds::kRestoringAnnotation) == "true") model.startup = Startup::kLoading;
+  if (text_in(annotations, kinds::kRestoringAnnotation) == "true")
+    model.startup = Startup::kLoading;
   model.canary = canary_of(model, serving, texts);
   return model;
 }

@@ -41,10 +41,10 @@ struct FoundAdapter {
 };
 
 struct AdapterSearch {
-  std::vector<FoundAdapter> adapters = {};  // Their names are distinct.
-  std::vector<std::string> problems = {};   // each says what was left out, and the fix
+  std::vector<FoundAdapter> adapters = {};         // Their names are distinct.
+  std::vector<std::string> problems = {};          // each says what was left out, and the fix
   std::vector<std::string> without_adapters = {};  // the URIs of such local arguments
-  bool is_complete = true;                  // false if a limit was reached
+  bool is_complete = true;                         // false if a limit was reached
 };
 
 enum class SearchMode : std::uint8_t {
@@ -58,7 +58,8 @@ enum class SearchMode : std::uint8_t {
 
 // Returns whether the arguments still name a place that holds no adapter now, as while a trainer
 // fills it again. A directory that was removed from below an argument is no longer named.
-[[nodiscard]] bool awaits_files(std::string_view uri, const std::vector<AdapterArgument>& arguments);
+[[nodiscard]] bool awaits_files(std::string_view uri,
+                                const std::vector<AdapterArgument>& arguments);
 
 [[nodiscard]] bool is_at_or_below(std::string_view uri, std::string_view directory_uri);
 

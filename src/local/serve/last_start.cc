@@ -78,7 +78,8 @@ SeenFiles seen_files(const FoundAdapter& adapter, const LastStart& start,
     }
   } else if (last != nullptr) {
     seen.stamp = last->stamp;
-    seen.digests = {last->digest.empty() ? snapshots.digest_of({.uri = adapter.uri}) : last->digest};
+    seen.digests = {last->digest.empty() ? snapshots.digest_of({.uri = adapter.uri})
+                                         : last->digest};
   } else {
     seen.digests = {named->second.digest};
   }
@@ -125,8 +126,8 @@ std::string kept_text(const kinds::DynamoModel& model, const LastStart& start) {
   const std::string digest = snapshots.digest_of(source);
   const std::string path = kinds::local_path(source.uri);
   const std::string place = path.empty() ? lora::source_text(source.uri) : path;
-  const bool is_canary = last != nullptr && model.spec.canary &&
-                         model.spec.canary->source.digest == last->digest;
+  const bool is_canary =
+      last != nullptr && model.spec.canary && model.spec.canary->source.digest == last->digest;
   const bool is_older = last != nullptr && !last->digest.empty() && !digest.empty() &&
                         last->digest != digest && !is_canary;
   const auto named = start.find(model.spec.model_name);

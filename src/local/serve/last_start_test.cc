@@ -94,15 +94,16 @@ TEST(SeenFiles, AreThoseOfTheLastStartOrOfALaterRelease) {
 }
 
 TEST(SeenFiles, IncludeTheDigestsThatTheUserHasGiven) {
-  kinds::DynamoModel model =
-      started_model({.uri = kNamedUri, .digest = "a"}, {{kNamedUri, "s1", "a"}, {kNamedUri, "", "z"}});
+  kinds::DynamoModel model = started_model({.uri = kNamedUri, .digest = "a"},
+                                           {{kNamedUri, "s1", "a"}, {kNamedUri, "", "z"}});
   model.spec.canary = {.source = {.uri = kNamedUri, .digest = "b"}};
   const std::vector<kinds::SourceRevision> history{
       {.data = {.source = {.uri = kNamedUri, .digest = "z"}}},
       {.data = {.source = {.uri = kNamedUri, .digest = "c"}}},
       {.data = {.source = {.uri = "file:///other", .digest = "d"}}}};
-  EXPECT_THAT(seen_files({"m", kNamedUri}, {{"m", {kNamedUri, "s1", "a"}}}, &model, history).digests,
-              ::testing::ElementsAre("a", "b", "c"));
+  EXPECT_THAT(
+      seen_files({"m", kNamedUri}, {{"m", {kNamedUri, "s1", "a"}}}, &model, history).digests,
+      ::testing::ElementsAre("a", "b", "c"));
 }
 
 TEST(AbsentAdapters, LeaveOnlyIfTheCommandLineNoLongerNamesThem) {

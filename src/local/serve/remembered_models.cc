@@ -35,9 +35,8 @@ std::string current_load(const kinds::DynamoModel& model, const adapter::ModelRe
   if (!is_accepted(model, *model.spec.source)) return "";
   const kinds::AcceptedVersion& accepted = *model.status.accepted;
   if (accepted.revision.empty()) return kinds::ready_digest(model.status);
-  const auto read = find_read(record, {.source = accepted.source_hash,
-                                       .revision = accepted.revision,
-                                       .had_secret = true});
+  const auto read = find_read(
+      record, {.source = accepted.source_hash, .revision = accepted.revision, .had_secret = true});
   return read ? "sha256:" + read->digest : "";
 }
 
@@ -61,7 +60,8 @@ Recalled recall(std::vector<RememberedModel> stored, const RecallFor& start) {
   for (RememberedModel& one : stored) {
     const kinds::DynamoModel& model = one.model;
     if (model.metadata.deleting() || is_placeholder(model)) continue;
-    if (model.spec.base_model_name != start.base_name || start.other_base_paths.contains(one.base_path)) {
+    if (model.spec.base_model_name != start.base_name ||
+        start.other_base_paths.contains(one.base_path)) {
       recalled.of_other_bases.push_back(std::move(one));
     } else if (start.is_fresh) {
       ++recalled.forgotten;
@@ -144,7 +144,8 @@ std::vector<kinds::ModelSource> needed_sources(const kinds::DynamoModel& model,
   } else if (const auto& accepted = model.status.accepted) {
     // The operator has not yet recorded the source that this one replaces.
     for (const kinds::Snapshot& one : snapshots.entries) {
-      const bool has_content = accepted->digest.empty() ? one.loaded : one.digest == accepted->digest;
+      const bool has_content =
+          accepted->digest.empty() ? one.loaded : one.digest == accepted->digest;
       if (has_content && sha256_hex(one.uri) == accepted->source_hash)
         served = {{.uri = one.uri, .digest = one.digest}};
     }

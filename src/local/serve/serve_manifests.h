@@ -68,7 +68,6 @@ class ModelManifests {
 
   [[nodiscard]] std::size_t kept_max() const { return kept_max_; }
 
-
   // `digest` pins the content unless it is "". Error kInvalid if the API would refuse the model.
   [[nodiscard]] Result<json::object> manifest(const FoundAdapter& adapter,
                                               const std::string& digest);

@@ -75,8 +75,8 @@ Result<std::string> trained_base(const std::vector<AdapterArgument>& arguments) 
       base = named;
       first = found.name;
     } else if (adapter::are_different_models(base, named)) {
-      return refuse(fmt::format("{} was trained on {:?}, and {} on {:?}", first, base, found.name,
-                                named));
+      return refuse(
+          fmt::format("{} was trained on {:?}, and {} on {:?}", first, base, found.name, named));
     }
   }
   if (base.empty()) return refuse("no adapter_config.json in a local directory names a base model");

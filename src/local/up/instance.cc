@@ -73,8 +73,9 @@ Async<> Instance::start() {
 void report_lost_snapshot(MachineDoors& doors, const kube::ObjectKey& model) {
   doors.log.warning("A snapshot is lost; the model takes its directory's present files",
                     {{"model", model.text()}});
-  doors.engine_notes.push_back(fmt::format(
-      "warning: the snapshot of {} is lost, so it takes its directory's present files", model.name));
+  doors.engine_notes.push_back(
+      fmt::format("warning: the snapshot of {} is lost, so it takes its directory's present files",
+                  model.name));
 }
 
 // The alternative is a model that answers nothing until the user sets it again.

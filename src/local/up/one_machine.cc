@@ -40,6 +40,7 @@ OperatorOptions machine_operator_options(const UpOptions& options) {
   result.operator_namespace = kDefaultNamespace;
   result.service_account = kOperatorName;
   result.source_policy = options.source_policy;
+  result.paces_health = options.paces_health;
   return result;
 }
 

@@ -121,7 +121,7 @@ json::object listed_adapter_document(const ListedBase& listed, const ListedAdapt
 
 std::vector<ListedBase> list_models(const view::View& view,
                                     const std::vector<ui::ClientAddress>& addresses,
- const std::set<std::string>& newer) {
+                                    const std::set<std::string>& newer) {
   std::map<kube::ObjectKey, std::vector<const view::Model*>> adapters;
   for (const view::Model& model : view.models) {
     if (model.is_lora) adapters[{model.ns, model.base}].push_back(&model);
@@ -132,7 +132,8 @@ std::vector<ListedBase> list_models(const view::View& view,
     const ui::ClientAddress& address = addresses.at(i);
     ListedBase listed{&base, address.url.empty() ? base.name : address.base_name, address.url};
     for (const view::Model* model : adapters[{base.ns, base.name}])
-      listed.adapters.push_back({model, address.name_of_adapter(model->model_name), newer.contains(model->uid)});
+      listed.adapters.push_back(
+          {model, address.name_of_adapter(model->model_name), newer.contains(model->uid)});
     bases.push_back(std::move(listed));
   }
   return bases;
@@ -144,7 +145,8 @@ std::string list_text(const view::View& view, const std::vector<ListedBase>& bas
   std::string text;
   for (const ListedBase& listed : bases)
     text += (text.empty() ? "" : "\n") + listed_base_text(listed, options);
-  return text + newer_files_text(bases, options) + listed_warnings_text(bases, options) + other_attention_text(view, options);
+  return text + newer_files_text(bases, options) + listed_warnings_text(bases, options) +
+         other_attention_text(view, options);
 }
 
 json::object list_document(const std::vector<ListedBase>& bases) {

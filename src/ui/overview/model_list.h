@@ -14,7 +14,7 @@ namespace dynamod::overview {
 
 struct ListedAdapter {
   const view::Model* model = nullptr;
-  std::string name = {};  // This name selects it at the URL of its base model.
+  std::string name = {};         // This name selects it at the URL of its base model.
   bool has_newer_files = false;  // Its directory has other files than those that serve.
 };
 
@@ -29,7 +29,7 @@ struct ListedBase {
 // `newer` has the UIDs of the models with newer files. The result points into `view`.
 [[nodiscard]] std::vector<ListedBase> list_models(const view::View& view,
                                                   const std::vector<ui::ClientAddress>& addresses,
- const std::set<std::string>& newer = {});
+                                                  const std::set<std::string>& newer = {});
 
 // Returns a table and a URL for each base model, then the warnings and what needs attention.
 [[nodiscard]] std::string list_text(const view::View& view, const std::vector<ListedBase>& bases,

@@ -19,8 +19,8 @@ SnapshotPins plan_snapshot_pins(const kinds::DynamoModel& model,
   SnapshotPins pins{digest};
   if (digest) {
     if (!digest->empty()) snapshots.forget(*digest);
-  } else if (snapshot && (!snapshot->digest.empty() || stable.digest.empty() ||
-                          snapshots.has_pinned(stable))) {
+  } else if (snapshot &&
+             (!snapshot->digest.empty() || stable.digest.empty() || snapshots.has_pinned(stable))) {
     const std::string served = current_source(model).digest;
     if (stable.digest.empty() && kinds::takes_snapshots(stable) && !served.empty())
       snapshots.note_loaded(stable.uri, served);
@@ -45,7 +45,8 @@ std::vector<kinds::SourceRevision> with_snapshots(const kinds::DynamoModel& mode
     if (data.source.digest.empty() && kinds::takes_snapshots(data.source)) {
       const std::string loaded = snapshots->digest_of(data.source);
       if (data.digest.empty() && data.served) data.digest = loaded;
-      if (snapshots->find(data.source.uri, data.digest) != nullptr) data.source.digest = data.digest;
+      if (snapshots->find(data.source.uri, data.digest) != nullptr)
+        data.source.digest = data.digest;
       const bool was_never_loaded = data.digest.empty() && data.served;
       if (was_never_loaded && data.source.uri == next.source.uri &&
           snapshots->has_pinned(next.source))

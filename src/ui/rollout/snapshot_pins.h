@@ -17,7 +17,8 @@ struct SnapshotPins {
 };
 
 // `uri` and `digest` are the command's arguments, and `snapshot` is what the URI has now, if it
-// gets one. The user's digest always wins, and one that dynamod has pinned never has to be repeated.
+// gets one. The user's digest always wins, and one that dynamod has pinned never has to be
+// repeated.
 [[nodiscard]] SnapshotPins plan_snapshot_pins(const kinds::DynamoModel& model,
                                               const std::optional<std::string>& uri,
                                               const std::optional<std::string>& digest,

@@ -79,7 +79,9 @@ def test_a_few_workers_get_a_list_with_rank_source_and_use(page, dashboard, flee
     fleet.kubectl("wait", "dynamomodel/counted", "--for=condition=Ready", WAIT)
     dashboard.open(page, "adapters")
     cells = row(page, "counted").get_by_role("cell")
-    expect(cells).to_have_text(["Ready", re.compile("When called|On 1"), "4", "0", "not yet", "s3://loras/pirate", BASE])
+    expect(cells).to_have_text(
+        ["Ready", re.compile("When called|On 1"), "4", "0", "not yet", "s3://loras/pirate", BASE]
+    )
     for _ in range(3):
         fleet.chat("counted")
     used = ["Ready", re.compile(r"On \d of 2 workers"), "4", "3", re.compile("now|ago"), "s3://loras/pirate", BASE]

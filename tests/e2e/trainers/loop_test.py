@@ -63,7 +63,9 @@ class Terminal:
         body |= {"logprobs": 0, "ignore_eos": True, "return_tokens_as_token_ids": True}
         headers = {"Content-Type": "application/json", "x-dynamod-version": version}
         url = f"http://127.0.0.1:{self.port}/v1/completions"
-        with urllib.request.urlopen(urllib.request.Request(url, json.dumps(body).encode(), headers), timeout=600) as reply:
+        with urllib.request.urlopen(
+            urllib.request.Request(url, json.dumps(body).encode(), headers), timeout=600
+        ) as reply:
             answer = json.load(reply)["choices"][0]["logprobs"]
         assert answer["tokens"] == [f"token_id:{token}" for token in own["tokens"]]
         assert answer["token_logprobs"] == pytest.approx(own["logprobs"], abs=0.002)

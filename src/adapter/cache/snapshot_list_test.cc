@@ -102,8 +102,8 @@ TEST_F(SnapshotEviction, RefusesANewVersionIfOnlyCopiesFillTheCache) {
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().kind, Error::Kind::kTooLarge);
   EXPECT_THAT(refused.error().message,
-              HasSubstr("30 B of it are the only copies of serving or previous versions, and "
-                        "engines hold 0 B. Raise DYNAMOD_CACHE_SIZE"));
+              HasSubstr("30 B of it are the only copies of serving or previous versions. "
+                        "Raise DYNAMOD_CACHE_SIZE"));
   for (const ListedSnapshot& one : list) EXPECT_TRUE(is_cached(one));
   protect({});
   EXPECT_TRUE(cache_.begin(sha256_hex("d"), 10));

@@ -36,7 +36,7 @@ TEST(ChooseDevice, TakesGpusThatCanRunTheRuntime) {
   GpuMachine machine = machine_with("550.127.05", 61);
   machine.has_forward_compatibility = true;
   machine.gpus.visible.push_back({.capability = 90});
-  EXPECT_THAT(choice_text(machine), StartsWith("cuda: vLLM runs"));
+  EXPECT_EQ(choice_text(machine), "cuda: vLLM can run on L4 (24.0 GB) and 1 more.");
 }
 
 TEST(ChooseDevice, NamesAllThatTheGpusLack) {

@@ -2,7 +2,7 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help help-all core test-core run run-kubernetes install package image image-root test test-all test-up test-kubernetes test-cluster test-packages \
+.PHONY: help help-all core test-core run run-kubernetes install package image image-root test test-all test-up test-serve test-kubernetes test-cluster test-packages \
   test-demo test-gateway test-dynamo test-oracles test-sources test-engines test-engine-rules test-clients test-openapi test-differential test-kill test-streams soak fuzz lint format \
   test-browser test-monitoring test-monitoring-go test-traces test-trainers test-standalone test-sim test-threads test-upgrade test-cluster-ipv6 test-cluster-users \
   bench bench-apiserver bench-engines bench-fetch bench-gateway bench-placement bench-publishing clean configure-dev dev release release-for-tests \
@@ -97,7 +97,7 @@ test-core: configure-dev ## Run the unit tests and the simulations of the operat
 	@$(PYTHON) tools/run-ctest $(DEV) --label-regex '^core$$'
 
 # Apart from `test` and `test-combinations`, a suite is a list of targets that need the same things.
-LOCAL_TESTS := test-up test-browser test-gateway test-dynamo test-monitoring test-streams test-kill test-openapi
+LOCAL_TESTS := test-up test-serve test-browser test-gateway test-dynamo test-monitoring test-streams test-kill test-openapi
 REBUILD_TESTS := test-sim test-threads test-standalone test-upgrade
 GO_TESTS := test-kubernetes test-generations test-kubernetes-lws test-clients test-differential test-oracles test-sources test-monitoring-go
 ROOT_TESTS := test-cluster test-cluster-weights test-cluster-ipv6 test-cluster-users test-cluster-upgrade test-multinode
@@ -151,8 +151,13 @@ test-upgrade: release-for-tests ## Upgrade from the previous release under traff
 	@tools/bootstrap previous-release
 	@tests/e2e/upgrade/run
 
+# These files of tests/e2e/up have a target of their own, so that CI can run them beside the others.
+SERVE_TESTS := front_door_test.py retraining_test.py serve_test.py served_names_test.py warnings_test.py
 test-up: release-for-tests ## Run `dynamod up` with unmodified kubectl: the quick start, and what people do next
-	@tests/e2e/up/run
+	@tests/e2e/up/run $(addprefix --ignore=,$(SERVE_TESTS))
+
+test-serve: release-for-tests ## Start, retrain and restart with `dynamod serve` and `dynamod demo`, on the mock engine
+	@tests/e2e/up/run $(SERVE_TESTS)
 
 test-browser: release ## Drive the dashboard in headless Chromium, against `dynamod up` and `dynamod ui`
 	@tools/bootstrap browser

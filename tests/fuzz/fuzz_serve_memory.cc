@@ -23,7 +23,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   if (const auto start = serve::decode_last_start(text)) {
     DYN_ASSERT(serve::decode_last_start(serve::encode_last_start(*start)).value() == *start);
-    DYN_ASSERT(serve::absent_adapters(*start, {}).leaving.size() == start->size());
+    const auto never = [](const std::string& /*uri*/) { return false; };
+    DYN_ASSERT(serve::absent_adapters(*start, {}, never).leaving.size() == start->size());
   }
 
   // Whatever one list holds, the only copy that another list names is kept.

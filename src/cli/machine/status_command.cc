@@ -38,7 +38,7 @@ Async<> handle_leftovers(ProcessDoors* doors, std::string data_dir, LeftoverActi
   *count = pods.size();
   if (action == LeftoverAction::kCount) pods.clear();
   if (!pods.empty()) {
-    print_line(action == LeftoverAction::kStop ? "stopping the pods that `dynamod up` left behind:"
+    print_line(action == LeftoverAction::kStop ? "stopping the pods that the last run left behind:"
                                                : "`dynamod up` has ended and left pods behind:");
   }
   for (const node::LeftoverPod& pod : pods) {

@@ -204,6 +204,18 @@ class RolloutCommand {
     // A new worker would otherwise load the canary's files as the stable version.
     if (is_snapshot && spec.source->digest.empty() && spec.source->uri == *wanted.uri)
       spec.source->digest = rollout::current_source(model_).digest;
+    if (is_snapshot && spec.source->uri == *wanted.uri &&
+        (spec.source->digest.empty() || spec.source->digest == *pins.digest)) {
+      co_return fail(
+          Error::Kind::kInvalid,
+          fmt::format("{} gets no canary, because {}", rollout::object_name(model_),
+                      spec.source->digest.empty()
+                          ? "it has no snapshot of the directory's earlier files. To serve the "
+                            "present ones:\n  " +
+                                session_.commands().plugin(
+                                    {"set", model_.metadata.name, arguments_.text("URI")})
+                          : "the directory's present files are already its stable version"));
+    }
     co_return co_await change(std::move(spec), "canary set", rollout::canary_progress,
                               std::move(pins.annotations));
   }

@@ -76,7 +76,7 @@ Async<AdapterNeeds> AdapterIntake::run() {
     if (leaves) {
       setup_.leaving[model.spec.model_name] = model.metadata.name;
       changes_.push_back(model.spec.model_name +
-                         " is removed with its history, as it has left the command line");
+                         " is removed with its history, as the command line no longer includes it");
     } else {
       setup_.kept.insert(model.metadata.name);
     }

@@ -49,6 +49,10 @@ Result<> name_base_model(const std::string& text, serve::ServePlan& plan) {
   const std::string name = text.starts_with("hf://") ? text.substr(5) : text;
   std::error_code error;
   if (!std::filesystem::is_directory(text, error)) {
+    if (text.starts_with('.') || text.starts_with('/'))
+      return fail(
+          Error::Kind::kInvalid,
+          fmt::format("{:?} is not a directory: name that of a base model or of an adapter", text));
     plan.base_name = name;
     const std::vector<agent::BasePlace> places = agent::base_places(name, name);
     if (!places.empty() && places.front().kind == agent::BasePlace::Kind::kRepository) return {};

@@ -108,6 +108,12 @@ Async<> CheckpointFollower::update_model(serve::FoundAdapter adapter, CheckedAda
   CO_TRY(json::object manifest, setup_.manifests->manifest(adapter, checked.digest));
   CheckedModel model{adapter, std::move(manifest)};
   std::string object = model.object();
+  // `canary set` has taken these files first, and the user decides when they get all requests.
+  const auto stored = co_await client_->get<kinds::DynamoModel>(model_key(object));
+  if (stored && stored->spec.canary && stored->spec.canary->source.digest == checked.digest) {
+    setup_.tracker.done(adapter);
+    co_return Result<>();
+  }
   CO_CHECK(co_await apply_checked_model(client_, doors_.offload.get(),
                                         setup_.plan.machine->cache_dir, std::move(model)));
   // The model itself records its later versions.

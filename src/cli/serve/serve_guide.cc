@@ -157,9 +157,11 @@ Async<> ServeGuide::await_models() {
         setup_.refusals.push_back(model.spec.model_name + ": " + cause->second);
         continue;
       }
-      if (found.is_ready() || found.serves) served_.emplace_back(model.spec.model_name);
+      // After a failed update, the first request loads the previous version.
+      const bool serves = found.serves || kinds::accepts_other_source(model, model.status);
+      if (found.is_ready() || serves) served_.emplace_back(model.spec.model_name);
       if (!found.is_ready())
-        (found.serves ? setup_.refused_updates : setup_.refusals).push_back(failure_text(model));
+        (serves ? setup_.refused_updates : setup_.refusals).push_back(failure_text(model));
     }
     warnings_ = answer_warning_lines(models);
     co_return Result<>();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <climits>
 #include <filesystem>
 #include <utility>
 
@@ -33,6 +34,7 @@ constexpr const char* kParkedCollection = "parked-1";
 // that is named kLastRun stands for the models that the last run has served.
 constexpr const char* kBasePathsCollection = "base-paths-1";
 constexpr const char* kLastRun = "last-run";
+constexpr const char* kTrainedBases = "serve/bases-1";
 constexpr const char* kSecretsCollection = "secrets";
 constexpr std::size_t kLastStartBytesMax = std::size_t{64} << 20;
 constexpr std::size_t kWritesAtOnce = 1024;
@@ -357,6 +359,21 @@ void ServeMemory::prune_cache() const {
        cache.list().value_or(std::vector<adapter::CachedAdapter>())) {
     if (!needed.contains("sha256:" + one.digest)) (void)cache.remove(one.digest);
   }
+}
+
+std::string ServeMemory::recall_trained_base(const std::string& uri) const {
+  if (data_dir_.empty()) return "";
+  return adapter::read_small(fmt::format("{}/{}/{}", data_dir_, kTrainedBases, sha256_hex(uri)),
+                             PATH_MAX)
+      .value_or("");
+}
+
+// Without the file, the user names the base model once the directory is empty.
+void ServeMemory::note_trained_base(const std::string& uri, const std::string& base) const {
+  if (data_dir_.empty() || recall_trained_base(uri) == base) return;
+  const std::string directory = fmt::format("{}/{}", data_dir_, kTrainedBases);
+  if (make_real_folders()->make(directory))
+    (void)make_real_files()->write(directory + "/" + sha256_hex(uri), base);
 }
 
 Result<> ServeMemory::write_last_start() const {

@@ -30,6 +30,11 @@ class ServeMemory {
 
   [[nodiscard]] Result<> write_last_start() const;
 
+  // These keep the base model that the adapters of a first argument have named. The result is ""
+  // if none is known.
+  [[nodiscard]] std::string recall_trained_base(const std::string& uri) const;
+  void note_trained_base(const std::string& uri, const std::string& base) const;
+
   // commit() stores changes to the live models' annotations and to their sources' digests.
   serve::Recalled recalled;
   serve::LastStart last_start;    // It becomes this start's, as the command line is applied.

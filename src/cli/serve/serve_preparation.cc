@@ -80,6 +80,7 @@ Async<> ServePreparation::plan(ServeSetup* setup) {
   plan.rank_limit = plan.engine_flags.rank_limit;
   auto finding = options_.engine_url.empty() ? find_base(setup) : find_running_engine(setup);
   CO_CHECK(co_await std::move(finding));
+  setup->expected.base_name = plan.base_name;
 
   CheckFlags rules;
   rules.engine = engines::traits_of(plan.engine).name;
@@ -192,10 +193,23 @@ Async<> ServePreparation::fit_slots(ServeSetup* setup) {
 Async<> ServePreparation::find_base(ServeSetup* setup) {
   serve::ServePlan& plan = setup->plan;
   std::string base = options_.base;
-  if (const std::string home = env_.get("HOME"); serve::names_adapters(base, home)) {
-    setup->arguments.insert(setup->arguments.begin(), serve::parse_adapter_argument(base, home));
-    CO_TRY(base, serve::trained_base(setup->arguments));
-    say(fmt::format("The base model is {}, as the adapter's config says.", base));
+  const std::string home = env_.get("HOME");
+  const serve::AdapterArgument first = serve::parse_adapter_argument(base, home);
+  // A trainer may have emptied the directory, whose snapshot still serves.
+  const std::string earlier = setup->memory.recall_trained_base(first.uri);
+  const bool is_emptied = !earlier.empty() && !doors_.files->exists(first.path + "/config.json");
+  if (is_emptied || serve::names_adapters(base, home)) {
+    setup->arguments.insert(setup->arguments.begin(), first);
+    const bool has_no_config =
+        serve::find_adapters({first}, serve::SearchMode::kWatch).adapters.empty();
+    if (is_emptied && has_no_config) {
+      base = earlier;
+      say(fmt::format("The base model is {}, as at the last start.", base));
+    } else {
+      CO_TRY(base, serve::trained_base(setup->arguments));
+      say(fmt::format("The base model is {}, as the adapter's config says.", base));
+      setup->memory.note_trained_base(first.uri, base);
+    }
   }
   CO_CHECK(name_base_model(base, plan));
   CO_TRY(setup->expected.base, read_base(plan.base_path));

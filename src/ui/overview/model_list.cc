@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include "base/document/json.h"
+#include "kinds/model/reasons.h"
 #include "kube/resource.h"
 #include "ui/model_routes.h"
 #include "ui/overview/status_text.h"
@@ -31,7 +32,9 @@ std::string listed_base_status(const ListedBase& listed) {
 }
 
 std::string listed_adapter_status(const ListedAdapter& adapter) {
+  const auto& canary = adapter.model->canary;
   return state_with_warnings(*adapter.model) +
+         (canary && canary->is_ready ? fmt::format(", canary at {} %", canary->weight) : "") +
          (adapter.has_newer_files ? ", newer files on disk" : "");
 }
 
@@ -62,15 +65,19 @@ std::string listed_warnings_text(const std::vector<ListedBase>& bases, const Tex
 }
 
 std::string newer_files_text(const std::vector<ListedBase>& bases, const TextOptions& options) {
+  std::vector<const view::Model*> newer;
   for (const ListedBase& listed : bases) {
-    const auto found = std::ranges::find(listed.adapters, true, &ListedAdapter::has_newer_files);
-    if (found == listed.adapters.end()) continue;
-    const view::Model& model = *found->model;
-    const std::string path = model.source.substr(model.source.find("://") + 3);
-    return fmt::format("\nTo serve the newer files:\n  {}\n",
-                       options.commands.plugin({"set", model.name, path}));
+    for (const ListedAdapter& adapter : listed.adapters) {
+      if (adapter.has_newer_files && adapter.model->reason != kinds::Reason::kCheckpointRefused)
+        newer.push_back(adapter.model);
+    }
   }
-  return "";
+  if (newer.empty()) return "";
+  const view::Model& model = *newer.front();
+  const std::string path = model.source.substr(model.source.find("://") + 3);
+  return fmt::format("\nTo serve the newer files{}:\n  {}\n",
+                     newer.size() == 1 ? "" : fmt::format(" of one of these {}", newer.size()),
+                     options.commands.plugin({"set", model.name, path}));
 }
 
 // The warnings about answers are left out, because they have just been printed in full.

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "kinds/model/snapshots.h"
 #include "kube/encode.h"
 #include "kube/selector.h"
 #include "kube/validation.h"
@@ -126,8 +127,11 @@ std::string name_taken_text(const NewModel& wanted, const kinds::DynamoModel& ex
   }
   kinds::ModelSource source = wanted.source;
   if (lora::redact_uri(source.uri) != source.uri) source.uri = "URI";
-  // The old pin would refuse the new content, and must not be dropped unasked.
-  if (source.digest.empty() && !spec.source->digest.empty()) source.digest = "DIGEST";
+  // The user's old pin would refuse the new content, and must not be dropped unasked.
+  const auto snapshots = kinds::snapshots_of(existing);
+  const bool is_snapshot = snapshots && snapshots->has_pinned(*spec.source);
+  if (source.digest.empty() && !spec.source->digest.empty() && !is_snapshot)
+    source.digest = "DIGEST";
   std::vector<std::string> set{"set", name, source.uri};
   if (!source.digest.empty()) set.insert(set.end(), {"--digest", source.digest});
   if (source.secret_ref) set.insert(set.end(), {"--secret", source.secret_ref->name});

@@ -4,9 +4,11 @@
 #include <fmt/format.h>
 
 #include "kinds/model/assessment.h"
+#include "kinds/model/snapshots.h"
 #include "kinds/model/wait.h"
 #include "protocol/lora/plain_message.h"
 #include "protocol/lora/source_uri.h"
+#include "ui/plugin/output_text.h"
 
 namespace dynamod::rollout {
 
@@ -30,6 +32,14 @@ Progress unready_progress(const kinds::DynamoModel& model, const kinds::Assessme
   if (status.outdated_endpoints > 0)
     text += fmt::format(", and {} the previous one", status.outdated_endpoints);
   return {Stage::kWaiting, std::move(text)};
+}
+
+// The versions of a reused directory have one URI.
+std::string version_text(const kinds::DynamoModel& model, const kinds::ModelSource& source) {
+  const auto snapshots = kinds::snapshots_of(model);
+  const std::string uri = lora::source_text(source.uri);
+  if (!snapshots || !snapshots->has_pinned(source)) return uri;
+  return fmt::format("{} ({})", uri, ui::short_digest(source.digest));
 }
 
 bool reports_zero_replicas(const kinds::DynamoModel& model) {
@@ -63,7 +73,7 @@ Progress source_progress(const kinds::DynamoModel& model) {
   if (kinds::accepts_other_source(model, model.status))
     return {Stage::kWaiting, "gateways still serve the previous source"};
   if (!model.spec.source) return {Stage::kDone, "ready"};
-  const std::string source = lora::source_text(model.spec.source->uri);
+  const std::string source = version_text(model, *model.spec.source);
   if (model.status.total_endpoints == 0) return {Stage::kDone, source + " is served on demand"};
   return {Stage::kDone, fmt::format("{} is served by {} of {} workers", source,
                                     model.status.ready_endpoints, model.status.total_endpoints)};
@@ -106,7 +116,7 @@ Progress canary_progress(const kinds::DynamoModel& model) {
     return {Stage::kWaiting, "the canary has its previous weight"};
   }
   return {Stage::kDone, fmt::format("the canary {} gets {} % of the requests",
-                                    lora::source_text(model.spec.canary->source.uri), weight)};
+                                    version_text(model, model.spec.canary->source), weight)};
 }
 
 Progress rollout_progress(const kinds::DynamoModel& model) {

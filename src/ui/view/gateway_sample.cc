@@ -258,10 +258,11 @@ std::optional<Traffic> traffic_of(const std::vector<SampledGateway>& gateways, S
     if (gateway.samples->size() < 2 || now - gateway.samples->back().time > kRateWindow) continue;
     is_measured = true;
     for (const auto& [series, rate] : series_rates(*gateway.samples)) {
-      Values& sums = series.model.empty()
-                         ? total
-                         : by_base[{gateway.ns, bases.find(gateway, series.model.view())}];
-      sums[series] += rate;
+      if (series.model.empty()) {
+        total[series] += rate;
+      } else {
+        by_base[{gateway.ns, bases.find(gateway, series.model.view())}][series] += rate;
+      }
     }
     add_tenant_window(gateway, bases, tenants);
   }

@@ -80,7 +80,7 @@ def test_the_plugin_works_for_a_user_of_one_namespace(cluster, machine, tmp_path
     assert "(server dry run)" in kubectl(*add, "--dry-run=server")
     assert kubectl(*add).count(": loaded\n") == 2
     assert "already exists" in kubectl(*add, status=1)
-    assert re.search(r"^acme/greeter +\S+ +Ready +All +2 ", kubectl("dynamo", "status"), re.M)
+    assert re.search(r"^acme/greeter +Ready +All +2 ", kubectl("dynamo", "status"), re.M)
     assert "choose a namespace with -n" in kubectl("dynamo", "status", "-A", status=1)
     assert kubectl("__complete", "dynamo", "ask", "").startswith("acme-greeter\n:4\n")
 

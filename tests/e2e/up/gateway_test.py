@@ -219,7 +219,7 @@ def test_a_dynamo_graph_gets_a_gateway_that_needs_an_api_key(machine, monkeypatc
     assert (refused.returncode, refused.stdout) == (1, "")
     assert "DYNAMOD_API_KEY" in refused.stderr
     monkeypatch.setenv("DYNAMOD_API_KEY", "sesame-sesame-sesame")
-    for name, note in (("rare", "(miss: "), ("rare", "(stable version; "), ("my-custom-lora", "")):
+    for name, note in (("rare", "(miss: "), ("rare", "(stable version"), ("my-custom-lora", "")):
         done = machine.dynamod("ask", name, "Hello")
         assert done.stderr.startswith(note)
         assert f"mock answer from adapter {name} " in done.stdout

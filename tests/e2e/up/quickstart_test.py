@@ -81,7 +81,7 @@ def test_in_the_background(machine):
     done = subprocess.run(command, text=True, capture_output=True, timeout=300)
     assert done.returncode == 0, done.stdout + done.stderr
     status = subprocess.run([DYNAMOD, "status", f"--data-dir={machine.data}"], text=True, capture_output=True, timeout=60)
-    assert "my-lora" in status.stdout, status.stdout + status.stderr
+    assert "my-custom-lora" in status.stdout, status.stdout + status.stderr
     down = subprocess.run([DYNAMOD, "down", f"--data-dir={machine.data}"], text=True, capture_output=True, timeout=300)
     assert down.returncode == 0 and "stopped" in down.stdout, down.stdout + down.stderr
     again = subprocess.run([DYNAMOD, "status", f"--data-dir={machine.data}"], text=True, capture_output=True, timeout=60)

@@ -171,6 +171,26 @@ def test_a_restart_during_training_or_with_a_mistyped_path_deletes_nothing(user,
     user.await_weights("support", first)
 
 
+def test_a_canary_needs_a_stable_version_with_other_files(user):
+    for name in ("a", "b", "never"):
+        user.train(f"all/{name}")
+    user.serve("all", *FEW_SLOTS)
+    user.train("all/never")
+    for name, cause in (("never", "has no snapshot"), ("a", "already its stable version")):
+        assert cause in user.run("canary", "set", name, f"all/{name}").stderr
+        assert "canary" not in user.spec(name)
+
+
+def test_a_failed_update_leaves_the_served_version_at_a_restart(user):
+    good = user.train("output")
+    user.serve("output")
+    user.train("output")
+    os.truncate(user.folder / "output" / WEIGHTS, 5000)
+    assert user.run("set", "output", "output").returncode == 1
+    assert "NOT UPDATED: output: " in user.restart("output")
+    assert user.weights("output") == good
+
+
 def test_base_directories_of_one_name_are_told_apart(user):
     digests = {name: user.train(name) for name in ("a", "b")}
     for run in ("run1", "run2"):
@@ -302,7 +322,11 @@ def test_a_lost_snapshot_gives_way_to_the_present_files(user):
 def test_the_base_model_comes_from_the_adapters_config(user):
     shutil.copytree(EXAMPLES / "adapters/pirate", user.folder / "output")
     assert "base model: HuggingFaceTB/SmolLM2-135M-Instruct" in user.serve(base="./output")
-    assert user.weights("output") == user.digest("output")
+    digest = user.digest("output")
+    assert user.weights("output") == digest
+    shutil.rmtree(user.folder / "output")
+    user.restart(base="./output")
+    assert user.weights("output") == digest
 
 
 def test_what_release_0_4_left_is_remembered(user, tmp_path):

@@ -58,7 +58,8 @@ std::string check_table(const std::string& uri, const adapter::Fetched& fetched)
   for (const std::string& note : report.notes) {
     if (std::ranges::count(report.warnings, note, &lora::AnswerWarning::message) == 0) line("NOTE", note);
   }
-  for (const lora::AnswerWarning& warning : report.warnings) line("WARNING", warning.message);
+  // Scripts look for these under the label NOTE.
+  for (const lora::AnswerWarning& warning : report.warnings) line("NOTE", "warning: " + warning.message);
   for (const adapter::Problem& one : report.problems) {
     line("PROBLEM", fmt::format("{}: {}", to_string(one.reason), one.message));
   }

@@ -117,7 +117,7 @@ def test_check_compares_with_a_base_model_on_the_hub(machine, monkeypatch):
     hub = Process("hub", command, machine.folder / "hub.log")
     try:
         hub.wait_until(lambda: machine.dynamod("check", healthy, "--base=org/base").returncode == 0, 30, "the hub")
-        assert "WARNING" not in machine.dynamod("check", healthy, "--base=org/base").stdout
+        assert "warning:" not in machine.dynamod("check", healthy, "--base=org/base").stdout
         assert TEMPLATE in machine.dynamod("check", tickets, "--base=hf://org/base").stdout
         missing = machine.dynamod("check", healthy, "--base=org/missing")
         assert missing.returncode == 1

@@ -194,6 +194,7 @@ class RolloutCommand {
     }
     if (!wanted.uri && !wanted.weight && !wanted.digest && !wanted.secret)
       co_return session_.wrong_usage("canary set needs a URI, or a flag such as --weight");
+    if (wanted.uri && !wanted.digest) CO_CHECK(co_await await_first_load(*wanted.uri));
     rollout::SnapshotPins pins = co_await plan_pins(wanted.uri, wanted.digest);
     const bool is_snapshot = pins.digest != wanted.digest && !pins.digest->empty();
     const auto& canary = model_.spec.canary;
@@ -241,6 +242,22 @@ class RolloutCommand {
   }
 
  private:
+  // `serve` notes a first load a moment after it. Nothing shows that there was none.
+  Async<> await_first_load(std::string uri) {
+    constexpr int kTries = 30;
+    const auto lacks_snapshot = [&] {
+      const auto snapshots = kinds::snapshots_of(model_);
+      const auto& source = model_.spec.source;
+      return snapshots && source && source->uri == uri && kinds::takes_snapshots(*source) &&
+             snapshots->digest_of(*source).empty();
+    };
+    for (int tries = 0; tries < kTries && lacks_snapshot(); ++tries) {
+      co_await session_.clock().sleep_for(std::chrono::milliseconds(100));
+      CO_TRY(model_, co_await session_.client().get<DynamoModel>(model_.metadata.key()));
+    }
+    co_return Result<>();
+  }
+
   Task<rollout::SnapshotPins> plan_pins(std::optional<std::string> uri,
                                         std::optional<std::string> digest) {
     std::optional<kinds::Snapshot> snapshot;

@@ -112,7 +112,7 @@ Result<serve::ServePlan> read_options(ServeOptions& options, const Env& env) {
     up.data_dir = fmt::format("{}-serve/{}", default_data_dir(env), options.port);
   up.data_dir = serve::parse_adapter_argument(std::filesystem::absolute(up.data_dir), "").path;
   up.busy_port = BusyPort::kTakeAnother;
-  up.paces_health = false;
+  up.paces_background = false;
   if (!options.api_keys_file.empty())
     plan.api_keys_file = std::filesystem::absolute(options.api_keys_file);
   return plan;

@@ -26,6 +26,7 @@ struct ModelOperatorOptions {
   ObserveOptions observe;
   ModelControllerOptions controller;
   kinds::CurrentSourcePolicy* source_policy = nullptr;  // outlives it; null restricts nothing
+  Duration background_period = runtime::WorkQueueOptions().background_period;  // of the models
 };
 
 class ModelOperator {

@@ -36,7 +36,7 @@ ModelOperatorOptions model_options(const OperatorOptions& flags,
   options.pool.load_limit = flags.load_timeout;
   options.observe.worker_port = flags.worker_port;
   options.controller.plan.unload_give_up = flags.unload_give_up;
-  if (!flags.paces_health) options.controller.pacing.health.bytes_per_second = SIZE_MAX;
+  if (!flags.paces_background) options.background_period = std::chrono::milliseconds(1);
   return options;
 }
 

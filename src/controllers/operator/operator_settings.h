@@ -39,8 +39,8 @@ struct OperatorOptions {
   std::string ingress_class;
   std::string ingress_host_suffix;
   std::string ingress_tls_secret;
-  bool has_ipv6_pods = false;  // no flag: the Service `kubernetes` has the primary IP family
-  bool paces_health = true;    // See StatusPacingOptions::health. No flag sets it.
+  bool has_ipv6_pods = false;    // no flag: the Service `kubernetes` has the primary IP family
+  bool paces_background = true;  // See WorkQueueOptions::background_period. No flag sets it.
   std::string agent_image = default_image();  // beside plain engines in graphs
   // Its own ServiceAccount, in `operator_namespace`, whose tokens agents accept. "" sends none.
   std::string service_account;

@@ -23,7 +23,7 @@ Controller::Controller(Context services, Reconciler& reconciler, ControllerOptio
       reconciler_(reconciler),
       options_(std::move(options)),
       queue_(services.clock, services.rng, services.metrics,
-             {options_.resource_type, options_.backoff_base, options_.backoff_max}),
+             {options_.resource_type, options_.backoff_base, options_.backoff_max, options_.background_period}),
       tasks_(services.executor) {}
 
 void Controller::start() {

@@ -36,6 +36,7 @@ struct ControllerOptions {
   unsigned concurrent = 16;  // reconciles at once
   Duration backoff_base = std::chrono::milliseconds(50);
   Duration backoff_max = std::chrono::seconds(30);
+  Duration background_period = WorkQueueOptions().background_period;
 };
 
 // Metrics: dynamo_operator_reconcile_duration_seconds, _reconcile_total, _reconcile_errors_total,

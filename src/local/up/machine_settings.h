@@ -48,8 +48,8 @@ struct UpOptions {
   int gpus = -1;                           // -1: those found
   std::optional<Gpus> found_gpus;          // A command that has already asked the driver sets it.
   std::set<std::string> printed_engine_notes;  // See EngineLaunches.
-  // Each start of `serve` changes the health of all remembered models, and has no etcd to protect.
-  bool paces_health = true;
+  // Each start of `serve` waits for all remembered models, and has no etcd to protect.
+  bool paces_background = true;
   std::string source_policy;               // file; "" for none
   std::string metrics_bind_address = "0";  // The operator serves metrics here; "0" serves none.
   bool merge_kubeconfig = false;

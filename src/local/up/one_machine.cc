@@ -40,7 +40,7 @@ OperatorOptions machine_operator_options(const UpOptions& options) {
   result.operator_namespace = kDefaultNamespace;
   result.service_account = kOperatorName;
   result.source_policy = options.source_policy;
-  result.paces_health = options.paces_health;
+  result.paces_background = options.paces_background;
   return result;
 }
 

@@ -28,7 +28,9 @@ constexpr Duration kServiceCheckPause = std::chrono::seconds(1);
 constexpr Duration kContactCheckPeriod =
     std::chrono::seconds(5);  // how soon a lost or refused watch shows in status
 
-runtime::ControllerOptions named(std::string resource_type, Duration background_period = runtime::WorkQueueOptions().background_period) {
+runtime::ControllerOptions named(
+    std::string resource_type,
+    Duration background_period = runtime::WorkQueueOptions().background_period) {
   runtime::ControllerOptions options;
   options.background_period = background_period;
   options.resource_type = std::move(resource_type);
@@ -70,7 +72,8 @@ ModelOperator::ModelOperator(Services services, ModelOperatorOptions options)
                              weights_.queue().add_after(model, delay);
                            }},
                           options_.name_space),
-      models_(services.context(), model_reconciler_, named("DynamoModel", options_.background_period)),
+      models_(services.context(), model_reconciler_,
+              named("DynamoModel", options_.background_period)),
       model_services_(services.context(), service_reconciler_, named("ModelService")),
       debts_(services.context(), debt_reconciler_, named("AdapterDebt")),
       gates_(services.context(), gate_reconciler_, named("AdapterGate")),

@@ -19,7 +19,7 @@ dynamod_layer(controllers/graph
     gateway/gateway_applier.cc gateway/gateway_args.cc gateway/dynamo_gateway.cc gateway/gateway_plan.cc gateway/render_gateway.cc
     render/disruption_budget.cc render/dynamo_settings.cc status/outdated_pods.cc
     apply/extensions.cc picker/endpoint_picker.cc workload/leader_worker_set.cc workload/workload.cc
-    weights/weights_choice.cc weights/weights_engine.cc weights/weights_pod.cc weights/weights_rollout.cc
+    weights/base_weights_change.cc weights/weights_choice.cc weights/weights_engine.cc weights/weights_pod.cc weights/weights_rollout.cc
   TESTS
     injection/injection_test.cc gateway/gateway_applier_test.cc gateway/render_gateway_test.cc
     graph_operator_test.cc operator_fixture.cc apply/documents_test.cc apply/restart_test.cc apply/upkeep_test.cc
@@ -28,6 +28,6 @@ dynamod_layer(controllers/graph
     generations/edit_review_test.cc generations/generations_test.cc generations/pacing_test.cc injection/data_mounts_test.cc
     admission/pod_rules_test.cc injection/platform_test.cc injection/planned_stop_test.cc
     multinode/group_templates_test.cc multinode/real_shell_test.cc
-    workload/workload_test.cc render/dynamo_settings_test.cc day_two_test.cc weights/weights_test.cc
+    workload/workload_test.cc render/dynamo_settings_test.cc day_two_test.cc weights/weights_test.cc weights/base_weights_change_test.cc
   TEST_USES local/apiserver testing
   TEST_LIBRARIES rapidcheck)

@@ -15,13 +15,16 @@
 #include "controllers/graph/gateway/render_gateway.h"
 #include "controllers/graph/generations/edit_review.h"
 #include "controllers/graph/picker/endpoint_picker.h"
+#include "controllers/graph/render/engine.h"
 #include "controllers/graph/render/render_component.h"
 #include "controllers/graph/render/render_graph.h"
 #include "controllers/graph/render/volumes.h"
+#include "controllers/graph/weights/base_weights_change.h"
 #include "controllers/graph/weights/weights_choice.h"
 #include "controllers/graph/workload/workload.h"
 #include "kinds/conversion/conversion.h"
 #include "kinds/graph/component_validation.h"
+#include "kinds/graph/pod_template.h"
 #include "kube/decode.h"
 
 namespace dynamod::controllers::graph {
@@ -36,6 +39,8 @@ struct Part {
   std::string key;  // It is the same in the new and the stored spec.
   std::string path;
   Result<std::vector<Wanted>> objects;
+  std::string base_model = {};  // It is empty unless the part is a worker that takes adapters.
+  BaseWeights base_weights = {};
 };
 
 template <class T>
@@ -58,6 +63,18 @@ Result<std::vector<Wanted>> render_workload(DynamoComponentDeployment component,
   return objects;
 }
 
+Part component_part(std::string key, std::string path, DynamoComponentDeployment component,
+                    const RenderOptions& options) {
+  Part part{std::move(key), std::move(path), render_workload(component, options)};
+  if (!takes_adapters(component.spec)) return part;
+  inherit_weights(component.spec, component.metadata);
+  const json::value& pod = component.spec.pod_template;
+  part.base_model = component.spec.model_ref->name;
+  part.base_weights = read_base_weights(kinds::main_container(pod),
+                                        weights_annotation(kinds::template_annotations(pod)));
+  return part;
+}
+
 Part gateway_part(const Result<std::optional<GatewayPlan>>& plan, const RenderOptions& options) {
   Part part{"/gateway", fmt::format("metadata.annotations[{}]", kinds::kGatewayAnnotation), {}};
   if (!plan) part.objects = std::unexpected(plan.error());
@@ -74,10 +91,10 @@ std::vector<Part> graph_parts(const DynamoGraphDeployment& graph, std::string_vi
                            ? fmt::format("spec.services[{}]", component.name)
                            : fmt::format("spec.components[{}]", parts.size());
     const auto deployment = read_leniently<DynamoComponentDeployment>(component.object.object);
-    auto objects = render_workload(deployment, options);
-    if (objects && deployment.spec.type == kinds::kEpp)
-      objects->push_back(render_inference_pool(place_of(deployment)));
-    parts.push_back({component.name, std::move(path), std::move(objects)});
+    Part part = component_part(component.name, std::move(path), deployment, options);
+    if (part.objects && deployment.spec.type == kinds::kEpp)
+      part.objects->push_back(render_inference_pool(place_of(deployment)));
+    parts.push_back(std::move(part));
   }
   std::erase_if(rendered.first, [](const Wanted& object) { return object.type != kClaims; });
   parts.push_back({"", "spec.pvcs", std::move(rendered.first)});
@@ -98,7 +115,7 @@ std::vector<Part> parts_of(const json::value& written, const std::string& ns,
   }
   auto component = read_leniently<DynamoComponentDeployment>(object);
   if (!component.metadata.annotation(kSource).empty()) return {};  // checked with its graph
-  return {{"", "spec", render_workload(std::move(component), options)}};
+  return {component_part("", "spec", std::move(component), options)};
 }
 
 // A Deployment with the pod template at `path` of a LeaderWorkerSet.
@@ -132,6 +149,25 @@ void warn_of_other_workload(const Part& part, const Part& stored, AdmissionPlan&
   plan.verdict.warnings.push_back(
       fmt::format("{}: a {} replaces its {}: all its pods stop before the new ones are ready",
                   part.path, after, before));
+}
+
+// Admission does not see the DynamoModels, so it assumes that such a worker has adapters. A worker
+// with a new name is compared with a removed one of its base model.
+void warn_of_other_weights(const std::vector<Part>& stored, const std::vector<Part>& parts,
+                           kube::Verdict& verdict) {
+  for (const Part& part : parts) {
+    auto before = std::ranges::find(stored, part.key, &Part::key);
+    if (before == stored.end()) {
+      before = std::ranges::find_if(stored, [&](const Part& old) {
+        return old.base_model == part.base_model &&
+               std::ranges::count(parts, old.key, &Part::key) == 0;
+      });
+    }
+    if (part.base_model.empty() || before == stored.end() || before->base_model != part.base_model)
+      continue;
+    if (const auto warning = base_weights_warning(before->base_weights, part.base_weights))
+      verdict.warnings.push_back(fmt::format("{}: {}", part.path, *warning));
+  }
 }
 
 // `stored` is null for a new graph.
@@ -214,6 +250,7 @@ AdmissionPlan plan_admission(const kube::AdmissionRequest& request, const Render
   const std::vector<Part> stored = parts_of(request.old_object, request.ns, options);
   std::vector<Part> parts = parts_of(request.object, request.ns, options);
   if (is_graph && !parts.empty()) review_workers(request, parts, plan.verdict);
+  warn_of_other_weights(stored, parts, plan.verdict);
   for (Part& part : parts) {
     const auto before = std::ranges::find(stored, part.key, &Part::key);
     plan_part(std::move(part), before == stored.end() ? nullptr : &*before, plan);

@@ -68,6 +68,48 @@ TEST_F(DryRunTest, WarnsIfTheUsersSharedMemoryIsReplaced) {
   EXPECT_THAT(warnings("sharedMemory: {disabled: true},", "hostPath: {path: /dev/shm}"), IsEmpty());
 }
 
+// `fields` are further fields of the worker, each with a comma at its end.
+std::string worker_of_model(std::string_view model, std::string_view fields) {
+  return fmt::format(
+      "{{{} type: worker, podTemplate: {{spec: {{containers: [{{name: main, image: x, "
+      "command: [python3, -m, dynamo.vllm, --model, {}]}}]}}}}}}",
+      fields, model);
+}
+
+json::value beta_object(std::string_view kind, std::string_view spec, std::string_view weights) {
+  return decode_yaml(fmt::format("{{apiVersion: nvidia.com/v1beta1, kind: {}, spec: {}, metadata: "
+                                 "{{name: g, annotations: {{dynamod.dev/weights: '{}'}}}}}}",
+                                 kind, spec, weights))
+      .value();
+}
+
+TEST(AdmissionPlan, WarnsOfOtherWeightsUnderTheSameModelRef) {
+  const auto graph = [](const char* model, const char* fields, const char* weights = "") {
+    return beta_object("DynamoGraphDeployment",
+                       "{components: [" + worker_of_model(model, fields) + "]}", weights);
+  };
+  const auto component = [](const char* model, const char* fields) {
+    return beta_object("DynamoComponentDeployment", worker_of_model(model, fields), "");
+  };
+  const char* linked = "name: W, modelRef: {name: m},";
+  const std::tuple<json::value, json::value, std::size_t> rows[] = {
+      {graph("a", linked), graph("b", linked), 1},
+      {graph("a", linked, "one"), graph("a", linked, "two"), 1},
+      {graph("a", linked), graph("b", "name: Renamed, modelRef: {name: m},"), 1},
+      {component("a", linked), component("b", linked), 1},
+      {nullptr, graph("b", linked), 0},
+      {graph("a", linked), graph("a", linked, "one"), 0},
+      {graph("a", linked), graph("b", "name: W, modelRef: {name: other},"), 0},
+      {graph("a", "name: W,"), graph("b", "name: W,"), 0}};
+  for (const auto& [stored, object, count] : rows) {
+    const AdmissionPlan plan = plan_admission(
+        {.ns = "default", .object = object, .old_object = stored}, {.agent_image = "dynamod"});
+    EXPECT_THAT(plan.verdict.warnings,
+                ::testing::Contains(HasSubstr("new-base-model.md")).Times(count))
+        << encode_json(object);
+  }
+}
+
 TEST_F(DryRunTest, NamesTheComponentTheObjectAndTheField) {
   EXPECT_THAT(refusal(alpha_graph(kTwoValues)),
               ::testing::EndsWith(

@@ -108,9 +108,10 @@ constexpr std::array kRows = {
     load_fails("*invalid header*", Reason::kInvalidAdapter, kBroken),
     load_fails("*The size of tensor * must match the size of tensor *", Reason::kInvalidAdapter,
                "the adapter was trained for another base model"),
-    load_fails("*adapter_config.json*", Reason::kInvalidAdapter),
 
+    // A failed download may name the file that it was fetching, so it comes first.
     load_fails("Failed to download LoRA:*", Reason::kSourceUnavailable, kCheckSource),
+    load_fails("*adapter_config.json*", Reason::kInvalidAdapter),
     TextRow{kError, kAnyCall, "*", Kind::kFailed, Reason::kLoadFailed, ""},
 };
 

@@ -109,6 +109,8 @@ const std::vector<ErrorRow>& source_errors() {
        kSourceUnavailable},
       {download + "resolving Hugging Face repository team/none at revision main",
        kSourceUnavailable},
+      {download + "downloading adapter_config.json from Hugging Face repository team/gated",
+       kSourceUnavailable},
       {download + "Hugging Face repository hf://team/bad is not a valid LoRA: expected "
                   "adapter_config.json and adapter "
                   "weights",

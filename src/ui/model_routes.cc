@@ -70,7 +70,7 @@ std::optional<PlainEngine> plain_engine_of(const kube::Pod& pod) {
     std::vector<std::string> words = container.command;
     words.insert(words.end(), container.args.begin(), container.args.end());
     if (std::ranges::find(words, "agent") == words.end()) continue;
-    const auto* engine = engines::find_engine(flag_value(words, "--engine"));
+    const auto* engine = kinds::driven_engine(kinds::container_fields(container));
     if (engine == nullptr || engine->kind == engines::EngineKind::kDynamo) continue;
     // With a gateway, the engine knows adapters by other names.
     if (pod.metadata.annotation(kinds::kGatewayAnnotation) == "true")
@@ -353,25 +353,25 @@ Async<ModelRoutes> find_pod_routes(client::KubeClient& client, std::string ns, N
 }
 
 Task<std::vector<Result<ClientAddress>>> find_client_addresses(client::KubeClient& client,
-                                                               std::string ns,
-                                                               std::vector<std::string> bases) {
-  const Result<ServingPods> pods = co_await read_serving_pods(client, ns);
-  const client::ListQuery all{.ns = ns};
-  // A user who may not list Services gets a pod's address.
-  auto services = co_await client.list<kube::Service>(all);
-  if (!services) services.emplace();
+                                                               std::vector<kube::ObjectKey> bases) {
   std::vector<Result<ClientAddress>> addresses;
-  addresses.reserve(bases.size());
-  for (const std::string& base : bases) {
-    addresses.push_back(pods ? client_address(base, *pods, *services)
-                             : std::unexpected(pods.error()));
+  while (addresses.size() < bases.size()) {
+    const client::ListQuery all{.ns = bases[addresses.size()].ns};
+    const Result<ServingPods> pods = co_await read_serving_pods(client, all.ns);
+    // A user who may not list Services gets a pod's address.
+    auto services = co_await client.list<kube::Service>(all);
+    if (!services) services.emplace();
+    for (std::size_t i = addresses.size(); i < bases.size() && bases[i].ns == all.ns; ++i) {
+      addresses.push_back(pods ? client_address(bases[i].name, *pods, *services)
+                               : std::unexpected(pods.error()));
+    }
   }
   co_return addresses;
 }
 
 Async<std::string> find_base_url(client::KubeClient& client, std::string ns, std::string base) {
-  const std::vector<std::string> bases{std::move(base)};
-  const auto addresses = co_await find_client_addresses(client, std::move(ns), bases);
+  const std::vector bases{kube::ObjectKey{std::move(ns), std::move(base)}};
+  const auto addresses = co_await find_client_addresses(client, bases);
   CO_TRY(const ClientAddress address, addresses.front());
   co_return address.url;
 }

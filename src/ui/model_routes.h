@@ -83,9 +83,10 @@ struct ClientAddress {
 // Only pods are read. `model.adapter` outlives the call.
 [[nodiscard]] Async<ModelRoutes> find_pod_routes(client::KubeClient& client, std::string ns,
                                                  NamedModel model);
-// Returns one result for each of `bases`, from one reading.
+// Returns one result for each of `bases`, which are namespaces with the names of base models. Each
+// namespace is read once if its entries are adjacent.
 [[nodiscard]] Task<std::vector<Result<ClientAddress>>> find_client_addresses(
-    client::KubeClient& client, std::string ns, std::vector<std::string> bases);
+    client::KubeClient& client, std::vector<kube::ObjectKey> bases);
 // Returns only the URL of one base model.
 [[nodiscard]] Async<std::string> find_base_url(client::KubeClient& client, std::string ns,
                                                std::string base);

@@ -1,6 +1,5 @@
 #include "cli/plugin/status_extras.h"
 
-#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -40,15 +39,12 @@ std::vector<std::string> other_unready_pods(const std::vector<kube::Pod>& pods,
 
 Task<std::vector<ui::ClientAddress>> read_client_addresses(Session& session,
                                                            const view::View* view) {
-  std::map<std::string, std::vector<std::string>> names;  // The view's order is the same.
-  for (const view::Base& base : view->bases) names[base.ns].push_back(base.name);
-  std::vector<ui::ClientAddress> addresses;
-  for (const auto& [ns, own] : names) {
-    const auto found = co_await ui::find_client_addresses(session.client(), ns, own);
-    for (const Result<ui::ClientAddress>& address : found) {
-      const bool has_workers = view->bases[addresses.size()].workers > 0;
-      addresses.push_back(address && has_workers ? *address : ui::ClientAddress());
-    }
+  std::vector<kube::ObjectKey> bases;
+  for (const view::Base& base : view->bases) bases.push_back({base.ns, base.name});
+  const auto found = co_await ui::find_client_addresses(session.client(), bases);
+  std::vector<ui::ClientAddress> addresses(bases.size());
+  for (std::size_t i = 0; i < bases.size(); ++i) {
+    if (found[i] && view->bases[i].workers > 0) addresses[i] = *found[i];
   }
   co_return addresses;
 }

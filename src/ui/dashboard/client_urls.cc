@@ -1,9 +1,6 @@
 #include "ui/dashboard/client_urls.h"
 
-#include <algorithm>
-#include <map>
 #include <string>
-#include <utility>
 
 #include "ui/dashboard/api_json.h"
 #include "ui/model_routes.h"
@@ -28,16 +25,14 @@ json::object client_url_json(const std::string& ns, const std::string& base,
 }  // namespace
 
 Async<json::array> read_client_urls(client::KubeClient& client, std::vector<view::Base> bases) {
-  std::erase_if(bases, [](const view::Base& base) { return base.workers == 0; });
-  bases.resize(std::min(bases.size(), kClientUrlsMax));
-  std::map<std::string, std::vector<std::string>> by_namespace;
-  for (const view::Base& base : bases) by_namespace[base.ns].push_back(base.name);
-  json::array urls;
-  for (const auto& [ns, names] : by_namespace) {
-    const auto addresses = co_await ui::find_client_addresses(client, ns, names);
-    for (std::size_t i = 0; i < names.size(); ++i)
-      urls.push_back(client_url_json(ns, names[i], addresses.at(i)));
+  std::vector<kube::ObjectKey> served;
+  for (const view::Base& base : bases) {
+    if (base.workers > 0 && served.size() < kClientUrlsMax) served.push_back({base.ns, base.name});
   }
+  const auto addresses = co_await ui::find_client_addresses(client, served);
+  json::array urls;
+  for (std::size_t i = 0; i < served.size(); ++i)
+    urls.push_back(client_url_json(served[i].ns, served[i].name, addresses.at(i)));
   co_return urls;
 }
 

@@ -102,15 +102,10 @@ class PlacementSim : protected PlacementAgents, public SimTest {
     return !cluster.run_until(has_gap, time);
   }
 
-  [[nodiscard]] kinds::CopySupply worst_supply() {
-    auto worst = kinds::CopySupply::kAmple;
-    for (const PlayedPod* played : cluster.nodes.living()) {
-      std::vector<kube::Problem> problems;
-      const auto pod = kube::from_json<kube::Pod>(
-          cluster.api.find("pods", kNamespace, played->name).value(), problems);
-      worst = std::max(worst, cluster.op().models()->copy_supply(pod));
-    }
-    return worst;
+  // A null value removes the annotation.
+  void annotate(const std::string& pod, std::string_view key, const json::value& value) {
+    const json::object metadata{{"annotations", json::object{{key, value}}}};
+    cluster.api.patch("pods", kNamespace, pod, json::object{{"metadata", metadata}});
   }
 
   [[nodiscard]] std::size_t resolves() const {

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "kinds/worker/next_to_stop.h"
 #include "sim/placement_sim.h"
 
 namespace dynamod::sim {
@@ -113,35 +114,132 @@ TEST_P(PlacementSim, ReplacesTheCopyOfAWorkerThatStopsAnswering) {
   EXPECT_EQ(holders("m-0"), Holders{});
 }
 
-TEST_P(PlacementSim, AnUpdateWaitsForALostCopyButNotForEver) {
-  using enum kinds::CopySupply;
-  cluster.add_pods(4, {.image = "ai-dynamo/vllm-runtime:1.4.2",
-                       .command = {"python3", "-m", "dynamo.vllm", "--max-cpu-loras", "3"}});
+TEST_P(PlacementSim, OldDynamoKeepsEveryModelEverywhereUntilItIsUpgraded) {
+  constexpr std::size_t kModels = 6;
+  PodOptions options{.image = "ai-dynamo/vllm-runtime:1.3.1",
+                     .command = {"python3", "-m", "dynamo.vllm", "--max-cpu-loras", "2"}};
+  cluster.add_pods(2, options);
   start();
-  declare_many(2, "Replicas", 1);
+  declare_many(kModels, "Replicas", 1);
   cluster.run_for(10s);
-  EXPECT_EQ(worst_supply(), kAmple);
-  declare_many(6, "Replicas", 1);
-  cluster.run_for(10s);
-  EXPECT_EQ(worst_supply(), kScarce);
-
+  ASSERT_EQ(count_ready(kModels, "True EndpointsDiscovered"), kModels);
+  EXPECT_EQ(cluster.model("m-0")->status.replicas, 1);
   cluster.kill_operator();
-  cluster.api.set_stopped(true);
   cluster.start_operator();
-  cluster.run_for(1s);
-  EXPECT_EQ(worst_supply(), kRefilling);
-  cluster.api.set_stopped(false);
-  cluster.run_for(1min);
-  EXPECT_EQ(worst_supply(), kScarce);
+  ASSERT_TRUE(keeps_copies(kModels, 2, 30s));
+  EXPECT_EQ(cluster.posts(), 2 * kModels);
 
-  for (PlayedPod* pod : cluster.nodes.living()) pod->worker->fake().options().load_latency = 1h;
-  const Holders pair = holders("m-5");
-  ASSERT_EQ(pair.size(), 2U);
-  cluster.nodes.delete_pod(*pair.begin());
-  cluster.run_for(4min);
-  EXPECT_EQ(worst_supply(), kRefilling);
-  cluster.run_for(2min);
-  EXPECT_EQ(worst_supply(), kScarce);
+  place("m-0", "Replicas", 0);
+  cluster.run_for(5s);
+  EXPECT_EQ(holders("m-0"), Holders{});
+  place("m-0", "Replicas", 1);
+  cluster.run_for(5s);
+
+  options.image = "ai-dynamo/vllm-runtime:1.6.1";
+  cluster.add_pods(4, options);
+  for (const char* old : {"w-0", "w-1"}) {
+    annotate(old, kinds::kNextToStopAnnotation, "true");
+    cluster.run_for(20s);
+    EXPECT_EQ(cluster.nodes.pod(old).adapters().size(), kModels);
+    cluster.nodes.delete_pod(old);
+    ASSERT_TRUE(keeps_copies(kModels, 1, 20s));
+  }
+  EXPECT_EQ(count_ready(kModels, "True EndpointsDiscovered"), kModels);
+  for (std::size_t i = 0; i < kModels; ++i) EXPECT_EQ(holders(name_of(i)).size(), 1U);
+}
+
+TEST_P(PlacementSim, AWorkerThatIsNextToStopKeepsItsCopiesWhileOthersLoadThem) {
+  constexpr std::size_t kModels = 12;
+  cluster.add_pods(3, loading_for(1s));
+  start();
+  declare_many(kModels, "Replicas", 1);
+  cluster.run_for(20s);
+  const PlayedPod& marked = cluster.nodes.pod(*holders("m-0").begin());
+  const auto held = marked.adapters();
+
+  annotate(marked.name, kinds::kNextToStopAnnotation, "true");
+  const auto is_disturbed = [&] {
+    return count_ready(kModels, "True EndpointsDiscovered") < kModels || cluster.deletes() > 0;
+  };
+  ASSERT_FALSE(cluster.run_until(is_disturbed, 20s));
+  cluster.kill_operator();
+  cluster.start_operator();
+  ASSERT_FALSE(cluster.run_until(is_disturbed, 20s));
+  for (const auto& [name, uri] : held) EXPECT_EQ(holders(name).size(), 2U) << name;
+  EXPECT_EQ(cluster.posts(), kModels + held.size());
+  EXPECT_EQ(cluster.model("m-0")->status.replicas, 1);
+
+  declare_many(2 * kModels, "Replicas", 1);
+  cluster.run_for(20s);
+  EXPECT_EQ(marked.adapters(), held);
+
+  annotate(marked.name, kinds::kNextToStopAnnotation, nullptr);
+  ASSERT_TRUE(keeps_copies(2 * kModels, 1, 30s));
+  for (std::size_t i = 0; i < 2 * kModels; ++i) EXPECT_EQ(holders(name_of(i)).size(), 1U);
+  EXPECT_EQ(holders("m-0"), Holders{marked.name});
+}
+
+TEST_P(PlacementSim, TheLastFreeSlotGoesToAModelThatWouldLoseItsOnlyCopy) {
+  PodOptions options{.command = {"python3", "-m", "dynamo.vllm", "--max-cpu-loras", "4"}};
+  cluster.add_pods(1, options);
+  start();
+  declare_many(4, "Replicas", 1);
+  cluster.run_for(10s);
+  for (const char* name : {"m-0", "m-1", "m-2"}) place(name, "Replicas", 2);
+  place("m-3", "Replicas", 0);
+  options.command.back() = "3";
+  cluster.add_pods(1, options);
+  cluster.run_for(10s);
+  place("m-3", "Replicas", 1);
+  cluster.run_for(10s);
+  ASSERT_EQ(holders("m-3"), Holders{"w-0"});
+
+  annotate("w-0", kinds::kNextToStopAnnotation, "true");
+  options.command.back() = "2";
+  cluster.add_pods(1, options);
+  cluster.run_for(20s);
+  EXPECT_EQ(holders("m-3"), (Holders{"w-0", "w-2"}));
+  EXPECT_EQ(cluster.nodes.pod("w-2").adapters().size(), 2U);
+  EXPECT_EQ(count_ready(4, "True EndpointsDiscovered"), 4U);
+}
+
+TEST_P(PlacementSim, ACopyStaysUntilANewWorkerHasLoadedIt) {
+  constexpr std::size_t kModels = 24;
+  cluster.add_pods(1);
+  start();
+  declare_many(kModels, "Replicas", 1);
+  cluster.run_for(10s);
+  PlayedPod& added = cluster.nodes.add_pod("new");
+  for (std::size_t i = 0; i < kModels; ++i)
+    added.worker->fake().set_source("s3://adapters/" + name_of(i), {.rank = 4096});
+  ASSERT_TRUE(keeps_copies(kModels, 1, 1min));
+  annotate("w-0", kinds::kNextToStopAnnotation, "true");
+  ASSERT_TRUE(keeps_copies(kModels, 1, 1min));
+  EXPECT_EQ(cluster.endpoint_reason("m-0", "new"), "RankTooHigh");
+  EXPECT_EQ(cluster.deletes(), 0U);
+}
+
+TEST_P(PlacementSim, AnUpdateInOneNamespaceUnloadsNothingUntilItHasEnded) {
+  constexpr std::size_t kModels = 40;
+  cluster.nodes.use_flavours({WorkerFlavour{}});
+  cluster.add_pods(2);
+  start();
+  declare_many(kModels, "Replicas", 1);
+  cluster.run_for(10s);
+  for (const char* pod : {"new-0", "new-1"}) {
+    cluster.nodes.add_pod(pod);
+    annotate(pod, kinds::kSourceAnnotation, "edited");
+    cluster.run_for(20s);
+  }
+  EXPECT_GT(cluster.posts(), kModels);
+  EXPECT_EQ(cluster.deletes(), 0U);
+  for (std::size_t i = 0; i < kModels; ++i)
+    EXPECT_EQ(cluster.model(name_of(i))->status.replicas, 1);
+
+  cluster.nodes.delete_pod("w-0");
+  cluster.nodes.delete_pod("w-1");
+  cluster.run_for(1min);
+  for (std::size_t i = 0; i < kModels; ++i) EXPECT_EQ(holders(name_of(i)).size(), 1U);
 }
 
 TEST_P(PlacementSim, StaysWithinHostSlotsAndHandsOnAFreedOne) {

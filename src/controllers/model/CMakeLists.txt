@@ -15,7 +15,7 @@ dynamod_layer(controllers/model
     status/status_pacing.cc status/status_size.cc status/writes.cc
     calls/frontend_lists.cc placement/generation_copies.cc planning/listing.cc
     calls/resolver.cc calls/revoker.cc calls/trials.cc
-    placement/copies.cc placement/extra_copies.cc placement/fleet.cc placement/fleet_summary.cc placement/ledger.cc placement/placer.cc placement/substitutes.cc
+    placement/copies.cc placement/fleet.cc placement/fleet_summary.cc placement/ledger.cc placement/placer.cc placement/substitutes.cc
     placement/newcomers.cc placement/placer_refresh.cc
     gate/adapter_gate.cc
     weights/weights_fleet.cc weights/weights_plan.cc weights/weights_reconciler.cc
@@ -30,7 +30,7 @@ dynamod_layer(controllers/model
     status/adapter_status_test.cc
     status/degraded_test.cc status/model_gauges_test.cc status/pruned_status_test.cc status/report_test.cc
     status/status_pacing_test.cc status/status_size_test.cc status/writes_test.cc
-    placement/copies_test.cc placement/extra_copies_test.cc placement/substitutes_test.cc placement/fleet_test.cc
+    placement/copies_test.cc placement/substitutes_test.cc placement/fleet_test.cc placement/fleet_update_test.cc
     gate/adapter_gate_test.cc
     debts_test.cc model_service_test.cc
   TEST_USES testing)

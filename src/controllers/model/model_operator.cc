@@ -8,7 +8,6 @@
 #include "controllers/model/state/debt_record.h"
 #include "kinds/group_pod.h"
 #include "kinds/model/serving.h"
-#include "kinds/worker/dynamo_pod.h"
 #include "protocol/lora/base_model.h"
 
 namespace dynamod::controllers::model {
@@ -57,6 +56,8 @@ ModelOperator::ModelOperator(Services services, ModelOperatorOptions options)
               [this](const kube::ObjectKey& model) {
                 models_.queue().add_after(model, kTrialNewsPause);
               }),
+      served_adapters_({services.clock, caches_, pool_, placer_}),
+      frontend_counts_(services.context(), services.workers),
       observer_({services.context(), caches_, pool_, placer_, trials_, policy_}, options_.observe),
       model_reconciler_({services.context(), services.faults, services.client, services.events,
                          caches_, observer_, trials_, pool_, placer_, policy_},
@@ -149,11 +150,13 @@ Async<> ModelOperator::begin() {
   co_return Result<>{};
 }
 
-kinds::CopySupply ModelOperator::copy_supply(const kube::Pod& pod) {
-  if (decides_) return placer_.copy_supply(pod);
-  const bool may_refill =
-      services_.clock.now() < created_at_ + kRefillLimit && kinds::falls_back_to_base(pod);
-  return may_refill ? kinds::CopySupply::kRefilling : kinds::CopySupply::kAmple;
+kinds::ServingFacts ModelOperator::serving_facts() {
+  const auto adapters = [this](const kinds::Pods& workers) -> std::optional<kinds::AdapterFacts> {
+    if (decides_) return served_adapters_.find(workers);
+    const bool has_kind = caches_.models.contact().state != runtime::Contact::State::kAbsent;
+    return has_kind ? std::nullopt : std::optional(kinds::AdapterFacts());
+  };
+  return {adapters, std::bind_front(&FrontendCounts::find, &frontend_counts_)};
 }
 
 void ModelOperator::model_changed(const ModelPtr& before, const ModelPtr& now) {
@@ -307,6 +310,7 @@ Task<> ModelOperator::stop() {
   co_await weights_.stop();
   co_await weights_reconciler_.stop();
   co_await trials_.stop();
+  co_await frontend_counts_.stop();
   co_await placer_.stop();
   co_await pool_.stop();
   co_await caches_.stop();

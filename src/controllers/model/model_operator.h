@@ -8,7 +8,9 @@
 #include "base/broadcast.h"
 #include "base/context.h"
 #include "base/system/faults.h"
+#include "controllers/model/calls/frontend_counts.h"
 #include "controllers/model/gate/adapter_gate.h"
+#include "controllers/model/gate/served_adapters.h"
 #include "controllers/model/model_controller.h"
 #include "controllers/model/model_service.h"
 #include "controllers/model/observer.h"
@@ -48,8 +50,9 @@ class ModelOperator {
 
   [[nodiscard]] std::size_t idle_connections() const { return pool_.connections(); }
 
-  // Asks the placer. Until the models are known, it assumes the worst for up to kRefillLimit.
-  [[nodiscard]] kinds::CopySupply copy_supply(const kube::Pod& pod);
+  // Returns the functions through which the graph controller learns what its workers serve. They
+  // must not be called after stop().
+  [[nodiscard]] kinds::ServingFacts serving_facts();
 
   // Waits until every status says what this process has seen of the pods and heard of the workers;
   // at most `limit` for each of them.
@@ -79,6 +82,8 @@ class ModelOperator {
   Placer placer_;
   PolicyWatch policy_;
   Trials trials_;
+  ServedAdapters served_adapters_;
+  FrontendCounts frontend_counts_;
   Observer observer_;
   ModelController model_reconciler_;
   ServiceReconciler service_reconciler_;
@@ -90,7 +95,6 @@ class ModelOperator {
   runtime::Controller debts_;
   runtime::Controller gates_;
   runtime::Controller weights_;
-  SteadyTime created_at_ = services_.clock.now();
   bool started_ = false;
   bool pods_failed_ = false;  // as watch_contact() saw it last
   bool discovery_failed_ = false;

@@ -48,7 +48,7 @@ GraphOperatorOptions graph_options(const OperatorOptions& flags, ModelOperator& 
           .agent_image = render.agent_image,
           .agent_auth = render.agent_auth,
           .has_ipv6_pods = flags.has_ipv6_pods,
-          .copy_supply = std::bind_front(&ModelOperator::copy_supply, &models)};
+          .serving_facts = models.serving_facts()};
 }
 
 }  // namespace

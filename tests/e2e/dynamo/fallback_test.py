@@ -65,32 +65,27 @@ def asking(graph, name, may_fail=False):
     [(["worker"], "round-robin"), (["prefill", "decode"], "kv"), (["prefill", "decode"], "round-robin")],
 )
 def test_the_base_model_never_answers_beyond_the_slots(tmp_path, roles, mode):
-    names = [f"model-{number}" for number in range(WORKERS * KEPT_SLOTS)]
+    names = [f"model-{number}" for number in range(WORKERS * KEPT_SLOTS + 1)]
     with BareGraph(tmp_path, roles, mode) as graph:
         graph.add(names[0])
-        assert len(graph.holders(names[0])) == WORKERS * len(roles)
         with asking(graph, names[0]):
-            for name in names[1:4]:
+            for name in names[1:]:
                 graph.add(name)
+        assert {len(graph.holders(name)) for name in names} == {WORKERS * len(roles)}
 
         with asking(graph, names[2]):
             graph.scale(names[2], 3)
             graph.scale(names[2], 1)
         assert graph.get("dm", names[2])["status"]["replicas"] == 1
 
-        for name in names[4:]:
-            graph.add(name)
-        graph.apply(lora("surplus", BASE, BETA.uri, placement={"policy": "Replicas"}))
-        reason = 'jsonpath={.status.conditions[?(@.type=="Ready")].reason}=CapacityExceeded'
-        graph.kubectl("wait", f"--for={reason}", f"--timeout={canary.WAIT_SECONDS}s", "dm/surplus")
-        graph.kubectl("delete", "dm/surplus")
-
         for role in roles:
-            holders = [pod for pod in graph.holders(names[-1]) if role in pod]
-            assert len(holders) >= 2
+            holder = next(pod for pod in graph.holders(names[-1]) if role in pod)
             with asking(graph, names[-1], may_fail=True):
-                graph.kubectl("delete", "pod", holders[0], "--force", "--grace-period=0")
+                graph.kubectl("delete", "pod", holder, "--force", "--grace-period=0")
                 time.sleep(SETTLING_SECONDS)
+
+        graph.scale(names[0], 0)
+        assert not graph.get("dm", names[0])["status"].get("endpoints")
 
 
 @pytest.mark.parametrize("decoder", ["decode", "worker"])

@@ -17,7 +17,9 @@ struct RankedCandidate : Candidate {
   std::size_t index = 0;
   std::size_t better_on_node = 0;
 
-  [[nodiscard]] auto precedence() const { return std::tuple(!is_usable, !is_paired, !must_stay); }
+  [[nodiscard]] auto precedence() const {
+    return std::tuple(!is_usable, pairing, is_next_to_stop, takes_scarce_slot);
+  }
 };
 
 }  // namespace

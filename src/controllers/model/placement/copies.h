@@ -8,15 +8,24 @@
 
 namespace dynamod::controllers::model {
 
-// A worker that has room for the model, or already has its copy. The three flags rank candidates in
-// the order in which they stand here, and count for more than the spread over nodes.
+// Whether a copy on a worker would have a partner of the other role in its generation. The best
+// value comes first.
+enum class Pairing : std::uint8_t {
+  kLasting,
+  kEnding,  // The worker itself, or each possible partner, is next to stop.
+  kNone,
+};
+
+// A worker that has room for the model, or already has its copy. The last four fields rank
+// candidates in the order in which they stand here, and count for more than the spread over nodes.
 struct Candidate {
   std::uint64_t key = 0;  // placement::rendezvous_key() of the pod's UID
   std::uint64_t node = 0;
   std::uint64_t group = 0;  // each group gets the full number of copies
   bool is_usable = true;    // others are chosen last, so that the status can say what they lack
-  bool is_paired = true;    // Its generation has the other role.
-  bool must_stay = false;   // It has a copy that is unsafe to move, or ranks equal with one.
+  Pairing pairing = Pairing::kLasting;
+  bool is_next_to_stop = false;
+  bool takes_scarce_slot = false;  // It lacks the copy, and other models need the free slots.
 };
 
 // Returns indexes into `candidates`, ascending. Within a group, workers are taken in the model's

@@ -6,7 +6,6 @@
 
 #include <fmt/format.h>
 
-#include "controllers/model/placement/extra_copies.h"
 #include "controllers/model/placement/generation_copies.h"
 #include "kinds/model/reasons.h"
 
@@ -17,28 +16,12 @@ namespace {
 // An adapter that fits on no disk should not take a slot on every worker.
 constexpr std::size_t kSubstitutesMax = 2;
 
-// Dynamo withdraws and unloads an adapter in one call, so a request can still arrive afterwards. If
-// the base model would answer it, a copy stays where it is and a new worker gets no share.
-Candidate candidate_of(const WorkerView& worker, bool is_usable, bool is_own) {
+Candidate candidate_of(const WorkerView& worker, bool is_usable) {
   return {.key = worker.key,
           .node = worker.node,
           .group = worker.group,
           .is_usable = is_usable,
-          .must_stay = is_own && worker.falls_back_unchecked()};
-}
-
-// While Dynamo is upgraded, the newer workers need their share. So they rank equal with the old
-// holders, which keep an extra copy if they lose the slot. `workers` has each candidate's view.
-void admit_newer_workers(std::span<Candidate> candidates,
-                         std::span<const WorkerView* const> workers) {
-  std::set<std::uint64_t> groups;
-  for (const Candidate& one : candidates) {
-    if (one.must_stay) groups.insert(one.group);
-  }
-  for (std::size_t i = 0; i < candidates.size(); ++i) {
-    if (!workers[i]->falls_back_unchecked() && groups.contains(candidates[i].group))
-      candidates[i].must_stay = true;
-  }
+          .is_next_to_stop = worker.is_next_to_stop};
 }
 
 // A holder keeps its copy while its first answer is awaited, so a restarted operator moves nothing.
@@ -66,7 +49,7 @@ std::optional<Obstacle> find_shortage(const Occupancy& occupancy, const Assignme
   const std::vector<WorkerView>& workers = occupancy.fleet.workers();
   for (const std::size_t index : assignment.full) {
     const WorkerView& worker = workers[index];
-    if (!worker.needs_every_copy || !worker.is_prefill || worker.falls_back_unchecked()) continue;
+    if (!worker.needs_every_copy) continue;
     return Obstacle{word_of(kinds::Reason::kCapacityExceeded),
                     fmt::format("Every prefill worker needs a copy, and {} is full: raise its host "
                                 "slots, use the router mode kv, or add a gateway",
@@ -116,45 +99,45 @@ void add_substitutes(const CopiesWanted& wanted, std::span<const WorkerView* con
   }
 }
 
-// Extra copies do not end a shortage, because nothing brings them back once a model without a slot
-// has lost them all.
-void add_extra_copies(const Fleet& fleet, std::uint64_t model_key,
-                      std::span<const UncheckedWorker> unchecked, Assignment& assignment) {
-  if (unchecked.empty()) return;
-  std::set<std::uint64_t> serving;
-  for (const std::size_t index : assignment.workers) {
-    const WorkerView& worker = fleet.workers()[index];
-    if (!worker.falls_back_unchecked() && worker.is_usable()) serving.insert(worker.generation);
-  }
-  const std::vector<std::size_t> extra =
-      place_extra_copies(model_key, unchecked, assignment.workers, std::move(serving));
-  assignment.workers.insert(assignment.workers.end(), extra.begin(), extra.end());
-  std::ranges::sort(assignment.workers);
-  for (const UncheckedWorker& one : unchecked) {
-    if (std::ranges::binary_search(extra, one.index)) assignment.extra.insert(one.view->pod_uid);
-  }
-  if (assignment.shortage && !assignment.full.empty() && !extra.empty())
-    assignment.shortage->message += ". Its extra copies have no slots, and are not counted";
+// Each step of an update changes the best workers. An unload can fail a request that only a gateway
+// would repeat, so without one, holders keep their copies until the update has ended.
+bool keeps_copy(const WorkerView& holder, bool update_has_room) {
+  return holder.is_next_to_stop ||
+         (update_has_room && holder.is_dynamo && !holder.traits.has_gateway);
 }
 
-Coverage coverage_for(const Occupancy& occupancy) {
-  return occupancy.fits_everywhere(occupancy.ledger.entries().size(), occupancy.fleet.workers())
-             ? Coverage::kEveryGeneration
-             : Coverage::kSomeGeneration;
+// Returns whether an active model on this worker has no other holder in the group that stays.
+bool has_last_copy(const Occupancy& occupancy, const WorkerView& worker) {
+  const auto stays = [&](const KeptCopy& copy) {
+    const auto index = occupancy.fleet.index_of(copy.pod_uid);
+    if (!index || !copy.is_assigned || !copy.takes_slot) return false;
+    const WorkerView& holder = occupancy.fleet.workers()[*index];
+    return holder.group == worker.group && !holder.is_next_to_stop;
+  };
+  return std::ranges::any_of(occupancy.ledger.models_on(worker.pod_uid), [&](const auto& model) {
+    const LedgerEntry& entry = occupancy.ledger.find(model);
+    return entry.wanted > 0 && std::ranges::none_of(entry.copies, stays);
+  });
 }
 
 }  // namespace
 
-Fleet::Fleet(std::vector<WorkerView> workers)
-    : workers_(std::make_shared<const std::vector<WorkerView>>(std::move(workers))) {
+Fleet::Fleet(std::vector<WorkerView> workers) {
   std::map<std::uint64_t, std::uint64_t> generation_of_group;
-  for (const WorkerView& worker : *workers_) {
-    indexes_.emplace(worker.pod_uid, indexes_.size());
+  std::map<std::uint64_t, std::uint64_t> source_of_component;
+  for (std::size_t i = 0; i < workers.size(); ++i) {
+    WorkerView& worker = workers[i];
+    worker.needs_every_copy |= worker.falls_back_unchecked();
+    indexes_.emplace(worker.pod_uid, i);
     if (!worker.is_in_service) continue;
     ++groups_[worker.group];
+    if (worker.is_next_to_stop) next_to_stop_.push_back(i);
     const auto first = generation_of_group.emplace(worker.group, worker.generation).first;
     has_generations_ |= worker.group != 0 && first->second != worker.generation;
+    const auto sibling = source_of_component.emplace(worker.component, worker.source).first;
+    has_mixed_sources_ |= sibling->second != worker.source;
   }
+  workers_ = std::make_shared<const std::vector<WorkerView>>(std::move(workers));
 }
 
 std::optional<std::size_t> Fleet::index_of(const Text& pod_uid) const {
@@ -170,75 +153,96 @@ SlotShares Occupancy::shares(const WorkerView& worker) const {
 
 std::size_t Occupancy::free_slots(const WorkerView& worker) const {
   if (worker.host_slots == 0) return std::numeric_limits<std::size_t>::max();
-  const std::size_t taken = demand.all_models + ledger.slots_taken(worker.pod_uid);
+  const std::size_t kept = worker.falls_back_unchecked() ? 0 : ledger.slots_taken(worker.pod_uid);
+  const std::size_t taken = demand.all_models + kept;
   return worker.host_slots - std::min<std::size_t>(worker.host_slots, taken);
 }
 
 bool Occupancy::has_room(const WorkerView& worker) const {
-  return worker.host_slots == 0 || ledger.slots_taken(worker.pod_uid) < shares(worker).kept;
+  return worker.host_slots == 0 || worker.falls_back_unchecked() ||
+         ledger.slots_taken(worker.pod_uid) < shares(worker).kept;
 }
 
-bool Occupancy::fits_everywhere(std::size_t models, std::span<const WorkerView> workers) const {
+bool Occupancy::fits_everywhere() const {
   constexpr std::size_t kModelsMax = 64;
-  const auto fits = [&](const WorkerView& worker) { return shares(worker).kept >= models; };
-  return models <= kModelsMax && std::ranges::all_of(workers, fits);
+  const std::size_t models = ledger.entries().size();
+  const auto fits = [&](const WorkerView& worker) {
+    return worker.falls_back_unchecked() || shares(worker).kept >= models;
+  };
+  return models <= kModelsMax && std::ranges::all_of(fleet.workers(), fits);
+}
+
+bool Occupancy::rations_slots() const {
+  return std::ranges::any_of(fleet.next_to_stop(), [&](std::size_t index) {
+    const WorkerView& leaving = fleet.workers()[index];
+    std::size_t free = 0;
+    std::size_t moving = 0;
+    for (const WorkerView& worker : fleet.workers()) {
+      if (worker.group != leaving.group || !worker.is_usable()) continue;
+      if (worker.is_next_to_stop) {
+        moving += ledger.slots_taken(worker.pod_uid);
+      } else if (worker.host_slots == 0 || worker.falls_back_unchecked()) {
+        return false;
+      } else if (has_room(worker)) {
+        free += shares(worker).kept - ledger.slots_taken(worker.pod_uid);
+      }
+    }
+    return free > 0 && free < moving && has_last_copy(*this, leaving);
+  });
 }
 
 Assignment assign_copies(const Occupancy& occupancy, const CopiesWanted& wanted) {
-  // A copy that is not assigned again, as on an unready worker, must not gain a slot by that.
-  Assignment assignment{.extra = wanted.extra};
+  Assignment assignment;
   if (wanted.copies == 0) return assignment;
-  const std::vector<WorkerView>& workers = occupancy.fleet.workers();
+  const Fleet& fleet = occupancy.fleet;
+  const std::vector<WorkerView>& workers = fleet.workers();
+  const bool is_rationed = occupancy.rations_slots();
   std::vector<Candidate> candidates;
   std::vector<const WorkerView*> views;
-  std::vector<UncheckedWorker> unchecked;
   for (std::size_t i = 0; i < workers.size(); ++i) {
     const WorkerView& worker = workers[i];
     const bool is_offered = std::ranges::count(wanted.offered, i) > 0;
     if (!worker.is_in_service && !is_offered) continue;
     const bool is_own = std::ranges::binary_search(wanted.own, i);
-    const bool is_suitable =
-        !lacks_agent(worker, wanted.needs) && !wanted.avoided.contains(worker.pod_uid);
-    const bool is_usable = is_offered || (is_own ? stays_usable(worker) : worker.is_usable());
-    const Candidate candidate = candidate_of(worker, is_suitable && is_usable, is_own);
-    if (worker.falls_back_unchecked()) {
-      const bool gets_substitute = wanted.unable_to_store.size() <= kSubstitutesMax &&
-                                   wanted.unable_to_store.contains(worker.pod_uid);
-      unchecked.push_back({i, &worker, candidate, is_own, !gets_substitute});
-    }
-    const bool has_slot = is_own && !wanted.extra.contains(worker.pod_uid);
-    if (!has_slot && !occupancy.has_room(worker)) {
+    if (!is_own && !occupancy.has_room(worker)) {
       assignment.full.push_back(i);
       continue;
     }
-    candidates.push_back(candidate);
+    const bool is_suitable =
+        !lacks_agent(worker, wanted.needs) && !wanted.avoided.contains(worker.pod_uid);
+    const bool is_usable = is_offered || (is_own ? stays_usable(worker) : worker.is_usable());
+    candidates.push_back(candidate_of(worker, is_suitable && is_usable));
+    candidates.back().takes_scarce_slot = is_rationed && !is_own;
     views.push_back(&worker);
   }
-  admit_newer_workers(candidates, views);
-  const bool has_generations = occupancy.fleet.has_generations();
-  const Coverage coverage = has_generations ? coverage_for(occupancy) : Coverage::kSomeGeneration;
+  const bool update_has_room = fleet.is_updating() && occupancy.fits_everywhere();
+  const Coverage coverage =
+      update_has_room ? Coverage::kEveryGeneration : Coverage::kSomeGeneration;
   const auto place = [&](std::size_t copies) {
-    return has_generations
+    return fleet.has_generations()
                ? place_in_generations(wanted.model_key, copies, candidates, views, coverage)
                : place_copies(wanted.model_key, copies, candidates);
   };
   std::vector<std::size_t> chosen = place(wanted.copies + wanted.spares);
   if (!wanted.unable_to_store.empty()) add_substitutes(wanted, views, place, chosen);
+  const std::vector<std::size_t> first = is_rationed ? place(1) : std::vector<std::size_t>();
+  std::vector<std::size_t> postponed;
   for (std::size_t i = 0; i < views.size(); ++i) {
     const WorkerView& worker = *views[i];
     const auto index = static_cast<std::size_t>(&worker - workers.data());
-    // Each step of an update changes the best workers. An unload can fail a request that only a
-    // gateway would repeat, so without one, holders keep their copies until the update has ended.
-    const bool stays = coverage == Coverage::kEveryGeneration && worker.is_dynamo &&
-                       !worker.traits.has_gateway && candidates[i].is_usable &&
+    const bool stays = candidates[i].is_usable && keeps_copy(worker, update_has_room) &&
                        std::ranges::binary_search(wanted.own, index);
-    const bool is_needed = stays || (worker.needs_every_copy && worker.callable);
-    if (std::ranges::binary_search(chosen, i) || (is_needed && !worker.falls_back_unchecked()))
-      assignment.workers.push_back(index);
+    const bool is_needed = stays || (worker.needs_every_copy && worker.callable) ||
+                           std::ranges::binary_search(first, i);
+    if (!is_needed && !std::ranges::binary_search(chosen, i)) continue;
+    assignment.workers.push_back(index);
+    if (!is_needed && candidates[i].takes_scarce_slot) postponed.push_back(index);
   }
-  for (const std::size_t index : assignment.workers) assignment.extra.erase(workers[index].pod_uid);
   assignment.shortage = find_shortage(occupancy, assignment, wanted.copies, wanted.accepts_fewer);
-  add_extra_copies(occupancy.fleet, wanted.model_key, unchecked, assignment);
+  for (const std::size_t index : postponed) {
+    std::erase(assignment.workers, index);
+    assignment.full.push_back(index);
+  }
   return assignment;
 }
 
@@ -255,35 +259,18 @@ bool would_move(const Occupancy& occupancy, const LedgerEntry& entry,
     if (!index) continue;
     const WorkerView& worker = fleet.workers()[*index];
     const bool is_usable = stays_usable(worker) && !lacks_agent(worker, entry.needs);
-    candidates.push_back(candidate_of(worker, is_usable, /*is_own=*/true));
+    candidates.push_back(candidate_of(worker, is_usable));
     wanted.own.push_back(*index);
-    if (copy.is_extra) wanted.extra.insert(copy.pod_uid);
   }
   std::ranges::sort(wanted.own);
-  const auto depends_on_others = [&](std::size_t i) {
-    const WorkerView& worker = fleet.workers()[i];
-    const auto is_old_holder = [&](const Candidate& one) {
-      return one.must_stay && one.group == worker.group;
-    };
-    if (!worker.falls_back_unchecked()) return std::ranges::any_of(candidates, is_old_holder);
-    const auto is_newer_holder = [&](const Candidate& one) {
-      return !one.must_stay && one.group == worker.group;
-    };
-    if (std::ranges::any_of(candidates, is_newer_holder)) return true;
-    const auto holders = std::ranges::count_if(
-        candidates, [&](const Candidate& one) { return is_old_holder(one) && one.is_usable; });
-    return !worker.needs_every_copy && (entry.is_short || std::cmp_less(holders, kHoldersMin));
-  };
-  const bool may_get_slot = entry.is_short && !wanted.extra.empty();
-  if (fleet.has_generations() || may_get_slot || std::ranges::any_of(offered, depends_on_others)) {
+  if (fleet.has_generations() || !fleet.next_to_stop().empty()) {
     const Assignment next = assign_copies(occupancy, wanted);
     return std::ranges::find_first_of(next.workers, offered) != next.workers.end();
   }
   for (const std::size_t index : offered) {
     if (std::ranges::binary_search(wanted.own, index)) continue;
     if (fleet.workers()[index].needs_every_copy) return entry.wanted > 0;
-    candidates.push_back(
-        candidate_of(fleet.workers()[index], /*is_usable=*/true, /*is_own=*/false));
+    candidates.push_back(candidate_of(fleet.workers()[index], /*is_usable=*/true));
   }
   const std::vector<std::size_t> chosen = place_copies(entry.model_key, entry.wanted, candidates);
   return !chosen.empty() && chosen.back() >= wanted.own.size();

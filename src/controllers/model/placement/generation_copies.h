@@ -17,6 +17,7 @@ enum class Coverage : std::uint8_t {
 };
 
 // Works like place_copies(), and gives each generation with a decode copy a prefill copy too.
+// It prefers a generation in which both roles have a worker that is not next to stop.
 // `workers` has the view of each candidate.
 [[nodiscard]] std::vector<std::size_t> place_in_generations(
     std::uint64_t model_key, std::size_t copies, std::vector<Candidate> candidates,

@@ -18,9 +18,8 @@ struct KeptCopy {
   Text pod_uid = {};
   bool is_assigned = true;  // false: it is on its way out
   bool takes_slot = true;   // false: the worker could not be asked to load it yet
-  bool is_extra = false;    // An extra copy does not count against the slots; see extra_copies.h.
 
-  [[nodiscard]] std::size_t slots() const { return takes_slot && !is_extra ? 1 : 0; }
+  [[nodiscard]] std::size_t slots() const { return takes_slot ? 1 : 0; }
 
   friend bool operator==(const KeptCopy&, const KeptCopy&) = default;
 };

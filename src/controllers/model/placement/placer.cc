@@ -35,18 +35,6 @@ std::size_t spares_for(const ModelWorld& world) {
   return is_updating ? 1 : 0;
 }
 
-// The stored status does not tell which copies are extra, and a frozen model is not assigned again.
-// So after a restart, the first copies in each group get the slots.
-void recognize_extra_copies(std::span<const EndpointView> endpoints, PlacementView& view) {
-  std::map<std::uint64_t, std::size_t> counted;
-  for (const EndpointView& one : endpoints) {
-    const WorkerView& worker = *one.worker;
-    if (worker.falls_back_unchecked() && !view.extra_copies.contains(worker.pod_uid) &&
-        ++counted[worker.group] > view.copies)
-      view.extra_copies.insert(worker.pod_uid);
-  }
-}
-
 }  // namespace
 
 Placer::Placer(Services services, Enqueue enqueue)
@@ -87,10 +75,8 @@ void Placer::model_changed(const ModelPtr& before, const ModelPtr& now) {
   if (now && now->metadata.deleting()) revoke(*now);
   if (is_same && before->spec.policy() == now->spec.policy()) return;
   // The number of models of each policy decides how many slots are left for kept copies.
-  for (PlacedBase* base : bases_with_prefix(base_key(now ? *now : *before) + "/")) {
-    base->is_stale |= std::ranges::any_of(base->fleet.workers(), &WorkerView::falls_back_to_base);
+  for (PlacedBase* base : bases_with_prefix(base_key(now ? *now : *before) + "/"))
     schedule(*base, kSlotOfferPause);
-  }
 }
 
 // The stored object shows an admission only later, so a model enters the set only when it begins
@@ -135,7 +121,8 @@ PlacementView Placer::view_of(const PlacedBase& base, const ModelWorld& world) {
       .obstacle = on_demand ? summary.on_demand_obstacle : summary.replicas_obstacle,
       .is_provisional = summary.is_provisional,
       .replaces_in_place = summary.holds_versions,
-      .is_everywhere = base.has_old_dynamo && !kinds::wants_no_copies(model.spec)};
+      .is_everywhere = base.has_old_dynamo && !kinds::wants_no_copies(model.spec),
+      .replaces_workers = base.fleet.is_updating()};
   // Without a revision, only a kept copy can bring the accepted version back if the update fails.
   if (on_demand && kinds::accepts_other_source(model, model.status) &&
       model.status.accepted->revision.empty() &&
@@ -234,7 +221,6 @@ std::vector<EndpointView> Placer::assign(ModelWorld& world, const std::vector<st
     if (!index) continue;
     assigned[*index] = copy.is_assigned && is_frozen;
     if (copy.takes_slot) own.insert(*index);
-    if (copy.is_extra) world.placement->extra_copies.insert(copy.pod_uid);
     if (!copy.is_assigned) continue;
     EndpointView view;
     view.worker = {base.fleet.shared(), &workers[*index]};
@@ -262,16 +248,13 @@ std::vector<EndpointView> Placer::assign(ModelWorld& world, const std::vector<st
                               .needs = world.source.version.needs,
                               .avoided = failing_engines(world),
                               .unable_to_store = std::move(unable_to_store),
-                              .extra = std::move(world.placement->extra_copies),
                               .accepts_fewer = !world.placement->small_groups.empty()};
     Assignment assignment = assign_copies(occupancy_of(base), wanted);
     for (const std::size_t index : assignment.workers) assigned[index] = true;
     for (const std::size_t index : assignment.full) base.passed_over.insert(workers[index].pod_uid);
-    world.placement->extra_copies = std::move(assignment.extra);
     world.placement->shortage = std::move(assignment.shortage);
   }
   for (const auto& [index, is_assigned] : assigned) add(workers[index], is_assigned);
-  if (is_frozen) recognize_extra_copies(endpoints, *world.placement);
   return endpoints;
 }
 
@@ -293,8 +276,7 @@ void Placer::record(const ModelWorld& world) {
     const WorkerView& worker = *endpoint.worker;
     entry.copies.push_back({.pod_uid = worker.pod_uid,
                             .is_assigned = endpoint.should_hold,
-                            .takes_slot = worker.answers() || had_slot.contains(worker.pod_uid),
-                            .is_extra = world.placement->extra_copies.contains(worker.pod_uid)});
+                            .takes_slot = worker.answers() || had_slot.contains(worker.pod_uid)});
   }
   if (base.ledger.set(model.metadata.key(), std::move(entry))) schedule(base, kSlotOfferPause);
 }
@@ -321,35 +303,6 @@ std::vector<kube::ObjectKey> Placer::models_for(const kube::Pod& pod) {
     }
   }
   return models;
-}
-
-kinds::CopySupply Placer::copy_supply(const kube::Pod& pod) {
-  using enum kinds::CopySupply;
-  for (const PlacedBase* base : bases_with_prefix(base_key(pod.metadata) + "/")) {
-    const auto index = base->fleet.index_of(pod.metadata.uid);
-    if (!index || base->fits_everywhere) continue;
-    const WorkerView& worker = base->fleet.workers()[*index];
-    if (!worker.falls_back_unchecked()) continue;
-    const bool is_recent = services_.clock.now() < base->left_at.at(worker.graph) + kRefillLimit;
-    return is_recent && awaits_copy(*base, worker) ? kRefilling : kScarce;
-  }
-  return kAmple;
-}
-
-// A model that no worker holds has nothing to lose, and may never load.
-bool Placer::awaits_copy(const PlacedBase& base, const WorkerView& worker) const {
-  const auto is_awaited = [&](const kube::ObjectKey& key) {
-    const ModelPtr model = services_.caches.models.find(key);
-    if (!model || services_.pool.holds(worker.pod_uid, *model)) return false;
-    const auto is_held = [&](const KeptCopy& copy) {
-      return services_.pool.holds(copy.pod_uid, *model);
-    };
-    const std::vector<KeptCopy>& copies = base.ledger.find(key).copies;
-    const auto own = std::ranges::find(copies, worker.pod_uid, &KeptCopy::pod_uid);
-    return own != copies.end() && own->is_assigned && std::ranges::any_of(copies, is_held);
-  };
-  return worker.is_usable() &&
-         std::ranges::any_of(base.ledger.models_on(worker.pod_uid), is_awaited);
 }
 
 Task<> Placer::stop() {

@@ -6,7 +6,6 @@
 // worker's change affects. It also owns the Resolver, the Revoker and the FrontendLists.
 #pragma once
 
-#include <chrono>
 #include <functional>
 #include <map>
 #include <optional>
@@ -21,15 +20,11 @@
 #include "controllers/model/planning/model_plan.h"
 #include "controllers/model/watch/caches.h"
 #include "controllers/model/workers/worker_pool.h"
-#include "kinds/worker/copy_supply.h"
 #include "kube/runtime/event_recorder.h"
 
 namespace dynamod::controllers::model {
 
 enum class Priority : std::uint8_t { kNormal, kBackground };
-
-// An update waits this long after each worker for the copies that replace that worker's.
-inline constexpr Duration kRefillLimit = std::chrono::minutes(5);
 
 // The state of one base model in one namespace.
 struct PlacedBase {
@@ -44,12 +39,8 @@ struct PlacedBase {
   std::set<kube::ObjectKey> newcomers = {};  // These All models are not admitted yet.
   std::size_t services = 0;
   bool has_one_batch_slot = false;
-  bool has_old_dynamo = false;   // a worker or its frontend; see kinds::predates_holder_routing()
-  bool fits_everywhere = false;  // Each worker has room for all Replicas models.
-  // This says when a worker of each graph last began to terminate or vanished. A graph that this
-  // process has only just seen may have lost one before.
-  std::map<std::string, SteadyTime> left_at = {};
-  std::set<Text> passed_over = {};  // pods that some model found full
+  bool has_old_dynamo = false;  // a worker or its frontend; see kinds::predates_holder_routing()
+  std::set<Text> passed_over = {};  // pods that some model found full, or must wait for
   bool is_stale = true;             // `fleet` must be rebuilt before it is used
 };
 
@@ -104,8 +95,6 @@ class Placer {
   [[nodiscard]] bool is_assigned(const kinds::DynamoModel& model, const Text& pod_uid);
   // The models that are assigned to the pod, or will be once its worker is usable.
   [[nodiscard]] std::vector<kube::ObjectKey> models_for(const kube::Pod& pod);
-  // Returns how carefully an update must stop the workers of the pod's role; see extra_copies.h.
-  [[nodiscard]] kinds::CopySupply copy_supply(const kube::Pod& pod);
 
   Task<> stop();
 
@@ -120,7 +109,6 @@ class Placer {
   void track_newcomer(const ModelPtr& before, const ModelPtr& now, bool is_same);
   [[nodiscard]] std::optional<Obstacle> admit(PlacedBase& base, const ModelWorld& world,
                                               const std::vector<std::string>& names);
-  [[nodiscard]] bool awaits_copy(const PlacedBase& base, const WorkerView& worker) const;
   void schedule(PlacedBase& base, Duration delay);
   void refresh(PlacedBase& base);
   [[nodiscard]] std::vector<std::size_t> rebuild(PlacedBase& base);

@@ -30,20 +30,6 @@ bool prefills_every_adapter(const Caches& caches, const WorkerView& worker) {
       });
 }
 
-void note_departures(PlacedBase& base, const Fleet& before, SteadyTime now) {
-  std::map<std::string, SteadyTime> left_at;
-  for (const WorkerView& worker : base.fleet.workers()) {
-    const auto known = base.left_at.find(worker.graph);
-    left_at.try_emplace(worker.graph, known == base.left_at.end() ? now : known->second);
-  }
-  for (const WorkerView& worker : before.workers()) {
-    const auto index = base.fleet.index_of(worker.pod_uid);
-    if (!worker.terminating && (!index || base.fleet.workers()[*index].terminating))
-      left_at[worker.graph] = now;
-  }
-  base.left_at = std::move(left_at);
-}
-
 }  // namespace
 
 PlacedBase& Placer::find_or_add(const kinds::DynamoModel& model) {
@@ -143,6 +129,10 @@ void Placer::refresh(PlacedBase& base) {
     return true;
   });
   if (!offered.empty()) {
+    // The copies that are postponed now need another offer.
+    if (occupancy.rations_slots()) {
+      for (const std::size_t i : offered) base.passed_over.insert(base.fleet.workers()[i].pod_uid);
+    }
     for (const auto& [model, entry] : base.ledger.entries()) {
       if (would_move(occupancy, entry, offered)) enqueue_(model, Priority::kNormal);
     }
@@ -160,7 +150,7 @@ void Placer::refresh(PlacedBase& base) {
     enqueue_indexed(policy_key(base.key, policy), Priority::kBackground);
 }
 
-// Returns the workers that have become usable.
+// Returns the workers that have become usable, or can take copies that they could not before.
 std::vector<std::size_t> Placer::rebuild(PlacedBase& base) {
   const Caches& caches = services_.caches;
   Members members = join_members(base.name, caches.pods.by_index(kByBase, base.key),
@@ -177,19 +167,12 @@ std::vector<std::size_t> Placer::rebuild(PlacedBase& base) {
     static_cast<WorkerContact&>(worker) = services_.pool.contact_of(worker.pod_uid);
     if (worker.traits.host_slots != 0) worker.host_slots = worker.traits.host_slots;
   }
-  const std::size_t models =
-      caches.models.count(kByPolicy, policy_key(base.key, PlacementPolicy::kReplicas));
-  base.fits_everywhere = occupancy_of(base).fits_everywhere(models, members.all);
-  if (base.fits_everywhere) {
-    for (WorkerView& worker : members.all) worker.needs_every_copy |= worker.falls_back_unchecked();
-  }
   const Fleet before = std::exchange(base.fleet, Fleet(std::move(members.all)));
   if (before.workers() != base.fleet.workers() || base.services != members.services) {
     // All models, and models that are no lora, list every worker.
     for (const std::string& policy : {base.key, policy_key(base.key, PlacementPolicy::kAll)})
       enqueue_indexed(policy, Priority::kNormal);
   }
-  note_departures(base, before, services_.clock.now());
   base.services = members.services;
   base.has_one_batch_slot = members.has_one_batch_slot;
   report_warnings(base, std::move(members.warnings));
@@ -213,7 +196,8 @@ std::vector<std::size_t> Placer::rebuild(PlacedBase& base) {
     if (old != nullptr && *old == worker) continue;
     enqueue_models_on(worker.pod_uid);
     const bool was_usable = old != nullptr && old->is_usable() && old->group == worker.group &&
-                            old->needs_every_copy == worker.needs_every_copy;
+                            old->needs_every_copy == worker.needs_every_copy &&
+                            (!old->is_next_to_stop || worker.is_next_to_stop);
     if (worker.is_usable() && !was_usable) opened.push_back(i);
     enqueue_listed(base, worker);
     enqueue_with_spares(worker.pod_uid);
@@ -221,13 +205,15 @@ std::vector<std::size_t> Placer::rebuild(PlacedBase& base) {
   // A generation serves or stops as a whole, which concerns the copies on its other workers too.
   const bool generations_changed = (before.has_generations() || base.fleet.has_generations()) &&
                                    before.workers() != base.fleet.workers();
-  if (before.groups() == base.fleet.groups() && !generations_changed) return opened;
+  // The copies that stayed for the length of an update can go when it ends.
+  const bool concerns_all =
+      generations_changed || (before.is_updating() && !base.fleet.is_updating());
+  if (before.groups() == base.fleet.groups() && !concerns_all) return opened;
   // A new role needs copies of every model, and a short model reports the number of workers.
   const bool has_other_roles =
       !std::ranges::equal(std::views::keys(before.groups()), std::views::keys(base.fleet.groups()));
   for (const auto& [model, entry] : base.ledger.entries()) {
-    if (entry.is_short || has_other_roles || generations_changed)
-      enqueue_(model, Priority::kBackground);
+    if (entry.is_short || has_other_roles || concerns_all) enqueue_(model, Priority::kBackground);
   }
   return opened;
 }

@@ -117,7 +117,7 @@ void desire_last_good(const ModelWorld& world, const Goal& goal, std::span<Endpo
     const bool copies_first =
         goal.versions.is_update && one.worker.traits.uses_peers && has_peer && !failed;
     // A spare stays free to try the new source, unless the frontend depends on its copy.
-    const bool is_spare = world.placement && !one.worker.keeps_surplus_copies() &&
+    const bool is_spare = world.placement && !one.worker.needs_every_copy &&
                           serving[one.worker.group] >= world.placement->copies;
     one.needs_last_good = (has_failed || copies_first) && one.view.should_hold && !is_spare &&
                           !copy.adapter.listed && !copy.adapter.running &&

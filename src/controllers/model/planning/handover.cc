@@ -18,10 +18,11 @@ constexpr Duration kSetBackMin = std::chrono::seconds(30);
 // it as ready for kHandoverDelay.
 struct Group {
   std::size_t assigned = 0;
-  std::size_t established = 0;  // counts only assigned workers
-  std::size_t reachable = 0;    // copies that stay, of the version that clients are sent to
-  std::size_t idle_old = 0;     // copies of another version that no operation is replacing
-  bool expects_new = false;     // a worker without an old copy is to get the wanted version
+  std::size_t established = 0;   // counts only assigned workers
+  std::size_t reachable = 0;     // copies that stay, of the version that clients are sent to
+  std::size_t next_to_stop = 0;  // would be reachable, but an update is about to stop their workers
+  std::size_t idle_old = 0;      // copies of another version that no operation is replacing
+  bool expects_new = false;      // a worker without an old copy is to get the wanted version
   bool awaits_status = false;
   std::optional<SteadyTime> next_established_at;
 
@@ -41,7 +42,8 @@ void count_assigned(const ModelWorld& world, const Goal& goal, const EndpointPla
   if (!one.worker.pod_ready) return;
   group.expects_new |= one.loaded != Loaded::kOther && !one.worker.contact;
   const std::size_t healthy = one.worker.traits.is_sick ? 0 : 1;
-  if (goal.versions.is_update && one.loaded == Loaded::kOther) group.reachable += healthy;
+  std::size_t& reachable = one.worker.is_next_to_stop ? group.next_to_stop : group.reachable;
+  if (goal.versions.is_update && one.loaded == Loaded::kOther) reachable += healthy;
   if (!one.is_ready()) return;
   const kinds::ModelEndpoint* seen = find_seen(world.status(), one.worker);
   if (seen == nullptr || !seen->ready || seen->container_id != one.worker.container_id) {
@@ -51,8 +53,8 @@ void count_assigned(const ModelWorld& world, const Goal& goal, const EndpointPla
     wake_at(group.next_established_at, now.steady + left);
   } else {
     ++group.established;
-    established.add(one.worker);
-    if (!goal.versions.is_update) group.reachable += healthy;
+    if (!one.worker.is_next_to_stop) established.add(one.worker);
+    if (!goal.versions.is_update) reachable += healthy;
   }
 }
 
@@ -75,7 +77,9 @@ void delay_unload(const ModelWorld& world, const Goal& goal, Group& group, Endpo
   // its pod does not wait for the unload, and takes the copy with it.
   if (world.placement && needed > 0 && worker.terminating && worker.falls_back_unchecked())
     return group.block(one);
-  if (group.reachable >= needed && (worker.terminating || !keeps_every_copy(world))) return;
+  // An update may be stopping a worker because this one holds the adapter too.
+  const std::size_t reachable = group.reachable + (worker.terminating ? group.next_to_stop : 0);
+  if (reachable >= needed && (worker.terminating || !keeps_every_copy(world))) return;
   // An agent's pod stops only when its copies are released, and is killed with its requests at the
   // end of the grace period. That wait gains nothing if no worker is going to load a replacement.
   if (worker.terminating_since && worker.traits.reads_uids && group.established == group.assigned) {
@@ -118,7 +122,7 @@ void await_handovers(const ModelWorld& world, const Goal& goal, std::span<Endpoi
     if (is_idle_old(one)) ++group.idle_old;
     if (!one.view.should_hold) continue;
     count_assigned(world, goal, one, now, group, established);
-    assigned.add(one.worker);
+    if (!one.worker.is_next_to_stop) assigned.add(one.worker);
   }
   // Copies that move to another generation serve only once both roles have arrived there.
   for (EndpointPlan& one : endpoints) {

@@ -74,6 +74,18 @@ TEST(PlanReleases, UnloadsOnlyWhatOtherCopiesReplace) {
     EXPECT_EQ(planned_steps(placed_world(one.copies, one.workers)), one.steps) << one.workers;
 }
 
+TEST(PlanReleases, DoesNotRelyOnAWorkerThatIsNextToStop) {
+  const struct {
+    std::string_view workers, steps;
+  } cases[] = {{"NEn", ".L."}, {"NNn", "..U"}, {"NEt", ".LU"}};
+
+  for (const auto& one : cases) {
+    ModelWorld world = placed_world(1, one.workers);
+    worker_of(world, 0).is_next_to_stop = true;
+    EXPECT_EQ(planned_steps(world), one.steps) << one.workers;
+  }
+}
+
 TEST(PlanReleases, ComesBackWhenTheNewCopyIsEstablished) {
   EXPECT_EQ(decide(placed_world(1, "Jn"), kPlanTime).agenda.recheck_at, kNow + kHandoverDelay);
 }

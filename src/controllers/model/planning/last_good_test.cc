@@ -96,9 +96,9 @@ TEST(PlanLastGood, ASpareIsLeftToTheNewSource) {
   EXPECT_EQ(loads_text(world), "w-0 good");
 }
 
-TEST(PlanLastGood, ReturnsToAnExtraCopy) {
-  const auto falls_back = [](TestEndpoint& one) { one.falls_back_to_base = true; };
-  ModelWorld world = failed_update({refusing("w-0"), refusing("w-1").with(falls_back)});
+TEST(PlanLastGood, ReturnsToAWorkerThatNeedsEveryCopy) {
+  const auto needs_all = [](TestEndpoint& one) { one.needs_every_copy = true; };
+  ModelWorld world = failed_update({refusing("w-0"), refusing("w-1").with(needs_all)});
   world.placement = PlacementView{.copies = 1, .groups = {0}};
   EXPECT_THAT(loads_text(world), ::testing::HasSubstr("w-1 good"));
 }

@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -55,11 +54,10 @@ struct PlacementView {
   bool is_provisional = false;            // answers that are on their way may change the obstacle
   bool replaces_in_place = false;         // every worker can hold two versions side by side
   bool is_everywhere = false;             // each worker is a group, because Dynamo is too old
+  bool replaces_workers = false;          // see Fleet::is_updating()
   // The sizes of the groups with fewer workers than `copies`. It is filled only for a published
   // model, which needs no more copies than there are workers.
   std::map<std::uint64_t, std::size_t> small_groups = {};
-  // These pods keep a copy only so that the base model cannot answer.
-  std::set<Text> extra_copies = {};
   bool wants_substitutes = false;  // Further workers should stand in for assigned ones that fail.
   std::optional<SteadyTime> recheck_at = {};  // A load that still runs then gets a substitute.
   // For a deleted model, this is set until every agent has confirmed the deletion. It names the

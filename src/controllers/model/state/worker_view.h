@@ -79,6 +79,10 @@ struct WorkerView : WorkerIdentity, WorkerContact {
   // A frontend pairs only workers with equal values. They share a Dynamo namespace, and agree on
   // versioned names.
   std::uint64_t generation = 0;
+  // The workers of one component differ in `source` while an edit or a restart replaces them.
+  std::uint64_t component = 0;
+  std::uint64_t source = 0;
+  bool is_next_to_stop = false;  // An update stops it once other workers hold its adapters.
   // It would answer for a missing adapter with the base model, and is not set up for a gateway.
   bool falls_back_to_base = false;
   bool needs_every_copy = false;  // Its frontend may send it the requests of any adapter.
@@ -96,11 +100,6 @@ struct WorkerView : WorkerIdentity, WorkerContact {
   // Returns whether the base model's answer for a missing adapter would reach a client.
   [[nodiscard]] bool falls_back_unchecked() const {
     return falls_back_to_base && !traits.has_gateway;
-  }
-
-  // Returns whether the worker may have a model's copy beyond spec.placement.replicas for good.
-  [[nodiscard]] bool keeps_surplus_copies() const {
-    return needs_every_copy || falls_back_unchecked();
   }
 
   // Returns whether the worker's first list has neither arrived nor failed yet.

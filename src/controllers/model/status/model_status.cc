@@ -35,15 +35,16 @@ std::int32_t copies_in_largest_group(const ModelWorld& world) {
   return most;
 }
 
-// An autoscaler multiplies this number, so it leaves out substitutes and the copies that only a
-// frontend needs.
+// An autoscaler multiplies this number, so it leaves out substitutes, and the copies that only a
+// frontend or an update of the workers needs.
 std::int32_t scale_replicas(const ModelWorld& world) {
-  const bool has_extra_copies = std::ranges::any_of(world.endpoints, [&](const EndpointView& one) {
-    return one.worker->keeps_surplus_copies() ||
+  const bool has_surplus = std::ranges::any_of(world.endpoints, [&](const EndpointView& one) {
+    return one.worker->needs_every_copy ||
            one.worker->generation != world.endpoints.front().worker->generation;
   });
   const std::int32_t copies = copies_in_largest_group(world);
-  if (!has_extra_copies && !world.placement->wants_substitutes) return copies;
+  if (!has_surplus && !world.placement->wants_substitutes && !world.placement->replaces_workers)
+    return copies;
   return std::min(copies, static_cast<std::int32_t>(world.placement->copies));
 }
 

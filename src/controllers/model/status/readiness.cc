@@ -60,7 +60,7 @@ bool has_all_copies(const ModelWorld& world, const ModelPlan& plan) {
 bool has_surplus_copies(const ModelWorld& world) {
   std::map<std::uint64_t, std::size_t> assigned;
   for (const EndpointView& one : world.endpoints) {
-    if (one.should_hold && !one.worker->keeps_surplus_copies() &&
+    if (one.should_hold && !one.worker->needs_every_copy && !one.worker->is_next_to_stop &&
         ++assigned[one.worker->group] > world.placement->copies)
       return true;
   }
@@ -99,17 +99,9 @@ Readiness placed_and_ready(const ModelWorld& world) {
     }
   }
   if (view.copies > 0 && view.groups.size() > 1) cause.message += ", in each role and graph";
-  const auto keeps_all = [](const EndpointView& one) {
-    return one.worker->needs_every_copy && !one.worker->is_prefill;
-  };
-  const auto keeps_extra = [&](const EndpointView& one) {
-    return one.should_hold && view.extra_copies.contains(one.worker->pod_uid);
-  };
-  if (std::ranges::any_of(world.endpoints, keeps_all)) {
+  const auto keeps_all = [](const EndpointView& one) { return one.worker->falls_back_unchecked(); };
+  if (std::ranges::any_of(world.endpoints, keeps_all))
     cause.message += ", and on every worker that runs Dynamo before 1.5 without a gateway";
-  } else if (std::ranges::any_of(world.endpoints, keeps_extra)) {
-    cause.message += ", and on further workers that run Dynamo before 1.5 without a gateway";
-  }
   if (view.is_everywhere) cause.message = "Loaded on every worker, as Dynamo before 1.3 requires";
   if (view.routing == Routing::kAssumed) {
     cause.message +=

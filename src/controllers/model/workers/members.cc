@@ -11,6 +11,7 @@
 #include "controllers/model/workers/batch_slots.h"
 #include "kinds/model/dynamo_model.h"
 #include "kinds/worker/dynamo_pod.h"
+#include "kinds/worker/next_to_stop.h"
 #include "protocol/lora/log_excerpt.h"
 #include "protocol/placement/rendezvous.h"
 
@@ -152,6 +153,9 @@ WorkerView describe_worker(const kube::Pod& pod, PortOverride fixed) {
   worker.key = placement::rendezvous_key(pod.metadata.uid);
   worker.node = placement::rendezvous_key(pod.spec.node_name);
   worker.graph = pod.metadata.label(kinds::kGraphDeploymentLabel);
+  worker.component = placement::rendezvous_key(pod.metadata.label(kinds::kSelectorLabel));
+  worker.source = placement::rendezvous_key(pod.metadata.annotation(kinds::kSourceAnnotation));
+  worker.is_next_to_stop = kinds::is_next_to_stop(pod);
   return worker;
 }
 

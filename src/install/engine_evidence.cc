@@ -10,6 +10,7 @@
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/pod_parts.h"
 #include "install/workload_layout.h"
+#include "kinds/worker/container_reading.h"
 #include "protocol/engines/command_line.h"
 #include "protocol/engines/cpu_lora.h"
 #include "protocol/engines/startup_rules.h"
@@ -148,10 +149,7 @@ Evidence evidence_of(const json::object& container, const engines::CommandLine& 
 }  // namespace
 
 EngineFacts read_engine_facts(const json::object& container, std::string_view stated_engine) {
-  const bool is_sglang = last_component(text_in(container, "image")).contains("sglang") ||
-                         (stated_engine == "sglang" && !graph::runs_plain_engine(container));
-  const engines::CommandLine line = engines::read_command_line(
-      container, is_sglang ? engines::EngineKind::kSglang : engines::EngineKind::kVllm);
+  const engines::CommandLine line = kinds::read_engine_line(container, stated_engine);
   const engines::OptionValue* model = model_option(container, line);
   return {.evidence = evidence_of(container, line, stated_engine),
           .model = model != nullptr && model->word.is_known ? model->word.text : "",

@@ -20,6 +20,7 @@
 #include "install/injection_record.h"
 #include "install/workload_choice.h"
 #include "install/workload_layout.h"
+#include "kinds/worker/container_reading.h"
 #include "protocol/lora/base_model.h"
 #include "protocol/lora/worker_text.h"
 
@@ -81,12 +82,9 @@ InjectOptions with_earlier_engine(InjectOptions options, const json::array& cont
   for (const json::value& value : containers) {
     const json::object& container = graph::fields_of(value);
     if (graph::is_agent_container(container)) {
-      const std::vector<std::string> words = graph::words_of(container);
-      for (const std::string_view engine : {"vllm", "sglang"}) {
-        if (options.engine.empty() &&
-            std::ranges::count(words, fmt::format("--engine={}", engine)) != 0)
-          options.engine = engine;
-      }
+      const engines::EngineTraits* engine = kinds::driven_engine(container);
+      if (options.engine.empty() && engine != nullptr && engine->is_standalone)
+        options.engine = engine->name;
     } else if (options.container.empty() &&
                graph::named(array_in(container, "volumeMounts"), graph::kCacheVolume) != nullptr) {
       options.container = text_in(container, "name");

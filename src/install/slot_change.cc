@@ -21,6 +21,7 @@
 #include "controllers/graph/workload/workload.h"
 #include "install/injection_record.h"
 #include "install/workload_layout.h"
+#include "kinds/worker/container_reading.h"
 #include "protocol/engines/command_line.h"
 #include "protocol/engines/engine_options.h"
 #include "protocol/engines/engine_slots.h"
@@ -46,8 +47,7 @@ std::optional<EngineContainer> find_engine(json::object& pod_spec, std::string_v
     json::object* container = value.if_object();
     if (container == nullptr || graph::is_agent_container(*container)) continue;
     const std::optional<engines::EngineKind> kind = graph::engine_of(*container, framework);
-    const engines::Options options =
-        engines::read_command_line(*container, kind.value_or(engines::EngineKind::kVllm)).options;
+    const engines::Options options = kinds::read_engine_line(*container, framework).options;
     if (kind && options.has(engines::Option::kEnableLora)) return EngineContainer{container, *kind};
     if (kind && !found) found = EngineContainer{container, *kind};
   }
@@ -55,13 +55,9 @@ std::optional<EngineContainer> find_engine(json::object& pod_spec, std::string_v
 }
 
 // The engine that the agent was told about stands in for a graph's backendFramework.
-std::string framework_of_agent(const json::object* agent) {
-  constexpr std::string_view kFlag = "--engine=";
-  if (agent == nullptr) return "";
-  for (const std::string& word : texts_in(*agent, "args")) {
-    if (word.starts_with(kFlag)) return word.substr(kFlag.size());
-  }
-  return "";
+std::string_view framework_of_agent(const json::object* agent) {
+  const engines::EngineTraits* engine = agent == nullptr ? nullptr : kinds::driven_engine(*agent);
+  return engine == nullptr ? "" : engine->name;
 }
 
 // Returns whether the agent has the flag.
@@ -132,7 +128,7 @@ Result<> change_template(json::object& pod_template, std::string_view framework,
   json::object& spec = make_object(pod_template, "spec");
   json::object* agent = graph::find_agent(spec);
   const std::optional<EngineContainer> engine =
-      find_engine(spec, framework.empty() ? framework_of_agent(agent) : std::string(framework));
+      find_engine(spec, framework.empty() ? framework_of_agent(agent) : framework);
   if (!engine) return fail(Error::Kind::kInvalid, "none of its containers runs vLLM or SGLang");
   CHECK_OK(engines::set_slot_flags(*engine->container, engine->kind, slots));
   if (agent == nullptr || (injected == nullptr && !states_slots(*agent))) return {};

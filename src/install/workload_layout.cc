@@ -8,6 +8,7 @@
 #include "controllers/graph/injection/planned_stop.h"
 #include "controllers/graph/multinode/parallelism.h"
 #include "controllers/graph/render/agent_sidecar.h"
+#include "kinds/worker/container_reading.h"
 #include "protocol/weights/pod_contract.h"
 
 namespace dynamod::install {
@@ -23,11 +24,6 @@ const json::object& group_template_of(const json::object& workload) {
 std::string_view template_field(const json::object& workload, PodRole role) {
   return role == PodRole::kLeader && has_two_templates(workload) ? "leaderTemplate"
                                                                  : "workerTemplate";
-}
-
-engines::CommandLine command_line_of(const json::object& engine) {
-  return engines::read_command_line(
-      engine, graph::engine_of(engine, "").value_or(engines::EngineKind::kVllm));
 }
 
 // One template starts all ranks only if its command depends on the pod.
@@ -73,7 +69,7 @@ void add_leader_template(json::object& workload) {
 }
 
 Layout layout_of(const json::object& workload, const json::object& engine) {
-  const engines::CommandLine line = command_line_of(engine);
+  const engines::CommandLine line = kinds::read_engine_line(engine);
   const bool all_serve = graph::has_server_on_each_node(engine, line);
   const bool has_remote_ranks = graph::has_remote_ranks(engine, line);
   const json::object& group = group_template_of(workload);
@@ -125,8 +121,8 @@ bool has_update_gap(const json::object& workload, Layout layout) {
 
 std::vector<std::string> differing_lora_flags(const json::object& leader,
                                               const json::object& follower) {
-  const engines::CommandLine first = command_line_of(leader);
-  const engines::CommandLine second = command_line_of(follower);
+  const engines::CommandLine first = kinds::read_engine_line(leader);
+  const engines::CommandLine second = kinds::read_engine_line(follower);
   const bool is_vllm = first.engine == engines::EngineKind::kVllm;
   std::vector<std::string> flags;
   for (const auto& [option, name] :

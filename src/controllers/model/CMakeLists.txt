@@ -3,7 +3,7 @@ dynamod_layer(controllers/model
   SOURCES
     state/applied.cc state/debt_record.cc state/describe.cc state/name_owner.cc state/record.cc state/revisions.cc
     state/served_models.cc state/trial.cc state/version.cc state/versions.cc state/witness.cc
-    workers/adapter_record.cc workers/batch_slots.cc workers/demand_reports.cc workers/members.cc workers/worker_pool.cc
+    workers/adapter_record.cc workers/demand_reports.cc workers/members.cc workers/worker_pool.cc
     workers/worker_queue.cc
     watch/caches.cc watch/policy_watch.cc
     planning/accepted.cc planning/accepted_copies.cc planning/annotation.cc planning/canary_plan.cc planning/check.cc planning/copy_rules.cc

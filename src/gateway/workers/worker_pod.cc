@@ -2,11 +2,11 @@
 #include "gateway/workers/worker_pod.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "kinds/group_pod.h"
 #include "kinds/names.h"
 #include "kinds/worker/dynamo_pod.h"
+#include "kinds/worker/pod_reading.h"
 #include "kinds/worker/worker_port.h"
 #include "protocol/engines/command_line.h"
 #include "protocol/engines/dynamo_namespace.h"
@@ -17,21 +17,6 @@
 namespace dynamod::gateway {
 
 namespace {
-
-std::optional<engines::EngineKind> engine_in_args(const kube::Pod& pod) {
-  constexpr std::string_view kJoined = "--engine=";
-  for (const auto* containers : {&pod.spec.containers, &pod.spec.init_containers}) {
-    for (const kube::Container& container : *containers) {
-      std::string_view previous;
-      for (const std::string_view word : container.args) {
-        std::string_view name = std::exchange(previous, word) == "--engine" ? word : "";
-        if (word.starts_with(kJoined)) name = word.substr(kJoined.size());
-        if (const engines::EngineTraits* engine = engines::find_engine(name)) return engine->kind;
-      }
-    }
-  }
-  return std::nullopt;
-}
 
 // vLLM's batch size is that of one data-parallel rank, and SGLang's that of all.
 std::uint32_t stated_sequences(const engines::CommandLine& line) {
@@ -45,20 +30,16 @@ std::uint32_t stated_sequences(const engines::CommandLine& line) {
       (has_ranks ? number(engines::Option::kDataParallelSize, 1) : 1));
 }
 
-void read_dynamo_settings(const kube::Pod& pod, WorkerPod& worker) {
-  worker.generation = placement::rendezvous_key(engines::suffixed_namespace(
-      kinds::dynamo_namespace_of(pod.spec), kinds::worker_suffix_of(pod.spec)));
-  for (const kube::Container& container : pod.spec.containers) {
-    const json::object fields = kinds::container_fields(container);
-    const auto line = engines::read_command_line(fields, engines::EngineKind::kVllm);
-    if (line.launcher != engines::Launcher::kDynamo) continue;
-    worker.sequences = stated_sequences(line);
-    const engines::OptionValue* name = line.options.find(engines::Option::kServedName);
-    if (name != nullptr && name->word.is_known) worker.served_name = name->word.text;
-    const auto mode = engines::read_flag(fields, {"--router-mode"});
-    worker.overrides_kv = mode && !mode->is("kv");
-    return;
-  }
+void read_dynamo_settings(const kinds::PodReading& pod, WorkerPod& worker) {
+  worker.generation = placement::rendezvous_key(
+      engines::suffixed_namespace(pod.dynamo.name_space, pod.dynamo.suffix));
+  if (!pod.engine || pod.engine->line.launcher != engines::Launcher::kDynamo) return;
+  worker.sequences = stated_sequences(pod.engine->line);
+  const engines::OptionValue* name = pod.engine->line.options.find(engines::Option::kServedName);
+  if (name != nullptr && name->word.is_known) worker.served_name = name->word.text;
+  const auto mode =
+      engines::read_flag(kinds::container_fields(*pod.engine->container), {"--router-mode"});
+  worker.overrides_kv = mode && !mode->is("kv");
 }
 
 }  // namespace
@@ -75,6 +56,7 @@ std::optional<WorkerPod> read_worker_pod(const kube::Pod& pod, Upstream upstream
   if (!base.empty() && lora::base_model_hash(base) != metadata.label(kinds::kBaseModelHashLabel)) {
     return std::nullopt;
   }
+  const kinds::PodReading reading = kinds::read_pod(pod.spec);
   WorkerPod worker{.name = metadata.name,
                    .uid = metadata.uid,
                    .base = std::string(base),
@@ -84,8 +66,8 @@ std::optional<WorkerPod> read_worker_pod(const kube::Pod& pod, Upstream upstream
                                .port = kinds::worker_port_of(pod, std::nullopt),
                                .target = "/"},
                    .is_terminating = metadata.deleting(),
-                   .engine = engine_in_args(pod)};
-  if (upstream == Upstream::kFrontend) read_dynamo_settings(pod, worker);
+                   .engine = reading.agent ? reading.agent->engine : std::nullopt};
+  if (upstream == Upstream::kFrontend) read_dynamo_settings(reading, worker);
   return worker;
 }
 

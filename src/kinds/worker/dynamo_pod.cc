@@ -3,14 +3,13 @@
 
 #include <algorithm>
 #include <ranges>
-#include <utility>
 
 #include <fmt/format.h>
 
 #include "base/text/ascii.h"
 #include "kinds/graph/graph_component.h"
 #include "kinds/names.h"
-#include "kinds/worker/worker_port.h"
+#include "kinds/worker/pod_reading.h"
 #include "protocol/engines/command_line.h"
 #include "protocol/engines/dynamo_namespace.h"
 #include "protocol/engines/dynamo_runtime.h"
@@ -38,28 +37,7 @@ bool may_be_switched(const kube::Container& container, std::string_view name, bo
   return on == (value == "true" || value == "1" || value == "on" || value == "yes");
 }
 
-bool drives_plain_engine(const kube::Container& agent) {
-  return std::ranges::any_of(agent.args, [](const std::string& word) {
-    return word == "--engine=vllm" || word == "--engine=sglang";
-  });
-}
-
 }  // namespace
-
-json::object container_fields(const kube::Container& container) {
-  json::array env;
-  for (const kube::EnvVar& variable : container.env) {
-    json::object fields{{"name", variable.name.str()}};
-    // An empty value may come from a valueFrom, which kube::EnvVar does not keep.
-    if (variable.value.empty()) fields["valueFrom"] = json::object{{"unknown", true}};
-    if (!variable.value.empty()) fields["value"] = variable.value.str();
-    env.push_back(std::move(fields));
-  }
-  return {{"image", container.image},
-          {"env", std::move(env)},
-          {"command", json::array(container.command.begin(), container.command.end())},
-          {"args", json::array(container.args.begin(), container.args.end())}};
-}
 
 bool has_prefill_role(const kube::Pod& pod) {
   return pod.metadata.label(kComponentTypeLabel) == kPrefill ||
@@ -104,9 +82,8 @@ std::uint16_t frontend_port_of(const kube::PodSpec& frontend) {
 }
 
 bool predates_holder_routing(const kube::PodSpec& spec) {
-  if (std::ranges::any_of(spec.containers, drives_plain_engine) ||
-      std::ranges::any_of(spec.init_containers, drives_plain_engine))
-    return false;
+  const auto agent = read_pod(spec).agent;
+  if (agent && agent->engine && engines::traits_of(*agent->engine).is_standalone) return false;
   return std::ranges::any_of(spec.containers, [](const kube::Container& container) {
     // Dynamo's images can also run a plain engine.
     const json::object fields = container_fields(container);
@@ -119,11 +96,9 @@ bool predates_holder_routing(const kube::PodSpec& spec) {
 
 bool falls_back_to_base(const kube::Pod& worker) {
   if (worker.metadata.annotation(kGatewayAnnotation) == "true") return false;
-  return std::ranges::any_of(worker.spec.containers, [](const kube::Container& container) {
-    return mentions(container, "dynamo.vllm") &&
-           engines::dynamo_lacks(engines::dynamo_version(container_fields(container)),
-                                 engines::Behavior::kRefusesUnknownNames);
-  });
+  const PodReading::Dynamo dynamo = read_pod(worker.spec).dynamo;
+  return dynamo.backend == "vllm" &&
+         engines::dynamo_lacks(dynamo.version, engines::Behavior::kRefusesUnknownNames);
 }
 
 FrontendFault frontend_fault(const kube::PodSpec& frontend) {

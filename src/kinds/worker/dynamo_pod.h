@@ -4,14 +4,10 @@
 #include <cstdint>
 #include <string>
 
-#include "base/document/json.h"
+#include "kinds/worker/container_reading.h"
 #include "kube/pod.h"
 
 namespace dynamod::kinds {
-
-// Converts the container to the form that protocol/engines reads. A variable without a literal
-// value is unknown there.
-[[nodiscard]] json::object container_fields(const kube::Container& container);
 
 [[nodiscard]] bool has_prefill_role(const kube::Pod& pod);
 

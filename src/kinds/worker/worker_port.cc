@@ -56,21 +56,6 @@ std::vector<const Container*> running_containers(const kube::Pod& pod) {
 
 }  // namespace
 
-bool mentions(const Container& container, std::string_view text) {
-  const auto has_text = [&](const std::string& word) { return word.contains(text); };
-  return std::ranges::any_of(container.command, has_text) ||
-         std::ranges::any_of(container.args, has_text);
-}
-
-bool is_agent(const Container& container) {
-  if (container.name == kAgentContainer || mentions(container, "dynamod agent")) return true;
-  // The image's entrypoint is dynamod, so the command may be absent.
-  const std::vector<std::string>& command = container.command;
-  if (!command.empty() && !command.front().contains("dynamod")) return false;
-  if (command.size() > 1) return command[1] == "agent";
-  return !container.args.empty() && container.args.front() == "agent";
-}
-
 std::uint16_t worker_port_of(const kube::Pod& pod, PortOverride fixed) {
   if (fixed) return *fixed;
   const std::vector<const Container*> containers = running_containers(pod);

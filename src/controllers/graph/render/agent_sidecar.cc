@@ -1,4 +1,4 @@
-// Which engine it is, what it lacks, and the container beside it.
+// What the engine lacks, and the container beside it.
 #include "controllers/graph/render/agent_sidecar.h"
 
 #include <algorithm>
@@ -33,26 +33,7 @@ constexpr std::string_view kVersionedNamesVariable = "DYNAMOD_VERSIONED_NAMES";
 
 using engines::EngineKind;
 using engines::EngineTraits;
-
-// By the program: "vllm serve", "python3 -m sglang.launch_server", "python3 -m dynamo.vllm"; else
-// by the image's name, whose own program runs; else what the user says. Null for anything else.
-const EngineTraits* program_of(const json::object& main, std::string_view framework) {
-  const engines::CommandLine line = engines::read_command_line(main, EngineKind::kVllm);
-  if (line.launcher == engines::Launcher::kDynamo) return &engines::traits_of(EngineKind::kDynamo);
-  if (line.launcher != engines::Launcher::kUnnamed) return &engines::traits_of(line.engine);
-  for (const std::string& word : words_of(main)) {
-    if (word.starts_with("--")) break;
-    const std::string program = word.substr(word.rfind('/') + 1);
-    const EngineTraits* engine = engines::find_engine(program.substr(0, program.find('.')));
-    if (engine != nullptr && engine->kind != EngineKind::kMock) return engine;
-  }
-  const std::string_view image = text_in(main, "image");
-  const std::string_view repository = image.substr(image.rfind('/') + 1);
-  for (const EngineTraits& engine : engines::all_engines())
-    if (engine.is_standalone && repository.contains(engine.name)) return &engine;
-  const EngineTraits* named = engines::find_engine(framework);
-  return named != nullptr && named->is_standalone ? named : nullptr;
-}
+using kinds::program_of;
 
 // A port that an unreadable word may replace is still more likely than the default.
 std::optional<std::int64_t> written_port(const engines::CommandLine& line) {
@@ -239,38 +220,12 @@ Result<EngineKind> plain_engine_of(const kinds::ComponentDeploymentSpec& compone
 
 }  // namespace
 
-bool runs_plain_engine(const json::object& container) {
-  const EngineTraits* engine = program_of(container, "");
-  return engine != nullptr && engine->is_standalone;
-}
-
-bool runs_dynamo(const json::object& container) {
-  return program_of(container, "") == &engines::traits_of(EngineKind::kDynamo);
-}
-
-bool is_agent_container(const json::object& container) {
-  if (text_in(container, "name") == kAgentContainer) return true;
-  const std::vector<std::string> words = words_of(container);
-  return std::ranges::any_of(
-      std::ranges::find(words, "agent"), words.end(),
-      [](const std::string& word) { return word == "--engine" || word.starts_with("--engine="); });
-}
-
 json::object* find_agent(json::object& pod_spec) {
   json::object* found = nullptr;
   for_each_container(pod_spec, [&found](json::object& container) {
     if (found == nullptr && is_agent_container(container)) found = &container;
   });
   return found;
-}
-
-std::optional<EngineKind> engine_of(const json::object& container, std::string_view framework) {
-  const engines::CommandLine line = engines::read_command_line(container, EngineKind::kVllm);
-  if (line.launcher != engines::Launcher::kUnnamed) return line.engine;
-  const EngineTraits* engine = program_of(container, framework);
-  if (engine == nullptr || !engine->is_standalone || is_agent_container(container))
-    return std::nullopt;
-  return engine->kind;
 }
 
 bool share_cache(json::value& pod_template) {

@@ -12,24 +12,19 @@
 #include "controllers/graph/injection/agent_role.h"
 #include "controllers/graph/render/engine.h"
 #include "kinds/names.h"
+#include "kinds/worker/container_reading.h"
 #include "protocol/engines/engine_traits.h"
 
 namespace dynamod::controllers::graph {
 
+using kinds::engine_of;
+using kinds::is_agent_container;
 using kinds::kAgentContainer;
+using kinds::runs_dynamo;
+using kinds::runs_plain_engine;
 
-// Whether the command or the image of a container names vLLM or SGLang, without Dynamo.
-[[nodiscard]] bool runs_plain_engine(const json::object& container);
-// Whether its command starts one of Dynamo's own programs.
-[[nodiscard]] bool runs_dynamo(const json::object& container);
-// Whether it is named dynamod-agent, or runs `agent --engine` under another name.
-[[nodiscard]] bool is_agent_container(const json::object& container);
-// The first such container of the pod; null if there is none.
+// Returns the pod's first agent, or null if it has none.
 [[nodiscard]] json::object* find_agent(json::object& pod_spec);
-// vLLM or SGLang, plain or in Dynamo's worker; empty for another program. `framework` applies to a
-// container that names none.
-[[nodiscard]] std::optional<engines::EngineKind> engine_of(const json::object& container,
-                                                           std::string_view framework);
 
 // Mounts the volume of adapters in the container `main`. Returns false if it was mounted already.
 bool share_cache(json::value& pod_template);

@@ -2,7 +2,6 @@
 #include "controllers/graph/render/engine.h"
 
 #include <algorithm>
-#include <array>
 
 #include <fmt/format.h>
 
@@ -26,17 +25,6 @@ namespace dynamod::controllers::graph {
 
 namespace {
 
-constexpr std::array<std::string_view, 3> kEngines = {"vllm", "sglang", "trtllm"};
-constexpr std::string_view kModulePrefix = "dynamo.";
-
-// "dynamo.vllm" and "dynamo.vllm.omni" run vllm.
-std::string_view engine_of_module(std::string_view module) {
-  if (!module.starts_with(kModulePrefix)) return "";
-  module.remove_prefix(kModulePrefix.size());
-  const auto found = std::ranges::find(kEngines, module.substr(0, module.find('.')));
-  return found == kEngines.end() ? std::string_view() : *found;
-}
-
 void append(json::object& container, std::string_view list, json::value value) {
   make_array(container, list).push_back(std::move(value));
 }
@@ -55,7 +43,7 @@ std::vector<Addition> complete_stock_worker(kinds::Component& component,
   const bool only_options =
       array_in(main, "command").empty() && !args.empty() && args.front().starts_with('-');
   if (only_options && !framework.empty()) {
-    const std::string module = std::string(kModulePrefix) + std::string(framework);
+    const std::string module = fmt::format("dynamo.{}", framework);
     main["command"] = json::array{"python3", "-m", module};
     additions.push_back(
         {"CommandAdded", fmt::format("{} has arguments and no command: it runs python3 -m {}, as "
@@ -94,29 +82,8 @@ std::vector<Addition> complete_for_role(kinds::Component& component, std::string
 
 }  // namespace
 
-std::vector<std::string> words_of(const json::object& container) {
-  std::vector<std::string> words;
-  for (const std::string_view list : {"command", "args"}) {
-    for (const std::string& text : texts_in(container, list)) {
-      std::string word;
-      for (const char c : text + " ") {
-        const bool between =
-            c == ' ' || c == '\n' || c == '\t' || c == '\'' || c == '"' || c == ';';
-        if (!between) word += c;
-        if (between && !word.empty()) words.push_back(std::exchange(word, {}));
-      }
-    }
-  }
-  return words;
-}
-
 std::string_view engine_in_command(const kinds::Component& component) {
-  const std::vector<std::string> words = words_of(kinds::main_container(component.pod_template));
-  for (std::size_t i = 1; i < words.size(); ++i) {
-    if (words[i - 1] != "-m") continue;
-    if (const std::string_view engine = engine_of_module(words[i]); !engine.empty()) return engine;
-  }
-  return "";
+  return kinds::started_backend(kinds::main_container(component.pod_template));
 }
 
 bool takes_adapters(const kinds::Component& component) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "controllers/graph/names.h"
+#include "kinds/worker/container_reading.h"
 
 namespace dynamod::controllers::graph {
 
@@ -15,8 +16,7 @@ namespace dynamod::controllers::graph {
 // words of their own or inside a shell's text; else "".
 [[nodiscard]] std::string_view engine_in_command(const kinds::Component& component);
 
-// Command and arguments, a shell's text taken apart at its spaces.
-[[nodiscard]] std::vector<std::string> words_of(const json::object& container);
+using kinds::words_of;
 
 // Something that was added to what the user wrote; becomes a Normal event, unless it is a warning.
 struct Addition {

@@ -8,10 +8,10 @@
 
 #include "base/text/number.h"
 #include "controllers/model/state/debt_record.h"
-#include "controllers/model/workers/batch_slots.h"
 #include "kinds/model/dynamo_model.h"
 #include "kinds/worker/dynamo_pod.h"
 #include "kinds/worker/next_to_stop.h"
+#include "kinds/worker/pod_reading.h"
 #include "protocol/lora/log_excerpt.h"
 #include "protocol/placement/rendezvous.h"
 
@@ -47,7 +47,7 @@ const kube::ContainerStatus* status_of(const kube::Pod& pod, const kube::Contain
 // "dynamo.vllm" in the command or the arguments of the container `main`.
 bool runs_vllm(const kube::Pod& pod) {
   const auto main = std::ranges::find(pod.spec.containers, "main", &kube::Container::name);
-  return main != pod.spec.containers.end() && kinds::mentions(*main, "dynamo.vllm");
+  return main != pod.spec.containers.end() && kinds::mentioned_backend(*main) == "vllm";
 }
 
 // The text of a container that has ended has the tail of its log at the end.
@@ -179,9 +179,10 @@ Members join_members(const std::string& base_model, const std::vector<PodPtr>& p
         previous->spec.init_containers != pod->spec.init_containers ||
         previous->metadata.annotation(kinds::kGatewayAnnotation) !=
             pod->metadata.annotation(kinds::kGatewayAnnotation)) {
-      stated_slots = stated_host_slots(pod->spec);
+      const kinds::PodReading reading = kinds::read_pod(pod->spec);
+      stated_slots = reading.stated_host_slots();
       falls_back = kinds::falls_back_to_base(*pod);
-      members.has_one_batch_slot = members.has_one_batch_slot || has_one_batch_slot(pod->spec);
+      members.has_one_batch_slot = members.has_one_batch_slot || reading.has_one_batch_slot();
       members.has_old_dynamo = members.has_old_dynamo || kinds::predates_holder_routing(pod->spec);
     }
     previous = pod.get();

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/text/ascii.h"
+#include "kinds/worker/container_reading.h"
 
 namespace dynamod::diagnosis {
 
@@ -148,9 +149,7 @@ const Workload* workload_of(const std::vector<Workload>& workloads, const kube::
 }
 
 engines::CommandLine engine_command_line(const json::object& container) {
-  const bool is_sglang = text_in(container, "image").contains("sglang");
-  return engines::read_command_line(
-      container, is_sglang ? engines::EngineKind::kSglang : engines::EngineKind::kVllm);
+  return kinds::read_engine_line(container);
 }
 
 std::string scale_command(const Workload& workload, std::int64_t replicas,

@@ -57,6 +57,8 @@ data:
     if not ready or (ready.observedGeneration or status.observedGeneration) ~= obj.metadata.generation then
       return {status = "Progressing", message = "Waiting for the operator to observe the spec"}
     end
+    local paused = conditions.UpdatePaused
+    if paused and paused.status == "True" then return {status = "Degraded", message = paused.message} end
     if ready.status == "True" then return {status = "Healthy", message = ready.message} end
     if status.state == "failed" or (conflict and conflict.status == "True") then
       return {status = "Degraded", message = ready.message}

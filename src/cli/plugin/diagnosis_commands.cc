@@ -14,6 +14,7 @@
 #include "ui/diagnosis/cluster_reader.h"
 #include "ui/diagnosis/doctor/checks.h"
 #include "ui/diagnosis/why/chain.h"
+#include "ui/diagnosis/why/graph_update.h"
 #include "ui/overview/live_screen.h"
 #include "ui/terminal_text.h"
 #include "ui/up_view.h"
@@ -58,10 +59,11 @@ Async<> run_why(Session& session, Arguments arguments) {
   CO_TRY(diagnosis::ModelFacts facts,
          co_await diagnosis::gather_model_facts(make_reader(session), session.ns(),
                                                 arguments.text("NAME"), commands));
-  const view::ObserverOptions options{
+  view::ObserverOptions options{
       .ns = facts.ns,
       .only_model = facts.model ? facts.model->metadata.name : "",
       .only_base = facts.model ? facts.model->spec.base_model_name : facts.name};
+  if (diagnosis::asked_graph(facts)) options.only_base.clear();
   co_await ask_pods(session, options, &facts);
   const diagnosis::Report report = diagnosis::diagnose_model(facts, commands);
   CO_CHECK(print_report(session, report));
@@ -92,11 +94,13 @@ Async<> run_doctor(Session& session, Arguments arguments) {
 }  // namespace
 
 SessionCommand why_command() {
+  Argument name = model_argument();
+  name.help = "a DynamoModel's name, its modelName, or a graph as dgd/NAME";
   return {.name = "why",
           .help = "find the first thing that keeps a model from serving, and print its fix",
-          .arguments = {model_argument()},
+          .arguments = {std::move(name)},
           .outputs = {"json", "yaml"},
-          .examples = {"why my-lora"},
+          .examples = {"why my-lora", "why dgd/my-fleet"},
           .run = run_why};
 }
 

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/document/json_fields.h"
 #include "base/text/ascii.h"
 #include "ui/plugin/output_text.h"
 #include "ui/terminal_text.h"
@@ -30,6 +31,8 @@ std::string remedy_text(const Finding& finding, std::size_t columns) {
                               remedy.needs.size() > 1 ? "s" : "", fmt::join(remedy.needs, " and "));
     text += fmt::format("    {}\n", fmt::join(remedy.fix, " &&\n    "));
   }
+  for (const auto& [advice, command] : remedy.alternatives)
+    text += ui::wrapped("  ", "Or " + advice + ":", columns) + "    " + command + "\n";
   if (!remedy.inspect.empty())
     text += fmt::format("  Details:\n    {}\n", fmt::join(remedy.inspect, "\n    "));
   return text;
@@ -46,6 +49,8 @@ json::object finding_json(const Finding& finding) {
         std::pair("inspect", &remedy.inspect)}) {
     if (!lines->empty()) out[name] = json::array(lines->begin(), lines->end());
   }
+  for (const auto& [advice, command] : remedy.alternatives)
+    make_array(out, "alternatives").push_back(json::object{{"advice", advice}, {"command", command}});
   return out;
 }
 

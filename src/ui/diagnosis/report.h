@@ -21,12 +21,19 @@ enum class Verdict : std::uint8_t {
   kBroken,
 };
 
+// A way on that the user may take in place of a remedy's fix.
+struct Alternative {
+  std::string advice = {};  // It completes a sentence that starts with "Or".
+  std::string command = {};
+};
+
 // Commands are lines for a POSIX shell, and contain no secret.
 struct Remedy {
   std::string advice = {};
   std::vector<std::string> fix = {};      // The user runs these in order.
   std::vector<std::string> needs = {};    // the shell variables that `fix` reads
   std::vector<std::string> inspect = {};  // these change nothing
+  std::vector<Alternative> alternatives = {};
 
   // Adds `variable` to `needs`. Returns a reference to it that fails if it is not set.
   [[nodiscard]] std::string need(const std::string& variable);

@@ -45,7 +45,7 @@ StatusRow base_status_row(const view::Base& base) {
           is_ready ? 1 : 0,
           is_ready ? "Ready" : "NotReady",
           {base.name, fmt::format("{}/{}", base.ready_workers, base.workers),
-           fmt::format("{}/{}", base.ready_adapters, base.adapters),
+           fmt::format("{}/{}", base.serving_adapters, base.adapters),
            slots_text(base.slots_used, base.slots)}};
 }
 

@@ -22,6 +22,7 @@ view::View view_with_models(std::uint32_t count) {
                                .slots = {.host = 8},
                                .kept = 1,
                                .on_demand = 2}}};
+  view.bases[0].serving_adapters = count;
   for (std::uint32_t i = 0; i < count; ++i) {
     view.models.push_back({.ns = "team",
                            .name = fmt::format("m{}", i),

@@ -33,6 +33,7 @@ struct GraphParts {
   std::vector<const kube::Pod*> others = {};
   std::vector<const kube::Pod*> engines = {};
   std::vector<ServedModel> models = {};
+  WallTime last_copy_change = {};  // The latest time at which a copy on its workers changed state.
 };
 
 using PartsByGraph = std::map<kube::ObjectKey, GraphParts>;
@@ -42,8 +43,7 @@ kube::ObjectKey graph_key(const kube::Pod& pod) {
 }
 
 bool runs_dynamo_engine(const kube::Container& container) {
-  return kinds::mentions(container, "dynamo.vllm") || kinds::mentions(container, "dynamo.sglang") ||
-         kinds::mentions(container, "dynamo.trtllm");
+  return !kinds::mentioned_backend(container).empty();
 }
 
 PartsByGraph parts_by_graph(const Observation& observation) {
@@ -88,6 +88,8 @@ void add_served_models(const View& view, const Observation& observation, PartsBy
     for (const kinds::ModelEndpoint& endpoint : model->status.endpoints) {
       const auto graph = graph_of_worker.find({row->ns, endpoint.pod_name.str()});
       if (graph == graph_of_worker.end()) continue;
+      WallTime& last_change = graph->second->last_copy_change;
+      last_change = std::max(last_change, endpoint.since.value_or(WallTime()));
       WallTime& time = changed_at[graph->second];
       time = std::max(time, endpoint.ready || endpoint.lora_fallback_covered
                                 ? endpoint.since.value_or(WallTime())
@@ -100,6 +102,28 @@ void add_served_models(const View& view, const Observation& observation, PartsBy
   }
 }
 
+// Returns null unless the graph is known to have the condition with that status.
+const kube::Condition* graph_condition(const GraphParts& parts, std::string_view type,
+                                       kube::ConditionStatus status) {
+  if (parts.object == nullptr) return nullptr;
+  const auto* condition = kube::find_condition(parts.object->status.conditions, type);
+  return condition != nullptr && condition->status == status ? condition : nullptr;
+}
+
+const kube::Condition* pause_condition(const GraphParts& parts) {
+  return graph_condition(parts, kinds::kUpdatePausedCondition, kube::ConditionStatus::kTrue);
+}
+
+bool is_updating(const GraphParts& parts) {
+  return parts.object != nullptr && parts.object->status.rolling_update &&
+         !parts.object->status.rolling_update->progress.empty();
+}
+
+bool is_restarting(const GraphParts& parts) {
+  return parts.object != nullptr && parts.object->status.restart &&
+         parts.object->status.restart->phase == "Restarting";
+}
+
 // The pod's own item has the cause.
 std::string update_obstacle(const GraphParts& parts, WallTime now) {
   const WallTime began = parts.object->status.rolling_update->start_time.value_or(WallTime());
@@ -109,6 +133,33 @@ std::string update_obstacle(const GraphParts& parts, WallTime now) {
       return fmt::format(" It is held up by {}, which is not ready.", pod->metadata.name);
   }
   return "";
+}
+
+// Returns what an update waits for as a sentence with a leading space, or "" if it is not known.
+std::string awaited_text(const GraphParts& parts) {
+  const auto* ready = graph_condition(parts, kinds::kReadyCondition, kube::ConditionStatus::kFalse);
+  if (ready == nullptr || ready->message.empty()) return "";
+  std::string_view text = ready->message;
+  // The note has said this already.
+  for (const std::string_view start : {"Rolling update in progress: ", "Resources not ready: "}) {
+    if (text.starts_with(start)) text.remove_prefix(start.size());
+  }
+  return fmt::format(" {}{}", message_text(text), text.ends_with('.') ? "" : ".");
+}
+
+// Returns "" unless workers are being replaced. A paused update has an item instead.
+std::string update_note(const GraphParts& parts, WallTime now) {
+  if (pause_condition(parts) != nullptr) return "";
+  if (is_restarting(parts)) {
+    return fmt::format("Graph {} is being restarted.{}", parts.object->metadata.name,
+                       awaited_text(parts));
+  }
+  if (!is_updating(parts)) return "";
+  const std::string obstacle = update_obstacle(parts, now);
+  return fmt::format("Graph {} is being updated: {} workers are new and ready.{}",
+                     parts.object->metadata.name,
+                     message_text(parts.object->status.rolling_update->progress),
+                     obstacle.empty() ? awaited_text(parts) : obstacle);
 }
 
 class GraphCheck {
@@ -141,6 +192,23 @@ class GraphCheck {
     return found;
   }
 
+  [[nodiscard]] std::optional<Attention> of_pause() const {
+    const kube::Condition* pause = pause_condition(parts_);
+    if (pause == nullptr) return std::nullopt;
+    const std::vector<std::string>& models = parts_.object->status.paused_by;
+    // `why` has the most specific fix for a single model.
+    return item("Its update is paused, and the old workers keep serving.", pause->message,
+                why(models.size() == 1 ? models.front() : "dgd/" + key_.name), kUpdatePaused);
+  }
+
+  [[nodiscard]] std::optional<Attention> of_base_weights() const {
+    const kube::Condition* changed =
+        graph_condition(parts_, kinds::kBaseWeightsChangedCondition, kube::ConditionStatus::kTrue);
+    if (changed == nullptr) return std::nullopt;
+    return item("Its adapters were trained for other base weights.", changed->message,
+                describe_command(), kBaseWeightsChanged);
+  }
+
   [[nodiscard]] std::optional<Attention> of_other_parts() const {
     if (parts_.object != nullptr && parts_.object->status.state == kinds::GraphState::kFailed)
       return item("The graph cannot be applied.", ready_message(), describe_command());
@@ -149,6 +217,11 @@ class GraphCheck {
     }
     const kube::Condition* ready = ready_condition();
     if (ready == nullptr || ready->last_transition_time + kUsualStartMax > now_)
+      return std::nullopt;
+    if (pause_condition(parts_) != nullptr) return std::nullopt;
+    // An update waits for as long as its new workers keep loading adapters.
+    if ((is_updating(parts_) || is_restarting(parts_)) &&
+        parts_.last_copy_change + kUsualStartMax > now_)
       return std::nullopt;
     // A quota, for example, leaves no pod that could have an item. An update keeps bringing new
     // ones.
@@ -160,8 +233,8 @@ class GraphCheck {
   }
 
  private:
-  [[nodiscard]] Attention item(std::string summary, std::string_view message,
-                               std::string command) const {
+  [[nodiscard]] Attention item(std::string summary, std::string_view message, std::string command,
+                               std::string_view reason = kGraphTrouble) const {
     return {.severity = Attention::Severity::kWarning,
             .subject = Attention::Subject::kGraph,
             .ns = key_.ns,
@@ -169,7 +242,11 @@ class GraphCheck {
             .summary = std::move(summary),
             .message = message_text(message),
             .command = std::move(command),
-            .reason = kGraphTrouble};
+            .reason = reason};
+  }
+
+  [[nodiscard]] std::string why(const std::string& name) const {
+    return why_command({.ns = key_.ns, .name = name}, style_);
   }
 
   [[nodiscard]] std::string kubectl(std::string_view verb, const std::string& name) const {
@@ -180,10 +257,7 @@ class GraphCheck {
 
   // Returns null unless the graph is known to be unready.
   [[nodiscard]] const kube::Condition* ready_condition() const {
-    if (parts_.object == nullptr) return nullptr;
-    const auto* ready =
-        kube::find_condition(parts_.object->status.conditions, kinds::kReadyCondition);
-    return ready != nullptr && ready->status == kube::ConditionStatus::kFalse ? ready : nullptr;
+    return graph_condition(parts_, kinds::kReadyCondition, kube::ConditionStatus::kFalse);
   }
 
   [[nodiscard]] std::string ready_message() const {
@@ -271,6 +345,8 @@ void add_graph_items(const View& view, const Observation& observation, const Rea
   for (const auto& [key, parts] : graphs) {
     const GraphCheck check(key, parts, observation);
     if (auto item = check.of_frontends(readings)) items.push_back(*std::move(item));
+    if (auto item = check.of_pause()) items.push_back(*std::move(item));
+    if (auto item = check.of_base_weights()) items.push_back(*std::move(item));
     if (auto item = check.of_other_parts()) items.push_back(*std::move(item));
   }
 }
@@ -278,13 +354,8 @@ void add_graph_items(const View& view, const Observation& observation, const Rea
 void add_graph_notes(const Observation& observation, const Readings& readings, View& view) {
   const PartsByGraph graphs = parts_by_graph(observation);
   for (const auto& [key, parts] : graphs) {
-    const auto update =
-        parts.object == nullptr ? std::nullopt : parts.object->status.rolling_update;
-    if (update && !update->progress.empty()) {
-      view.graph_notes.push_back(
-          fmt::format("Graph {} is being updated: {} workers are new and ready.{}", key.name,
-                      message_text(update->progress), update_obstacle(parts, observation.time)));
-    }
+    if (std::string note = update_note(parts, observation.time); !note.empty())
+      view.graph_notes.push_back(std::move(note));
     for (const kube::Pod* pod : parts.frontends) {
       const Reading& reading = reading_of(readings, pod->metadata.key());
       if (reading.served || reading.state == Reading::State::kNotAsked || parts.engines.empty())

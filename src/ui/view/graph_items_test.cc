@@ -82,6 +82,48 @@ TEST_F(GraphItemsTest, NamesAGraphThatStaysUnreadyButNotALongUpdate) {
   EXPECT_EQ(items(), "");
 }
 
+TEST_F(GraphItemsTest, ShowsAPauseInPlaceOfTheProgress) {
+  using enum kube::ConditionStatus;
+  graph_->status.rolling_update = {.progress = "1/1"};
+  graph_->status.conditions = {{.type = "Ready", .status = kFalse},
+                               {.type = "UpdatePaused", .status = kTrue, .message = "cause"}};
+  EXPECT_EQ(items(), "warning: Its update is paused, and the old workers keep serving.");
+  add_graph_notes(observation_, {}, view_);
+  EXPECT_TRUE(view_.graph_notes.empty());
+  for (const auto& [models, command] :
+       {std::pair(std::vector<std::string>{"a"}, " why a "), {{"a", "b"}, " why dgd/g "}}) {
+    graph_->status.paused_by = models;
+    std::vector<Attention> found;
+    add_graph_items(view_, observation_, {}, found);
+    EXPECT_EQ(found.at(0).message, "cause");
+    EXPECT_TRUE(found.at(0).command.contains(command)) << found.at(0).command;
+  }
+}
+
+TEST_F(GraphItemsTest, WarnsOfOtherBaseWeights) {
+  graph_->status.conditions = {
+      {.type = "BaseWeightsChanged", .status = kube::ConditionStatus::kTrue}};
+  EXPECT_EQ(items(), "warning: Its adapters were trained for other base weights.");
+}
+
+TEST_F(GraphItemsTest, StaysCalmWhileAnUpdateLoadsAdapters) {
+  graph_->status.rolling_update = {.progress = "1/2"};
+  graph_->status.conditions = {{.type = "Ready",
+                                .status = kube::ConditionStatus::kFalse,
+                                .message = "Rolling update in progress: g-w: w loads adapters"}};
+  EXPECT_EQ(items(), "warning: The graph stays unready.");
+  auto model = std::make_shared<kinds::DynamoModel>(*observation_.models[0]);
+  model->status.endpoints[0].since = observation_.time - std::chrono::minutes(1);
+  observation_.models = {model};
+  EXPECT_EQ(items(), "");
+  add_graph_notes(observation_, {}, view_);
+  EXPECT_EQ(view_.graph_notes.at(0),
+            "Graph g is being updated: 1/2 workers are new and ready. g-w: w loads adapters.");
+  graph_->status.restart = {.phase = "Restarting"};
+  add_graph_notes(observation_, {}, view_);
+  EXPECT_EQ(view_.graph_notes.at(1), "Graph g is being restarted. g-w: w loads adapters.");
+}
+
 TEST_F(GraphItemsTest, SaysWhatItMayNotAsk) {
   observation_.graphs.reset();
   add_graph_notes(observation_, {{{"", "f"}, {.state = Reading::State::kForbidden}}}, view_);

@@ -254,6 +254,7 @@ void count_adapters(View& view) {
     Base& base = *bases.at({model.ns, model.base});
     ++base.adapters;
     if (model.health == Health::kReady) ++base.ready_adapters;
+    if (model.serves && model.health != Health::kFailed) ++base.serving_adapters;
     if (model.is_unused()) ++base.unused_adapters;
     base.watched_since = model.watched_since;
   }

@@ -205,7 +205,9 @@ TEST_F(BuildView, SeparatesKeptDemandAndCanaryCopies) {
   const View view = build();
   EXPECT_EQ(view.models[0].digest, "one");
   EXPECT_EQ(view.models[0].canary, (Canary{"s3://b/v2", "two", 20, 10, true}));
-  EXPECT_EQ(view.bases, (std::vector<Base>{{"ns", "base", 2, 2, 1, 1, 3, 8}}));
+  Base base{"ns", "base", 2, 2, 1, 1, 3, 8};
+  base.serving_adapters = 1;
+  EXPECT_EQ(view.bases, std::vector{base});
 }
 
 TEST_F(BuildView, ShowsTheProgressOfDemandAndCanaryLoads) {
@@ -241,7 +243,9 @@ TEST_F(BuildView, TakesWorkersFromStatusesIfPodsCannotBeListed) {
   observation.workers.reset();
   add_model(adapter("a", {"Loaded", "PodNotReady"}));
   const View view = build();
-  EXPECT_EQ(view.bases, (std::vector<Base>{{"ns", "base", 2, 1, 1, 0, 1, 0}}));
+  Base base{"ns", "base", 2, 1, 1, 0, 1, 0};
+  base.serving_adapters = 1;
+  EXPECT_EQ(view.bases, std::vector{base});
   EXPECT_EQ(view.models[0].copies.size(), 2);
   EXPECT_TRUE(view.notices.at(0).contains("list and watch pods"));
 }
@@ -372,6 +376,16 @@ TEST_F(BuildView, ReportsWorkersThatLackTheirGateway) {
   const View view = build();
   EXPECT_THAT(std::ranges::find(view.attention, kMissingGateway, &Attention::reason)->message,
               ::testing::StartsWith("No gateway answers for own. "));
+}
+
+TEST_F(BuildView, CountsAnAdapterAsServingWhileOnlyANewPodLacksIt) {
+  add_model(adapter("crashing-pod", {"Loaded", "PodNotReady"}));
+  add_model(adapter("paused-update", {"Loaded", "RankTooHigh"}));
+  add_model(adapter("failed", {"RankTooHigh", "RankTooHigh"}));
+  const Base base = build().bases.at(0);
+  EXPECT_EQ(base.adapters, 3);
+  EXPECT_EQ(base.serving_adapters, 2);
+  EXPECT_EQ(base.ready_adapters, 0);
 }
 
 TEST_F(BuildView, KnowsWhereThePreviousVersionServes) {

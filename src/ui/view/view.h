@@ -171,6 +171,7 @@ struct Base {
   std::optional<WallTime> watched_since = {};
   std::optional<Load> load = {};        // absent unless a gateway reports on it
   std::optional<Symptom> symptom = {};  // It describes the requests without an adapter.
+  std::uint32_t serving_adapters = 0;   // These answer requests, even if a copy is not ready.
 
   friend bool operator==(const Base&, const Base&) = default;
 };
@@ -198,6 +199,8 @@ inline constexpr std::string_view kSickGateway = "GatewaySick";
 inline constexpr std::string_view kMissingGateway = "GatewayNotRunning";
 inline constexpr std::string_view kFrontendTrouble = "FrontendNotServing";
 inline constexpr std::string_view kGraphTrouble = "GraphNotReady";
+inline constexpr std::string_view kUpdatePaused = "UpdatePaused";
+inline constexpr std::string_view kBaseWeightsChanged = "BaseWeightsChanged";
 inline constexpr std::string_view kRequestTrouble = "RequestTrouble";
 inline constexpr std::string_view kSlotsShort = "SlotsShort";  // Its command changes the slots.
 inline constexpr std::string_view kAnswerWarning = "AnswerWarning";  // See Model::warnings.

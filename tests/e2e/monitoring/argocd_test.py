@@ -29,6 +29,21 @@ def test_an_object_without_a_status_is_progressing(state):
     assert argocd.health(item)[0] == "Progressing"
 
 
+def test_a_paused_update_is_degraded_until_the_spec_changes():
+    graph = recorded("graph-pending")
+    pause = {"type": "UpdatePaused", "status": "True", "message": "The new workers cannot serve acme/big"}
+    graph["status"]["conditions"].append(pause)
+    assert argocd.health(graph) == ("Degraded", pause["message"])
+    graph["metadata"]["generation"] += 1
+    assert argocd.health(graph)[0] == "Progressing"
+
+
+def test_other_base_weights_leave_a_ready_graph_healthy():
+    graph = recorded("graph-ready")
+    graph["status"]["conditions"].append({"type": "BaseWeightsChanged", "status": "True", "message": "other weights"})
+    assert argocd.health(graph)[0] == "Healthy"
+
+
 def test_every_kind_with_a_status_has_a_check_and_recorded_states():
     specs = [yaml.load(path.read_text(), yaml.CSafeLoader)["spec"] for path in (REPOSITORY / "deploy/crds").iterdir()]
     kinds = {spec["names"]["kind"] for spec in specs if "subresources" in spec["versions"][0]}

@@ -247,6 +247,8 @@ Report diagnose_installation(const InstallationFacts& facts, const ui::ShellComm
   Redactor redactor(Suspects::kCredentials);
   for (std::optional<Finding> part :
        {from_attention("graphs", facts.attention, view::kGraphTrouble),
+        from_attention("updates", facts.attention, view::kUpdatePaused),
+        from_attention("base weights", facts.attention, view::kBaseWeightsChanged),
         check_frontends(facts.attention, facts.unasked_frontend)}) {
     if (!part) continue;
     part->remedy.advice = redactor.text(part->remedy.advice);  // It may quote a log.

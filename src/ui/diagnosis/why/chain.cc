@@ -15,6 +15,7 @@
 #include "protocol/lora/source_uri.h"
 #include "ui/diagnosis/redactor.h"
 #include "ui/diagnosis/why/base_model.h"
+#include "ui/diagnosis/why/graph_update.h"
 #include "ui/diagnosis/why/pods.h"
 #include "ui/diagnosis/why/remedies.h"
 #include "ui/diagnosis/why/status_message.h"
@@ -389,7 +390,13 @@ Step frontend_link(const Scene& scene) {
   return check_frontends(scene.facts.attention, scene.facts.unasked_frontend);
 }
 
+Step base_weights_link(const Scene& scene) {
+  return from_attention("base weights", scene.facts.attention, view::kBaseWeightsChanged);
+}
+
 Step graph_link(const Scene& scene) {
+  if (Step paused = from_attention("graph", scene.facts.attention, view::kUpdatePaused))
+    return paused;
   return from_attention("graph", scene.facts.attention, view::kGraphTrouble);
 }
 
@@ -423,18 +430,18 @@ Step weights_pods_link(const Scene& scene) {
 
 using LinkCheck = Step (*)(const Scene& scene);
 
-constexpr LinkCheck kChain[] = {model_link,      operator_link, deletion_link,
-                                checkpoint_link, spec_link,     check_unnamed_weights,
-                                base_model_link, pods_link,     sickness_link,
-                                worker_api_link, gateway_link,  placement_link,
-                                source_link,     adapter_link,  check_content,
-                                check_answers,   rollout_link,  canary_link,
-                                graph_link,      frontend_link, requests_link};
+constexpr LinkCheck kChain[] = {
+    model_link,          operator_link,         deletion_link,   checkpoint_link,   spec_link,
+    check_paused_update, check_unnamed_weights, base_model_link, base_weights_link, pods_link,
+    sickness_link,       worker_api_link,       gateway_link,    placement_link,    source_link,
+    adapter_link,        check_content,         check_answers,   rollout_link,      canary_link,
+    graph_link,          frontend_link,         requests_link};
 // This chain checks a base model that pods start from.
 constexpr LinkCheck kWeightsChain[] = {
-    model_link,         operator_link, deletion_link,      spec_link,         check_pin,
-    check_chosen_files, check_weights, check_weights_disk, weights_pods_link, sickness_link,
-    gateway_link,       graph_link,    frontend_link,      requests_link};
+    model_link,        operator_link,      deletion_link, spec_link,          check_paused_update,
+    check_pin,         check_chosen_files, check_weights, check_weights_disk, base_weights_link,
+    weights_pods_link, sickness_link,      gateway_link,  graph_link,         frontend_link,
+    requests_link};
 
 void follow_chain(const Scene& scene, Report& report) {
   // Pods that the user may not read are not known to be down.
@@ -469,8 +476,9 @@ void follow_chain(const Scene& scene, Report& report) {
 }
 
 // Clients can call a base model that has workers, although no DynamoModel declares it.
-Finding base_without_object(const ModelFacts& facts) {
+Finding base_without_object(const ModelFacts& facts, const ui::ShellCommands& commands) {
   const auto workers = workers_of(facts.name, facts.workers.items);
+  if (Step paused = check_paused_base(facts, workers, commands)) return *std::move(paused);
   const auto ready = std::ranges::count_if(workers, kube::containers_ready);
   Step finding = passed("base model", fmt::format("{} of {} workers ready", ready, workers.size()));
   const auto worst = std::ranges::find_if(facts.attention, [](const view::Attention& item) {
@@ -484,7 +492,8 @@ Finding base_without_object(const ModelFacts& facts) {
 
 Finding missing_model(const ModelFacts& facts, const ui::ShellCommands& commands) {
   if (Step named = missing_weights(facts, commands)) return *std::move(named);
-  if (!workers_of(facts.name, facts.workers.items).empty()) return base_without_object(facts);
+  if (!workers_of(facts.name, facts.workers.items).empty())
+    return base_without_object(facts, commands);
   Finding finding{"model", Verdict::kBroken, "ModelNotFound", facts.model.error().message};
   if (facts.namesakes.empty()) return finding;
   finding.reason = "WrongNamespace";
@@ -536,6 +545,8 @@ void redact_messages(const ModelFacts& facts, Report& report) {
 void replace_kubectl(const std::string& logs_command, Remedy& remedy) {
   const bool loses_fix = std::ranges::any_of(remedy.fix, ui::runs_kubectl);
   if (loses_fix) remedy.fix = remedy.needs = {};
+  std::erase_if(remedy.alternatives,
+                [](const Alternative& other) { return ui::runs_kubectl(other.command); });
   if (std::erase_if(remedy.inspect, ui::runs_kubectl) > 0 || loses_fix)
     remedy.inspect.push_back(logs_command);
 }
@@ -547,6 +558,9 @@ Report diagnose_model(const ModelFacts& facts, const ui::ShellCommands& commands
                                        facts.model ? facts.model->metadata.name : facts.name)};
   if (facts.model) {
     follow_chain(Scene(facts, commands), report);
+  } else if (const auto graph = asked_graph(facts)) {
+    report = {fmt::format("DynamoGraphDeployment {}/{}", facts.ns, graph->metadata.name),
+              check_graph(*graph, facts, commands)};
   } else {
     report.findings.push_back(missing_model(facts, commands));
   }

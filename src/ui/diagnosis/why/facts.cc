@@ -136,6 +136,10 @@ Async<ModelFacts> gather_model_facts(ClusterReader& reader, std::string ns, std:
     facts.namesakes = co_await find_namesakes(reader, facts.name);
     query.label_selector = kinds::kBaseModelHashLabel;
     facts.workers = co_await reader.list(kube::Pod::kType, query);
+    // The name may be that of a graph, or of a base model whose graph has paused an update.
+    query.label_selector.clear();
+    Listing graphs = co_await reader.list(kGraphs, query);
+    facts.workloads.items = std::move(graphs.items);
     co_return facts;
   }
   facts.installation = co_await find_installation(reader, ns);

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from . import environments, tiny_model
 from .etcd import start_etcd
-from .paths import CACHE, HARNESS, REPOSITORY
+from .paths import CACHE, HARNESS, REPOSITORY, STAND_INS
 from .process import Process
 
 FALLS_BACK_TO_BASE = "1.3.1"  # Its workers answer an unknown name with the base model.
@@ -21,6 +21,9 @@ DYNAMO_VERSIONS = ("0.9.1", "1.3.1", "1.6.1")  # the oldest form of answers, the
 RULE_VERSIONS = ("0.9.1", "1.2.1", "1.3.1", "1.4.2", "1.5.1", "1.6.1", "1.7.0.dev20261026")
 BASE_MODEL = "Qwen/Qwen3-0.6B"  # the name on the page; the tiny model answers to it
 WORKER_PORT = 9090
+# Flags of a worker. Only the frontend parses a chat template, so a worker with the broken one becomes ready.
+GOOD_TEMPLATE = f"--custom-jinja-template={STAND_INS}/templates/good.jinja"
+BROKEN_TEMPLATE = f"--custom-jinja-template={STAND_INS}/templates/broken.jinja"
 
 _DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))  # what we call is on this machine
 _FRONTEND_PORT = 8000

@@ -20,11 +20,14 @@ parser.add_argument("--served-model-name", dest="name")
 parser.add_argument("--disaggregation-mode", dest="role", default="agg")
 parser.add_argument("--kv-cache-dtype", default="auto")
 parser.add_argument("--block-size", type=int, default=16)
+parser.add_argument("--max-model-len", type=int)
+parser.add_argument("--max-lora-rank", dest="max_rank", type=int, default=16)
+parser.add_argument("--custom-jinja-template", dest="template")
 parser.add_argument("--sequences", type=int, default=64)  # not vLLM's flag, so that only the card tells
 parser.add_argument("--token-seconds", type=float, default=0.02)
 parser.add_argument("--load-seconds", type=float, default=0.2)
 parser.add_argument("--prefill-seconds", type=float, default=0)
-parser.set_defaults(model=MODEL, max_rank=16)
+parser.set_defaults(model=MODEL)
 OPTIONS = parser.parse_known_args()[0]
 OPTIONS.name = OPTIONS.name or OPTIONS.repository
 COMPONENT = "prefill" if OPTIONS.role == "prefill" else "backend"
@@ -57,6 +60,10 @@ class Worker(light_worker.LightWorker):
         kind = core.ModelType.Prefill if OPTIONS.role == "prefill" else core.ModelType.Chat | core.ModelType.Completions
         config = core.ModelRuntimeConfig()
         config.total_kv_blocks, config.max_num_seqs, config.max_num_batched_tokens = 4096, OPTIONS.sequences, 2048
+        if OPTIONS.max_model_len:
+            config.context_length = OPTIONS.max_model_len
+        if "lora_name" not in card:  # dynamo.vllm registers an adapter without the template
+            card["custom_template_path"] = OPTIONS.template
         card.update(kv_cache_block_size=OPTIONS.block_size, runtime_config=config, max_gpu_lora_count=4)
         await core.register_model(core.ModelInput.Tokens, kind, self.endpoints["generate"], str(OPTIONS.model), **card)
 

@@ -15,7 +15,7 @@ dynamod_layer(gateway
     records/activity_log.cc records/past_totals.cc records/request_summary.cc records/request_trace.cc records/timeline.cc
     attempts/agent_answer.cc attempts/agent_dispatcher.cc attempts/attempts.cc attempts/dispatcher.cc
     attempts/held_requests.cc attempts/move_watch.cc attempts/retry_policy.cc attempts/upstream_client.cc
-    frontend/frontend_dispatcher.cc frontend/frontend_plan.cc
+    frontend/frontend_dispatcher.cc frontend/frontend_plan.cc frontend/frontend_retry.cc
     frontend/frontend_answer.cc frontend/frontend_body.cc frontend/frontend_fleet.cc frontend/frontend_upkeep.cc
     queue/gateway_queue.cc queue/queue_upkeep.cc queue/standby_window.cc
   TESTS
@@ -26,6 +26,6 @@ dynamod_layer(gateway
     publishing/call_test.cc publishing/publisher_test.cc records/activity_log_test.cc records/request_trace_test.cc
     attempts/agent_answer_test.cc attempts/agent_dispatcher_test.cc attempts/held_requests_test.cc attempts/sick_workers_test.cc
     attempts/stages_test.cc attempts/detours_test.cc attempts/turns_test.cc
-    frontend/frontend_dispatcher_test.cc frontend/frontend_plan_test.cc frontend/frontend_queue_test.cc
+    frontend/frontend_dispatcher_test.cc frontend/frontend_plan_test.cc frontend/frontend_queue_test.cc frontend/frontend_retry_test.cc
     frontend/frontend_path_test.cc frontend/steering_test.cc frontend/versioned_names_test.cc queue/standby_window_test.cc queue/worker_queue_test.cc
   TEST_USES testing)

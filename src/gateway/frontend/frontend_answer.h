@@ -22,6 +22,9 @@ enum class Pins : std::uint8_t {
   kAll,      // These avoid a worker that is in doubt, and the request can do without them.
 };
 
+// Says when a request is pinned for all roles, if the frontend's router mode honours pins.
+enum class Steering : std::uint8_t { kIfInDoubt, kAlways, kNever };
+
 // Describes an answer, and what the gateway knows about the attempt that got it.
 struct FrontendAnswer {
   int status = 200;         // For a stream, this is the status of its first event.

@@ -27,16 +27,10 @@ constexpr std::string_view kPrefillPinHeader = "x-prefill-instance-id";
 constexpr std::string_view kNewDecodePinHeader = "x-dynamo-worker-instance-id";
 constexpr std::string_view kNewPrefillPinHeader = "x-dynamo-prefill-instance-id";
 
-// With this many redraws for each generation, fewer than one request in 10^8 misses every draw.
-constexpr std::size_t kRedrawsMax = 20;
 // A frontend that is busy with a new generation refuses every pin, and must get time to catch up.
 constexpr std::size_t kRedrawsPerPause = 4;
 // A pin is refused before any worker has the request, so a later 500 is a worker's failure.
 constexpr Duration kPinRefusalLimit = std::chrono::seconds(5);
-// The frontends that refuse with 500 build a route for each adapter of a new generation, which can
-// take many seconds. With their pauses, this many redraws last about 15 s.
-constexpr std::size_t kSlowRedrawsMax = 256;
-constexpr unsigned kFreeDiscardsMax = 3;
 
 bool is_served_for_every_adapter(inference::Operation operation) {
   return operation == inference::Operation::kChat ||
@@ -55,12 +49,10 @@ bool is_pinned(const Assignment& holder, Pins pins) {
          (pins == Pins::kPrefill && holder.worker()->pod.role == Role::kPrefill);
 }
 
-// A frontend that has refused the pins gets none next. One that may have chosen a worker without
-// the adapter gets them; see engines::Behavior::kMayForgetHolders.
-Steering steering_after(const FrontendAnswer& answer, FrontendVerdict verdict) {
-  if (answer.pins == Pins::kAll)
-    return verdict == FrontendVerdict::kDoubtful ? Steering::kNever : Steering::kIfInDoubt;
-  return answer.status == 400 ? Steering::kAlways : Steering::kIfInDoubt;
+AdapterState state_of(const Model* model) {
+  if (model == nullptr || model->is_on_demand || model->has_ready_endpoint)
+    return AdapterState::kAvailable;
+  return model->failure.empty() ? AdapterState::kLoading : AdapterState::kFailed;
 }
 
 // An agent answers /v1/ensure without knowing the client's API, so its error is made again.
@@ -108,9 +100,10 @@ Async<> report_use(DispatchServices* services, Target target, WorkerPtr worker) 
 // another. No worker has seen such a request, so it is sent again without using the retry budget.
 Task<AttemptOrShortage> FrontendDispatcher::attempt(WorkerQuery query, SteadyTime hold_end) {
   for (;;) {
-    const std::size_t redraws = redraws_;
+    const std::size_t redraws = memory_.redraws;
     AttemptOrShortage made = co_await attempt_once(query, hold_end);
-    if (redraws_ == redraws || redraws_ % kRedrawsPerPause == 0 || !exchange_.can_send())
+    if (memory_.redraws == redraws || memory_.redraws % kRedrawsPerPause == 0 ||
+        !exchange_.can_send())
       co_return made;
     exchange_.record.end_attempt("refused");
     query.charge = Charge::kFree;
@@ -134,7 +127,7 @@ Task<AttemptOrShortage> FrontendDispatcher::attempt_once(WorkerQuery query, Stea
 
   for (Assignment& holder : plan.holders) {
     const bool lacks_digest = holder.worker()->has_versioned_names && plan.digest.empty();
-    const bool is_distrusted = distrusts_holders_ && model && model->is_on_demand;
+    const bool is_distrusted = memory_.distrusts_holders && model && model->is_on_demand;
     if (model && (holder.is_loading() || lacks_digest || is_distrusted)) {
       std::expected<std::string, Attempt> digest = co_await ensure(holder.worker(), hold_end);
       if (!digest) co_return std::move(digest).error();
@@ -143,7 +136,7 @@ Task<AttemptOrShortage> FrontendDispatcher::attempt_once(WorkerQuery query, Stea
     holder.confirm();
     holder.set_result(AttemptResult::kInconclusive);
   }
-  distrusts_holders_ = false;
+  memory_.distrusts_holders = false;
   if (takes_turn(plan.fleet)) co_return co_await send(std::move(plan));
   if (const std::optional<Duration> patience = exchange_.ticket->overload())
     co_return Attempt{.answer = overload_answer(*patience)};
@@ -156,15 +149,16 @@ FrontendQuery FrontendDispatcher::plan_query(const WorkerQuery& query) const {
   const bool pins_prefill = headers.find(kPrefillPinHeader) || headers.find(kNewPrefillPinHeader);
   const bool pins_decode = headers.find(kDecodePinHeader) || headers.find(kNewDecodePinHeader);
   // An adapter's first failure may be an unload, so its retry is outside the budget.
-  const bool is_free = query.charge == Charge::kRetry && exchange_.target.model && breaks_ == 1;
+  const bool is_free =
+      query.charge == Charge::kRetry && exchange_.target.model && memory_.breaks == 1;
   return {.tried = query.tried,
           .holders = query.holders,
           .prompt = &exchange_.prompt,
-          .caution = breaks_ > 0 ? Caution::kAfterFailure : Caution::kNormal,
+          .caution = memory_.breaks > 0 ? Caution::kAfterFailure : Caution::kNormal,
           .charge = is_free || queued_holders_ ? Charge::kFree : query.charge,
           .mode = services_.shared.options.frontend_router_mode,
           .tenant = query.tenant,
-          .steering = pins_prefill || pins_decode ? Steering::kNever : steering_,
+          .steering = pins_prefill || pins_decode ? Steering::kNever : memory_.steering,
           .has_own_prefill_pin = pins_prefill,
           .draw = services_.rng.next()};
 }
@@ -218,8 +212,7 @@ Task<std::expected<std::string, Attempt>> FrontendDispatcher::ensure(WorkerPtr w
     const std::string load = response.headers.get(placement::kLoadHeader);
     if (load != "hit") {
       if (load_ != "fetch") load_ = load;
-      lag_start_ = services_.clock.now();
-      was_doubtful_ = false;
+      memory_.note_load(services_.clock.now());
     }
     const std::string digest = response.headers.get(placement::kDigestHeader);
     co_return lora::is_content_digest(digest) ? digest : "";
@@ -246,7 +239,7 @@ std::string FrontendDispatcher::name_at_frontend(const FrontendPlan& plan) const
   const Target& target = exchange_.target;
   if (target.model) return placement::versioned_name(target.name(), plan.digest);
   const std::vector<std::string> names = base_names();
-  return names[name_index_ % names.size()];
+  return names[memory_.name_index % names.size()];
 }
 
 // The likeliest name comes first.
@@ -275,7 +268,7 @@ http::Request FrontendDispatcher::prepare(const FrontendPlan& plan, const std::s
 // A request that the frontend may not know what to do with keeps its body for the next attempt.
 void FrontendDispatcher::on_sent() {
   exchange_.record.set_stage(placement::Stage::kAtEngine);
-  if (!may_lag_ && !was_doubtful_) exchange_.drop_body_above(http::kSpareBodyPressureMax);
+  if (!may_lag_ && !memory_.was_doubtful) exchange_.drop_body_above(http::kSpareBodyPressureMax);
 }
 
 // Sends the request, and decides what the answer means. The same status can stand for a frontend
@@ -284,7 +277,8 @@ Task<Attempt> FrontendDispatcher::send(FrontendPlan plan) {
   const Url frontend = *services_.shared.options.frontend;
   const Target& target = exchange_.target;
   plan.has_changed = plan.has_changed || load_ != "hit";
-  may_lag_ = plan.has_changed || plan.has_generations || plan.fleet.generations == 0 || was_held_;
+  may_lag_ =
+      plan.has_changed || plan.has_generations || plan.fleet.generations == 0 || memory_.was_held;
   std::map<std::uint64_t, bool> holders;
   const bool checks_workers =
       exchange_.asks_for_workers && !plan.fleet.has_agentless_worker && target.base->usable() > 0;
@@ -296,47 +290,56 @@ Task<Attempt> FrontendDispatcher::send(FrontendPlan plan) {
   Result<Answer> answer = co_await services_.upstream.call(frontend, std::move(request), this);
   if (!answer) co_return lost_call(nullptr, answer.error());
 
-  const FrontendAnswer seen = describe(*answer, plan, services_.clock.now() - began);
-  const FrontendVerdict verdict = read_frontend_answer(seen);
-  if (seen.status == 404 || seen.says_not_ready) ++name_index_;
-  // A stop may have cut a long answer, with any error. That must not use up the hold.
-  if (seen.meets_stop && verdict != FrontendVerdict::kFinal)
-    queued_time_ += services_.clock.now() - began;
-  if (verdict == FrontendVerdict::kUnready) co_return hold();
-  if (verdict == FrontendVerdict::kStopped) {
-    steering_ = steering_after(seen, verdict);
-    co_return try_again(seen.is_aborted ? 500 : seen.status);
+  const SteadyTime now = services_.clock.now();
+  const FrontendAttempt seen{
+      .answer = describe(*answer, plan, now - began),
+      .took = now - began,
+      .adapter = state_of(target.model.get()),
+      .is_canary = target.choice == VersionChoice::kCanary,
+      .has_api = is_served_for_every_adapter(exchange_.route->operation),
+      .came_from_holders = !checks_workers || came_from_holders(*answer, std::move(holders))};
+  NextStep next = next_step(memory_, seen, now);
+  queued_time_ += next.excused;
+  if (next.step == FrontendStep::kListNames) {
+    const std::optional<std::size_t> name_index = co_await find_listed_name();
+    next = step_after_list(memory_, seen, name_index);
+    queued_time_ += next.excused;
   }
-  if (verdict == FrontendVerdict::kRedraw) {
-    ++redraws_;
-    co_return Attempt{.result = AttemptResult::kRefused};
+  if (next.step == FrontendStep::kAccept) answer->has_other_name = name != target.name();
+  co_return carry_out(next.step, seen.answer, *std::move(answer), std::move(plan));
+}
+
+Attempt FrontendDispatcher::carry_out(FrontendStep step, const FrontendAnswer& seen, Answer answer,
+                                      FrontendPlan plan) {
+  const auto refused = [](std::string cause) {
+    return Attempt{.result = AttemptResult::kRefused, .cause = std::move(cause)};
+  };
+  switch (step) {
+    case FrontendStep::kAccept:
+      if (seen.status >= 300) plan.pins = Pins::kNone;  // it says nothing about a worker
+      return accept(std::move(answer), std::move(plan));
+    case FrontendStep::kRedraw:
+      return refused("");
+    case FrontendStep::kRetry:
+      return refused(
+          fmt::format("Dynamo's frontend answers {}", seen.is_aborted ? 500 : seen.status));
+    case FrontendStep::kHold:
+      return refused("Dynamo's frontend is starting or stopping, or lacks a worker of some role");
+    case FrontendStep::kDiscard:
+      return refused("Dynamo's frontend sends it to a worker that does not hold it");
+    case FrontendStep::kBreak: {
+      Attempt broken = note_break(std::move(answer), std::move(plan));
+      if (seen.is_aborted) broken.answer.reset();
+      return broken;
+    }
+    case FrontendStep::kFailAdapter:
+      return final_error(unusable_model(*exchange_.target.model));
+    case FrontendStep::kFailName:
+      return final_error(unknown_to_frontend(exchange_.target.model->name));
+    case FrontendStep::kListNames:
+      break;
   }
-  if (verdict != FrontendVerdict::kFinal) steering_ = steering_after(seen, verdict);
-  if (verdict == FrontendVerdict::kBroken) {
-    Attempt broken = note_break(*std::move(answer), std::move(plan));
-    if (seen.is_aborted) broken.answer.reset();
-    co_return broken;
-  }
-  if (verdict == FrontendVerdict::kDoubtful) {
-    was_doubtful_ = true;
-    co_return try_again(seen.status);
-  }
-  if (verdict == FrontendVerdict::kLagging) {
-    std::optional<Attempt> waited = co_await wait_for_frontend(seen);
-    if (waited) co_return *std::move(waited);
-    if (seen.status == 500) co_return note_break(*std::move(answer), std::move(plan));
-  }
-  if (checks_workers && !came_from_holders(*answer, std::move(holders))) {
-    steering_ = Steering::kAlways;
-    Attempt refused{.result = AttemptResult::kRefused,
-                    .cause = "Dynamo's frontend sends it to a worker that does not hold it"};
-    // A long answer must not use up the time for its repetition.
-    if (++discards_ <= kFreeDiscardsMax) queued_time_ += services_.clock.now() - began;
-    co_return refused;
-  }
-  if (seen.status >= 300) plan.pins = Pins::kNone;  // it says nothing about a worker
-  answer->has_other_name = name != target.name();
-  co_return accept(*std::move(answer), std::move(plan));
+  std::unreachable();
 }
 
 FrontendAnswer FrontendDispatcher::describe(const Answer& answer, const FrontendPlan& plan,
@@ -347,24 +350,23 @@ FrontendAnswer FrontendDispatcher::describe(const Answer& answer, const Frontend
   const bool refuses_with_500 = engines::dynamo_lacks(services_.shared.options.frontend_version,
                                                       engines::Behavior::kRefusesUnknownPins);
   const auto format = is_stream ? inference::AnswerFormat::kEvents : inference::AnswerFormat::kJson;
-  return {.status = status,
-          .is_aborted = status < 300 &&
-                        inference::is_aborted(exchange_.route->operation, format, answer.start),
-          .is_for_adapter = exchange_.target.model != nullptr,
-          .has_versioned_name = plan.may_be_versioned,
-          .has_prefill = plan.holders.size() > 1,
-          .has_changed = plan.has_changed,
-          .pins = plan.pins,
-          .was_doubtful = was_doubtful_,
-          .says_not_ready = status == 503 && worker::says_not_ready(answer.start),
-          .lacks_workers = plan.fleet.generations == 0,
-          .meets_stop = exchange_.target.base->worker_stopped_at().load() >=
-                        services_.clock.now() - took - kFrontendLagLimit,
-          .may_refuse_pin =
-              status == 400 || (status == 500 && refuses_with_500 && took < kPinRefusalLimit),
-          .may_redraw =
-              plan.has_generations &&
-              redraws_ < (status == 500 ? kSlowRedrawsMax : kRedrawsMax * plan.fleet.generations)};
+  return {
+      .status = status,
+      .is_aborted =
+          status < 300 && inference::is_aborted(exchange_.route->operation, format, answer.start),
+      .is_for_adapter = exchange_.target.model != nullptr,
+      .has_versioned_name = plan.may_be_versioned,
+      .has_prefill = plan.holders.size() > 1,
+      .has_changed = plan.has_changed,
+      .pins = plan.pins,
+      .was_doubtful = memory_.was_doubtful,
+      .says_not_ready = status == 503 && worker::says_not_ready(answer.start),
+      .lacks_workers = plan.fleet.generations == 0,
+      .meets_stop = exchange_.target.base->worker_stopped_at().load() >=
+                    services_.clock.now() - took - kFrontendLagLimit,
+      .may_refuse_pin =
+          status == 400 || (status == 500 && refuses_with_500 && took < kPinRefusalLimit),
+      .may_redraw = plan.has_generations && memory_.has_redraws(status, plan.fleet.generations)};
 }
 
 // When an adapter's last holder in a generation leaves, the frontend uses any worker for a moment.
@@ -382,8 +384,6 @@ bool FrontendDispatcher::came_from_holders(const Answer& answer,
 
 // The next attempt avoids the pinned workers while their failures await a verdict.
 Attempt FrontendDispatcher::note_break(Answer answer, FrontendPlan plan) {
-  ++breaks_;
-  distrusts_holders_ = true;
   for (Assignment& holder : plan.holders) {
     if (!is_pinned(holder, plan.pins)) continue;
     holder.set_result(AttemptResult::kBroken);
@@ -402,7 +402,7 @@ Attempt FrontendDispatcher::accept(Answer answer, FrontendPlan plan) {
   }
   if (plan.pins == Pins::kAll) {
     headers.set(placement::kWorkerHeader, plan.holders.front().worker()->pod.name);
-    if (breaks_ > 0 || (steering_ == Steering::kAlways && !plan.has_changed))
+    if (memory_.breaks > 0 || (memory_.steering == Steering::kAlways && !plan.has_changed))
       exchange_.target.base->pin_helped_at() = services_.clock.now();
     for (Assignment& failed : unjudged_) {
       const bool has_answered =
@@ -414,64 +414,18 @@ Attempt FrontendDispatcher::accept(Answer answer, FrontendPlan plan) {
   return {.answer = std::move(answer)};
 }
 
-// Retries while the frontend may still be learning the model's name. The limit makes a name that it
-// will never know end in an error.
-Task<std::optional<Attempt>> FrontendDispatcher::wait_for_frontend(FrontendAnswer answer) {
-  const ModelPtr model = exchange_.target.model;
-  const SteadyTime now = services_.clock.now();
-  if (model && !model->is_on_demand && !model->has_ready_endpoint && !answer.has_versioned_name) {
-    if (!model->failure.empty()) co_return final_error(unusable_model(*model));
-    lag_start_.reset();
-    co_return try_again(answer.status);
-  }
-  // On other paths a 404 may mean that the frontend lacks the API.
-  const bool has_api = is_served_for_every_adapter(exchange_.route->operation);
-  const bool awaits_name = has_api && (answer.status == 404 || answer.status == 503);
-  Duration limit =
-      answer.has_versioned_name && awaits_name ? kVersionedLagLimit : kFrontendLagLimit;
-  if (!model && !has_api && !was_held_) limit = Duration::zero();
-  lag_start_ = lag_start_.value_or(now);
-  if (now - *lag_start_ < limit) co_return try_again(answer.status);
-  if (answer.status != 404) co_return std::nullopt;
-  // A frontend is ready before it has fetched the tokenizer, and answers 404 to everything then.
-  const bool has_name = co_await choose_listed_name();
-  if (!has_name) co_return hold();
-  // The list is newer than the 404, so the frontend may have finished its start in between.
-  if ((was_held_ || (!model && has_api)) && !std::exchange(has_seen_base_, true)) {
-    if (model) lag_start_.reset();
-    co_return try_again(answer.status);
-  }
-  if (!model || !has_api) co_return std::nullopt;
-  if (exchange_.target.choice == VersionChoice::kCanary) co_return try_again(answer.status);
-  co_return final_error(unknown_to_frontend(model->name));  // SDKs do not retry a 404
-}
-
-Task<bool> FrontendDispatcher::choose_listed_name() {
+Task<std::optional<std::size_t>> FrontendDispatcher::find_listed_name() {
   const Url frontend = *services_.shared.options.frontend;
   http::Request request{.method = "GET", .target = std::string(worker::kServedModelsPath)};
   const Result<Answer> answer =
       co_await services_.upstream.call(frontend, std::move(request), nullptr);
   const auto served = answer ? worker::parse_served_names(answer->start) : std::nullopt;
-  if (!served) co_return true;
+  if (!served) co_return memory_.name_index;
   const std::vector<std::string> names = base_names();
   const auto listed =
       std::ranges::find_if(names, [&](const std::string& name) { return served->contains(name); });
-  if (listed == names.end()) co_return false;
-  name_index_ = static_cast<std::size_t>(listed - names.begin());
-  co_return true;
-}
-
-Attempt FrontendDispatcher::hold() {
-  was_held_ = true;
-  lag_start_.reset();
-  return {.result = AttemptResult::kRefused,
-          .cause = "Dynamo's frontend is starting or stopping, or lacks a worker of some role"};
-}
-
-Attempt FrontendDispatcher::try_again(int status) {
-  distrusts_holders_ = true;
-  return {.result = AttemptResult::kRefused,
-          .cause = fmt::format("Dynamo's frontend answers {}", status)};
+  if (listed == names.end()) co_return std::nullopt;
+  co_return static_cast<std::size_t>(listed - names.begin());
 }
 
 // Neither the frontend nor an agent's load is an engine that holds the request.

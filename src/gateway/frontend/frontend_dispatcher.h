@@ -10,13 +10,14 @@
 #include "gateway/attempts/dispatcher.h"
 #include "gateway/frontend/frontend_answer.h"
 #include "gateway/frontend/frontend_plan.h"
+#include "gateway/frontend/frontend_retry.h"
 
 namespace dynamod::gateway {
 
 // Each attempt makes a plan (frontend_plan.h), has the agents load the adapter if needed, passes
 // the base model's GatewayQueue, and sends the request under a name that the frontend knows. The
 // request is held while the frontend cannot serve it. A failure counts against a worker only if
-// the request was pinned to it.
+// the request was pinned to it. frontend_retry.h decides what follows each answer.
 class FrontendDispatcher final : public Dispatcher {
  public:
   FrontendDispatcher(DispatchServices& services, Exchange& exchange, TaskGroup& background)
@@ -43,32 +44,21 @@ class FrontendDispatcher final : public Dispatcher {
   // `before` is the result of holding_instances() from before the request was sent.
   [[nodiscard]] bool came_from_holders(const Answer& answer,
                                        std::map<std::uint64_t, bool> before) const;
+  [[nodiscard]] Attempt carry_out(FrontendStep step, const FrontendAnswer& seen, Answer answer,
+                                  FrontendPlan plan);
   [[nodiscard]] Attempt note_break(Answer answer, FrontendPlan plan);
   [[nodiscard]] Attempt accept(Answer answer, FrontendPlan plan);
-  // Returns nothing if the frontend's answer goes to the client.
-  Task<std::optional<Attempt>> wait_for_frontend(FrontendAnswer answer);
-  // Makes the next attempt use a name of the base model that the frontend lists. Returns false if
-  // its list has none. Without a readable list, the name stays and the result is true.
-  Task<bool> choose_listed_name();
-  [[nodiscard]] Attempt hold();
-  [[nodiscard]] Attempt try_again(int status);
+  // Returns the index of the first of base_names() that the frontend lists, or nothing if it lists
+  // none. Without a readable list, it returns the index that is in use.
+  Task<std::optional<std::size_t>> find_listed_name();
   [[nodiscard]] Attempt lost_call(WorkerPtr worker, const Error& error) const;
   void start_background(FrontendPlan& plan);
 
   // A queued request keeps counting towards its holders' load, so that a hot adapter gains copies.
   std::optional<std::vector<Assignment>> queued_holders_;
   std::string load_ = "hit";
-  bool distrusts_holders_ = false;  // the frontend has failed since the last ensure
-  Steering steering_ = Steering::kIfInDoubt;
-  bool was_doubtful_ = false;  // An answer was doubtful since the last load.
-  bool may_lag_ = false;       // the frontend may not know the name yet
-  unsigned breaks_ = 0;
-  unsigned discards_ = 0;  // Counts answers that may have come from the base model.
-  std::size_t redraws_ = 0;
-  std::size_t name_index_ = 0;  // Chooses among base_names(), and advances with each miss.
-  bool was_held_ = false;
-  bool has_seen_base_ = false;  // The frontend has listed the base model after a 404.
-  std::optional<SteadyTime> lag_start_;
+  FrontendMemory memory_;
+  bool may_lag_ = false;              // the frontend may not know the name yet
   std::vector<Assignment> unjudged_;  // Holds the workers of the pinned attempts that failed.
 };
 

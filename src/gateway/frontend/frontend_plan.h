@@ -16,9 +16,6 @@
 
 namespace dynamod::gateway {
 
-// Says when a request is pinned for all roles, if the frontend's router mode honours pins.
-enum class Steering : std::uint8_t { kIfInDoubt, kAlways, kNever };
-
 struct FrontendQuery {
   std::span<const WorkerPtr> tried = {};
   Holders holders = Holders::kAny;

@@ -43,8 +43,9 @@ struct Target {
 };
 
 // The main thread keeps the router current, and all serving threads read it. Its lock is taken
-// before that of a base model. Choosing a worker takes only the base model's lock, so the choices
-// for different base models do not contend.
+// before that of a base model. Choosing among plain engines takes only the base model's lock, so
+// those choices do not contend across base models. In front of Dynamo, the choice for an adapter's
+// stable version also holds the router's lock, because a name must be unique across base models.
 class Router {
  public:
   struct Counts {

@@ -167,6 +167,39 @@ TEST(Inject, RecognisesNativeSidecars) {
               HasSubstr("container metrics has port 9090"));
 }
 
+TEST(Inject, CompletesAnAgentHoweverItNamesItsEngine) {
+  const std::string variable = "env: [{name: DYNAMOD_ENGINE, value: vllm}]";
+  const std::string agents[] = {"image: ours, args: [agent, --engine=vllm]",
+                                "image: ours, args: [agent, --engine, vllm]",
+                                "image: ours, args: [agent], " + variable,
+                                "image: ours, command: [dynamod, agent], " + variable,
+                                "image: ours, command: [sh, -c, exec dynamod agent], " + variable,
+                                "image: dynamod, args: [agent], envFrom: [{secretRef: {name: s}}]"};
+  for (const std::string& fields : agents) {
+    for (const bool is_native : {false, true}) {
+      SCOPED_TRACE(fields + (is_native ? ", as a native sidecar" : ""));
+      const std::string agent = "{name: lora, " + fields + "}";
+      const auto injected =
+          inject_agent(is_native ? workload(kVllm) + "      initContainers: [" + agent + "]\n"
+                                 : workload(fmt::format("{}, {}", kVllm, agent)),
+                       options());
+      const json::value pod = pod_of(injected);
+      EXPECT_EQ(array_at(pod.as_object(), "spec.containers").size(), is_native ? 1U : 2U);
+      const std::string place = is_native ? "spec.initContainers[0]" : "spec.containers[1]";
+      EXPECT_EQ(string_at(pod, place + ".name"), "lora");
+      EXPECT_EQ(string_at(pod, place + ".volumeMounts[0].name"), "dynamod-adapters");
+      EXPECT_EQ(inject_agent(injected->yaml, options()).value().yaml, injected->yaml);
+    }
+  }
+}
+
+TEST(Inject, LeavesTheAgentOfAnotherProductAlone) {
+  const json::value pod = pod_of(inject_agent(
+      workload(fmt::format("{}, {{name: vault, image: vault, args: [agent]}}", kVllm)), options()));
+  EXPECT_EQ(string_at(pod, "spec.containers[1].volumeMounts[0].name"), "");
+  EXPECT_EQ(string_at(pod, "spec.containers[2].name"), "dynamod-agent");
+}
+
 TEST(Inject, PreparesAPlainEngineForAGateway) {
   InjectOptions given = options();
   given.for_gateway = true;

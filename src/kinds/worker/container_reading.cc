@@ -9,6 +9,7 @@
 #include "base/document/json_fields.h"
 #include "kinds/names.h"
 #include "protocol/engines/dynamo_runtime.h"
+#include "protocol/engines/shell_words.h"
 
 namespace dynamod::kinds {
 
@@ -47,6 +48,39 @@ const EngineTraits* assumed_engine(const json::object& container, std::string_vi
   return named != nullptr && named->is_standalone ? named : nullptr;
 }
 
+bool calls_agent(std::span<const engines::Word> words) {
+  if (words.empty() || words.front().is("echo") || words.front().is("printf")) return false;
+  const auto is_call = [](const engines::Word& program, const engines::Word& command) {
+    return program.text.contains("dynamod") && command.is("agent");
+  };
+  return std::ranges::adjacent_find(words, is_call) != words.end();
+}
+
+bool has_own_variable(const json::object& container) {
+  return std::ranges::any_of(array_in(container, "env"), [](const json::value& variable) {
+    return variable.is_object() && text_in(variable.get_object(), "name").starts_with("DYNAMOD_");
+  });
+}
+
+// A shell's text is parsed, because its messages and comments may speak of the agent.
+bool runs_agent_command(const json::object& container) {
+  engines::Variables variables(container);
+  std::vector<engines::Word> words;
+  for (const std::string_view list : {"command", "args"}) {
+    for (const std::string& text : texts_in(container, list)) {
+      words.push_back({.text = text});
+      if (!text.contains("agent")) continue;
+      for (const auto& command : engines::split_shell_script(text, {}, variables)) {
+        if (calls_agent(command.words)) return true;
+      }
+    }
+  }
+  if (!array_in(container, "command").empty() || words.empty() || !words.front().is("agent"))
+    return calls_agent(words);
+  const std::string_view image = text_in(container, "image");
+  return image.substr(image.rfind('/') + 1).contains("dynamod") || has_own_variable(container);
+}
+
 }  // namespace
 
 json::object container_fields(const kube::Container& container) {
@@ -78,15 +112,16 @@ bool mentions(const kube::Container& container, std::string_view text) {
 }
 
 bool is_agent(const kube::Container& container) {
-  if (container.name == kAgentContainer || mentions(container, "dynamod agent")) return true;
-  // The image's entrypoint is dynamod, so the command may be absent.
-  const std::vector<std::string>& command = container.command;
-  if (!command.empty() && !command.front().contains("dynamod")) return false;
-  if (command.size() > 1) return command[1] == "agent";
-  return !container.args.empty() && container.args.front() == "agent";
+  // Controllers ask this of every pod, so most containers are settled without a conversion.
+  return container.name == kAgentContainer ||
+         (mentions(container, "agent") && is_agent_container(container_fields(container)));
 }
 
 bool is_agent_container(const json::object& container) {
+  return is_agent_by_name_or_flag(container) || runs_agent_command(container);
+}
+
+bool is_agent_by_name_or_flag(const json::object& container) {
   if (text_in(container, "name") == kAgentContainer) return true;
   const std::vector<std::string> words = words_of(container);
   return std::ranges::any_of(

@@ -27,9 +27,15 @@ namespace dynamod::kinds {
 // Returns whether a word of the command or the arguments contains the text.
 [[nodiscard]] bool mentions(const kube::Container& container, std::string_view text);
 
-// Return whether the container is the agent, whether it was injected or written by hand.
+// Both return whether the container is the agent. It is if it has the agent's name, or runs
+// `dynamod agent`, or runs `agent --engine`. Other products have a command `agent` too, so as an
+// entrypoint's first argument that word counts only with dynamod's image or one of its variables.
 [[nodiscard]] bool is_agent(const kube::Container& container);
 [[nodiscard]] bool is_agent_container(const json::object& container);
+
+// Accepts only the agent's name and `agent --engine`. A graph without injection has always left
+// other agents as they were written, and must go on doing so, or an upgrade would replace its pods.
+[[nodiscard]] bool is_agent_by_name_or_flag(const json::object& container);
 
 // Returns the engine that an agent's --engine names, or else its DYNAMOD_ENGINE. Returns null if
 // the value is absent, names no engine, or is not in the pod's specification.

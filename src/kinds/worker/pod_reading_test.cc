@@ -27,6 +27,34 @@ json::object container_of(const std::string& fields) {
   return decode_yaml("{" + fields + "}").value().as_object();
 }
 
+TEST(IsAgent, GivesOneVerdictOnATemplateAndOnItsPod) {
+  const std::string variable = "env: [{name: DYNAMOD_ENGINE, value: vllm}]";
+  const std::pair<std::string, bool> rows[] = {
+      {"args: [agent, --engine=vllm]", true},
+      {"args: [agent, --engine, vllm]", true},
+      {"command: [/start], args: [agent, --engine, vllm]", true},
+      {"image: mirror, args: [agent], " + variable, true},
+      {"args: [agent], env: [{name: DYNAMOD_ENGINE, valueFrom: {configMapKeyRef: {}}}]", true},
+      {"image: 'ghcr.io/acme/dynamod:1', args: [agent]", true},
+      {"command: [/usr/bin/dynamod], args: [agent]", true},
+      {"command: [tini, --, dynamod, agent]", true},
+      {"command: [sh, -c, 'cd /; DYNAMOD_ENGINE=vllm exec dynamod agent']", true},
+      {"image: hashicorp/vault, args: [agent, -config=/etc/vault]", false},
+      {"image: dynamod/vault, args: [agent]", false},
+      {"image: dynamod, args: [gateway], " + variable, false},
+      {"command: [vllm, serve, m, --served-model-name, agent], " + variable, false},
+      {"command: [sh, -c, 'echo waiting for the dynamod agent; sleep 1']", false},
+      {R"(command: [sh, -c, 'until pgrep -f "dynamod agent"; do sleep 1; done'])", false},
+      {"command: [sh, -c, 'vllm serve m # beside the dynamod agent']", false},
+      {"image: dynamod", false}};
+  for (const auto& [fields, expected] : rows) {
+    EXPECT_EQ(is_agent_container(container_of(fields)), expected) << fields;
+    EXPECT_EQ(is_agent(spec_of("containers: [{name: a, " + fields + "}]").containers.at(0)),
+              expected)
+        << fields;
+  }
+}
+
 TEST(ReadPod, FindsTheEngineThatTheAgentDrives) {
   const std::string variable = "env: [{name: DYNAMOD_ENGINE, value: sglang}]";
   const std::pair<std::string, std::optional<EngineKind>> rows[] = {

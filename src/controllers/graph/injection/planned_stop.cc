@@ -125,9 +125,9 @@ bool stops_all_first(std::int64_t replicas, std::string_view max_surge,
 void plan_worker_stop(json::object& pod_template, const StoppingWorker& worker) {
   // The containers stay where they are while the template gains its metadata.
   json::object& engine = container_named(make_object(pod_template, "spec"), worker.engine);
-  const bool is_dynamo =
-      is_beside_dynamo(worker.role) || (worker.role == AgentRole::kNone &&
-                                        !is_agent_container(engine) && !runs_plain_engine(engine));
+  const bool is_dynamo = is_beside_dynamo(worker.role) ||
+                         (worker.role == AgentRole::kNone &&
+                          !kinds::is_agent_by_name_or_flag(engine) && !runs_plain_engine(engine));
   const bool can_tell = !is_dynamo || leaves_discovery_on_deletion(engine);
   const bool has_gateway = serves_gateway(worker.role);
   if (worker.role == AgentRole::kDynamoLoader && can_tell && !has_stop_hook(engine))

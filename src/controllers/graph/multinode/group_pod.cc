@@ -11,6 +11,7 @@
 
 #include "base/document/json_fields.h"
 #include "controllers/graph/injection/agent_access.h"
+#include "controllers/graph/injection/cache_volume.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/pod_parts.h"
 #include "controllers/graph/weights/weights_pod.h"
@@ -65,6 +66,10 @@ void prepare_group_pod(json::object& pod_template, GroupMember member) {
   json::object& spec = make_object(pod_template, "spec");
   use_cluster_dns(spec);
   json::object* agent = find_agent(spec);
+  // Injection mounts the cache in every agent that it completes.
+  if (agent != nullptr && !kinds::is_agent_by_name_or_flag(*agent) &&
+      named(array_in(*agent, "volumeMounts"), kCacheVolume) == nullptr)
+    agent = nullptr;
   if (agent != nullptr) prepare_group_agent(*agent, member);
   if (member != GroupMember::kFollower)
     return erase_metadata(pod_template, "labels", kFollowerLabel);

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 
 #include "base/document/json_fields.h"
+#include "controllers/graph/multinode/group_fixture.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/container.h"
 #include "controllers/graph/render/env.h"
@@ -100,6 +101,20 @@ std::string driven(std::string_view container, std::string framework) {
   json::object pod_spec;
   const auto added = add_agent(pod_spec, spec, "dynamod:1");
   return added ? string_at(pod_spec, "containers[0].args[1]") : added.error().message;
+}
+
+TEST(AgentWithEngineVariable, JoinsItsGroupOnlyIfInjectionCompletesIt) {
+  for (const bool injects : {false, true}) {
+    const GroupWorker worker{
+        .main = "command: [vllm, serve, m, -tp, '2']",
+        .gpus = 1,
+        .annotations = injects ? "dynamod.dev/agent: inject" : "",
+        .pod = "initContainers: [{name: lora, restartPolicy: Always, args: [agent], "
+               "env: [{name: DYNAMOD_ENGINE, value: vllm}]}]"};
+    const json::object leader = worker.templates().value().leader;
+    EXPECT_THAT(array_at(leader, "spec.containers"), SizeIs(1));
+    EXPECT_EQ(encode_json(leader).contains("DYNAMOD_GROUP_SIZE"), injects);
+  }
 }
 
 TEST(AddAgent, DrivesTheEngineThatTheContainerRuns) {

@@ -172,10 +172,18 @@ Task<> BaseConfigFinder::find_template(bool may_download) {
 
 Async<std::string> BaseConfigFinder::served_model() {
   std::vector<std::string> routes;
-  if (options_.api == EngineApi::kVllm) routes = {engine::kModelsPath};
-  // The second is the older name, and SGLang logs a warning for it.
-  if (options_.api == EngineApi::kSglang) routes = {"/model_info", "/get_model_info"};
-  if (routes.empty()) co_return std::string();
+  switch (options_.api) {
+    case EngineApi::kVllm:
+      routes = {engine::kModelsPath};
+      break;
+    case EngineApi::kSglang:
+      // The second is the older name, and SGLang logs a warning for it.
+      routes = {"/model_info", "/get_model_info"};
+      break;
+    case EngineApi::kNone:
+    case EngineApi::kMock:
+      co_return std::string();
+  }
   for (const std::string& route : routes) {
     CO_TRY(const engine::EngineAnswer answer, co_await engine_.get(route, kEngineQuestionLimit));
     std::string path = answer.status == 200 ? model_path_in(answer.body) : "";

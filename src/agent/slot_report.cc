@@ -21,6 +21,23 @@
 
 namespace dynamod::agent {
 
+namespace {
+
+// The report has one bit for the engine, and its readers take false for vLLM.
+bool reports_as_sglang(const engines::SlotSettings& slots) {
+  switch (slots.engine.value_or(engines::EngineKind::kVllm)) {
+    case engines::EngineKind::kVllm:
+    case engines::EngineKind::kDynamo:
+    case engines::EngineKind::kMock:
+      return false;
+    case engines::EngineKind::kSglang:
+      return true;
+  }
+  std::unreachable();
+}
+
+}  // namespace
+
 SlotReport::SlotReport(const Context& context, adapter::EngineLimits engine)
     : context_(context), engine_(std::move(engine)) {
   update();
@@ -43,7 +60,7 @@ std::optional<telemetry::SlotFacts> SlotReport::facts(const worker::CacheSize& c
       cache.rank_tokens == 0 ? cache.all_tokens / engine_.slots.data_ranks : cache.rank_tokens;
   if (tokens == 0 || cost_.batch_slot_bytes == 0 || cost_.token_bytes.least == 0)
     return std::nullopt;
-  return telemetry::SlotFacts{.is_sglang = engine_.slots.engine == engines::EngineKind::kSglang,
+  return telemetry::SlotFacts{.is_sglang = reports_as_sglang(engine_.slots),
                               .has_experts = cost_.has_experts,
                               .batch_slot_bytes = cost_.batch_slot_bytes,
                               .host_slot_bytes = cost_.host_slot_bytes,

@@ -76,8 +76,9 @@ bool has_generated_arguments(const json::object& agent) {
 // Otherwise the user may have had to tell the agent.
 bool states_slots(const json::object& engine) {
   bool states = false;
-  for (const auto kind : {engines::EngineKind::kVllm, engines::EngineKind::kSglang}) {
-    const engines::Options options = engines::read_command_line(engine, kind).options;
+  for (const engines::EngineTraits& assumed : engines::all_engines()) {
+    if (!assumed.is_standalone) continue;
+    const engines::Options options = engines::read_command_line(engine, assumed.kind).options;
     for (const auto option : {engines::Option::kHostSlots, engines::Option::kBatchSlots}) {
       if (options.has(option) && !options.number(option)) return false;
       states = states || options.has(option);

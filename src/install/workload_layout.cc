@@ -9,6 +9,7 @@
 #include "controllers/graph/multinode/parallelism.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "kinds/worker/container_reading.h"
+#include "protocol/engines/slot_rules.h"
 #include "protocol/weights/pod_contract.h"
 
 namespace dynamod::install {
@@ -123,13 +124,12 @@ std::vector<std::string> differing_lora_flags(const json::object& leader,
                                               const json::object& follower) {
   const engines::CommandLine first = kinds::read_engine_line(leader);
   const engines::CommandLine second = kinds::read_engine_line(follower);
-  const bool is_vllm = first.engine == engines::EngineKind::kVllm;
+  const engines::SlotFlags slots = engines::SlotRules(first.engine).flags();
   std::vector<std::string> flags;
   for (const auto& [option, name] :
-       {std::pair(engines::Option::kMaxLoraRank, "--max-lora-rank"),
-        std::pair(engines::Option::kBatchSlots, is_vllm ? "--max-loras" : "--max-loras-per-batch"),
-        std::pair(engines::Option::kHostSlots,
-                  is_vllm ? "--max-cpu-loras" : "--max-loaded-loras")}) {
+       {std::pair(engines::Option::kMaxLoraRank, std::string_view("--max-lora-rank")),
+        std::pair(engines::Option::kBatchSlots, slots.batch),
+        std::pair(engines::Option::kHostSlots, slots.host)}) {
     if (first.options.number(option) != second.options.number(option)) flags.emplace_back(name);
   }
   return flags;

@@ -9,6 +9,7 @@
 #include "protocol/engines/command_line.h"
 #include "protocol/engines/engine_options.h"
 #include "protocol/engines/engine_traits.h"
+#include "protocol/engines/route_rules.h"
 #include "protocol/engines/shell_words.h"
 
 namespace dynamod::ui {
@@ -53,7 +54,7 @@ std::vector<std::string> served_names_of(const kube::Pod& worker, engines::Engin
 }
 
 std::string adapter_prefix_of(engines::EngineKind engine, const std::string& served_name) {
-  if (engine != engines::EngineKind::kSglang) return "";
+  if (engines::adapter_prefix(engine).empty()) return "";
   // SGLang splits at the first colon, and ignores what comes before it.
   return served_name.substr(0, served_name.find(':')) + ":";
 }

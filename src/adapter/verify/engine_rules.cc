@@ -309,10 +309,13 @@ void check_for_sglang(const AdapterConfig& config, const SortedTensors& tensors,
 
 void check_engine_rules(const AdapterConfig& config, const SortedTensors& tensors,
                         const Architecture* model, Findings& findings) {
-  if (findings.engine().loader == Loader::kVllm) {
-    check_for_vllm(config, tensors, model, findings);
-  } else {
-    check_for_sglang(config, tensors, model, findings);
+  switch (findings.engine().loader) {
+    case Loader::kVllm:
+      check_for_vllm(config, tensors, model, findings);
+      break;
+    case Loader::kSglang:
+      check_for_sglang(config, tensors, model, findings);
+      break;
   }
 }
 

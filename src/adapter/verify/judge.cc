@@ -46,10 +46,20 @@ void check_dtypes(const std::set<std::string>& dtypes, Findings& findings) {
   }
 }
 
+Treatment treatment_by(Loader loader, const LoraOption& option) {
+  switch (loader) {
+    case Loader::kVllm:
+      return option.vllm;
+    case Loader::kSglang:
+      return option.sglang;
+  }
+  std::unreachable();
+}
+
 void report_option(const LoraOption& option, const AdapterConfig& config, Findings& findings) {
   const EngineLimits& engine = findings.engine();
   const bool is_vllm = engine.loader == Loader::kVllm;
-  if ((is_vllm ? option.vllm : option.sglang) == Treatment::kHonoured) return;
+  if (treatment_by(engine.loader, option) == Treatment::kHonoured) return;
   if (is_vllm && option.key == "modules_to_save") return;  // a classification head
   const Treatment later = treatment_since_vllm_032(option, config);
   std::string versions;
@@ -107,8 +117,12 @@ void check_base_class(const BaseModel& base, Findings& findings) {
   const auto refusal = base_model_refusal(base, engine);
   // An agent's engine has started, so its flags have avoided the fault.
   if (!refusal || engine.setup == EngineLimits::Setup::kUnknown) return;
-  if (engine.loader == Loader::kSglang) return findings.note(*refusal);
-  findings.refuse_unsupported(*refusal);
+  switch (engine.loader) {
+    case Loader::kVllm:
+      return findings.refuse_unsupported(*refusal);
+    case Loader::kSglang:
+      return findings.note(*refusal);
+  }
 }
 
 void note_limits_of_check(const Architecture* model, Findings& findings) {
@@ -138,6 +152,38 @@ void note_limits_of_check(const Architecture* model, Findings& findings) {
 }
 
 }  // namespace
+
+Loader loader_of(engines::EngineKind engine) {
+  switch (engine) {
+    case engines::EngineKind::kVllm:
+    case engines::EngineKind::kDynamo:
+    case engines::EngineKind::kMock:
+      return Loader::kVllm;
+    case engines::EngineKind::kSglang:
+      return Loader::kSglang;
+  }
+  std::unreachable();
+}
+
+engines::EngineKind EngineLimits::kind() const {
+  switch (loader) {
+    case Loader::kVllm:
+      return engines::EngineKind::kVllm;
+    case Loader::kSglang:
+      return engines::EngineKind::kSglang;
+  }
+  std::unreachable();
+}
+
+std::string_view EngineLimits::name() const {
+  switch (loader) {
+    case Loader::kVllm:
+      return "vLLM";
+    case Loader::kSglang:
+      return "SGLang";
+  }
+  std::unreachable();
+}
 
 lora::AdapterSummary AdapterReport::summary() const {
   lora::AdapterSummary all{.rank = rank};

@@ -22,6 +22,9 @@ namespace dynamod::adapter {
 // The engine whose rules apply.
 enum class Loader : std::uint8_t { kVllm, kSglang };
 
+// Dynamo and the mock have vLLM's rules.
+[[nodiscard]] Loader loader_of(engines::EngineKind engine);
+
 struct EngineLimits {
   enum class Setup : std::uint8_t {
     kDefault,  // the engine has its default flags
@@ -35,11 +38,8 @@ struct EngineLimits {
   engines::SlotSettings slots = {};
   bool has_chosen_targets = false;  // `dynamod serve` chose slots.targets, not the user
 
-  [[nodiscard]] engines::EngineKind kind() const {
-    return loader == Loader::kVllm ? engines::EngineKind::kVllm : engines::EngineKind::kSglang;
-  }
-
-  [[nodiscard]] std::string_view name() const { return loader == Loader::kVllm ? "vLLM" : "SGLang"; }
+  [[nodiscard]] engines::EngineKind kind() const;
+  [[nodiscard]] std::string_view name() const;
 
   [[nodiscard]] engines::EngineVersion version_or_assumed() const {
     return version.value_or(engines::traits_of(kind()).versions.assumed);

@@ -69,7 +69,7 @@ ModuleMatch match_in_layer(std::string_view rest, const Architecture& model, Loa
 
 Fate fate_of_prefix(std::string_view prefix, const Architecture& model, Loader loader) {
   const auto& known = model.prefixes;
-  if (loader == Loader::kSglang || known.empty()) return Fate::kApplied;
+  if (loader != Loader::kVllm || known.empty()) return Fate::kApplied;
   if (std::ranges::find(known, prefix) != known.end()) return Fate::kApplied;
   return prefix.empty() && !model.is_multimodal ? Fate::kPoolingOnly : Fate::kUnmatched;
 }
@@ -82,7 +82,7 @@ ModuleMatch match_vocabulary(std::string_view path, const Architecture& model, L
   }
   const auto& known = model.head_paths;
   const bool matches =
-      loader == Loader::kSglang || known.empty() || std::ranges::find(known, path) != known.end();
+      loader != Loader::kVllm || known.empty() || std::ranges::find(known, path) != known.end();
   return {matches ? Fate::kApplied : Fate::kUnmatched, {hidden, 0}};
 }
 

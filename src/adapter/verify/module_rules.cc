@@ -146,7 +146,7 @@ class ModuleRules {
       case kUnmatched:
         return unmatched_.add(path);
       case kTower:
-        if (loader_ == Loader::kVllm || !split_at(path, "layers.")) return towers_.add(path);
+        if (loader_ != Loader::kSglang || !split_at(path, "layers.")) return towers_.add(path);
         return findings_.refuse_unsupported(
             fmt::format("SGLang takes {} for a layer of the language model, and fails on the first "
                         "request: train the language model only",
@@ -242,7 +242,7 @@ class ModuleRules {
     if (const std::string_view residue = trainer_residue(unmatched_.first); !residue.empty()) {
       return fmt::format("remove \"{}\", which the trainer left, from the tensor names", residue);
     }
-    if (loader_ == Loader::kSglang || model_ == nullptr || model_->prefixes.empty()) {
+    if (loader_ != Loader::kVllm || model_ == nullptr || model_->prefixes.empty()) {
       return "train it on the model that the engine serves";
     }
     const bool is_text_only = model_->is_multimodal &&
@@ -308,8 +308,8 @@ class ModuleRules {
     const std::string message =
         fmt::format("{} of its {} modules, such as {}, are outside the language model: {}",
                     towers_.count, total, excerpt(towers_.first),
-                    loader_ == Loader::kSglang
-                        ? "SGLang skips them"
+                    loader_ != Loader::kVllm
+                        ? fmt::format("{} skips them", findings_.engine_name())
                         : "vLLM skips them unless it runs with --enable-tower-connector-lora");
     if (applied_ == 0) return findings_.refuse_by_default(message);
     findings_.note(message);

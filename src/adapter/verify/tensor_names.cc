@@ -2,6 +2,7 @@
 #include "adapter/verify/tensor_names.h"
 
 #include <charconv>
+#include <utility>
 
 namespace dynamod::adapter {
 
@@ -21,10 +22,13 @@ std::string without_peft_prefix(std::string_view name) {
 
 // `factor` is "A" or "B".
 bool is_factor(std::string_view suffix, const std::string& factor, Loader loader) {
-  if (loader == Loader::kVllm) {
-    return suffix == "lora_" + factor + ".weight" || suffix == "lora_embedding_" + factor;
+  switch (loader) {
+    case Loader::kVllm:
+      return suffix == "lora_" + factor + ".weight" || suffix == "lora_embedding_" + factor;
+    case Loader::kSglang:
+      return suffix.starts_with("lora_" + factor) || suffix.starts_with("lora_embedding_" + factor);
   }
-  return suffix.starts_with("lora_" + factor) || suffix.starts_with("lora_embedding_" + factor);
+  std::unreachable();
 }
 
 void sort_one_tensor(const Tensor& tensor, const std::string& name, Loader loader,

@@ -71,7 +71,7 @@ Task<EngineHealth> OpenAiEngine::health() {
   if (!answer) co_return health_after(Error(answer.error()).within(origin));
   if (answer->status == 200) co_return EngineHealth{EngineState::kReady, ""};
   // SGLang's check waits for the model's next output. vLLM's fails only when the engine is dead.
-  const bool is_busy = traits_.kind == engines::EngineKind::kSglang && answer->status == 503;
+  const bool is_busy = traits_.health_fails_when_busy && answer->status == 503;
   co_return EngineHealth{EngineState::kStarting,
                          fmt::format("{}: /health answers {}", origin, answer->status),
                          is_busy ? HealthCause::kBusy : HealthCause::kOther};

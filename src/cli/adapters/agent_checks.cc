@@ -23,15 +23,15 @@ agent::BaseConfigFinder::EngineApi api_of_engine(const AgentFlags& flags) {
       return Api::kSglang;
     case engines::EngineKind::kMock:
       return Api::kMock;
-    default:
+    case engines::EngineKind::kDynamo:
       return Api::kNone;
   }
+  std::unreachable();
 }
 
 }  // namespace
 
 adapter::EngineLimits engine_limits(const AgentFlags& flags) {
-  const bool is_sglang = engines::find_engine(flags.engine)->kind == engines::EngineKind::kSglang;
   // The flag's parser has read the text before.
   engines::SlotSettings slots =
       engines::parse_slot_settings(flags.engine_flags, engines::find_engine(flags.engine)->kind)
@@ -41,7 +41,7 @@ adapter::EngineLimits engine_limits(const AgentFlags& flags) {
                                                 slots.engine.value_or(engines::EngineKind::kVllm));
   }
   return {.rank_max = flags.rank_max == 0 ? slots.rank : flags.rank_max,
-          .loader = is_sglang ? adapter::Loader::kSglang : adapter::Loader::kVllm,
+          .loader = adapter::loader_of(engines::find_engine(flags.engine)->kind),
           .setup = adapter::EngineLimits::Setup::kUnknown,
           .version = engines::parse_engine_version(flags.engine_version),
           .slots = std::move(slots)};

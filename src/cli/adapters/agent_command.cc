@@ -127,17 +127,21 @@ Result<std::unique_ptr<engine::Engine>> make_driver(const AgentFlags& flags, Age
   }
   auto parsed = parse_url(engine_url(flags));
   if (!parsed) return std::unexpected(std::move(parsed).error().within("--engine-url"));
-  if (kind == EngineKind::kVllm) {
-    auto has_fused_experts = [&pool = *doors.offload](std::string directory) {
-      return offload(pool, [directory = std::move(directory)] -> Result<bool> {
-        return adapter::has_fused_experts(directory);
-      });
-    };
-    return std::make_unique<engine::VllmEngine>(direct, *parsed, engine::EngineLimits(),
-                                                std::move(has_fused_experts), metrics);
-  }
-  if (kind == EngineKind::kSglang) {
-    return std::make_unique<engine::SglangEngine>(direct, *parsed, sglang_paths(flags, doors));
+  switch (kind) {
+    case EngineKind::kVllm: {
+      auto has_fused_experts = [&pool = *doors.offload](std::string directory) {
+        return offload(pool, [directory = std::move(directory)] -> Result<bool> {
+          return adapter::has_fused_experts(directory);
+        });
+      };
+      return std::make_unique<engine::VllmEngine>(direct, *parsed, engine::EngineLimits(),
+                                                  std::move(has_fused_experts), metrics);
+    }
+    case EngineKind::kSglang:
+      return std::make_unique<engine::SglangEngine>(direct, *parsed, sglang_paths(flags, doors));
+    case EngineKind::kDynamo:
+    case EngineKind::kMock:
+      break;
   }
   if (flags.frontend_url.empty())
     return std::make_unique<engine::DynamoEngine>(direct, *parsed, std::nullopt, metrics);
@@ -152,8 +156,14 @@ Result<std::unique_ptr<engine::Engine>> make_driver(const AgentFlags& flags, Age
 Result<std::unique_ptr<engine::Engine>> make_engine(const AgentFlags& flags, AgentDoors& doors) {
   TRY(auto driver, make_driver(flags, doors));
   if (flags.versioned_names) return driver;  // no name ever gets other weights
-  const engines::EngineKind kind = engines::find_engine(flags.engine)->kind;
-  if (kind != engines::EngineKind::kVllm && kind != engines::EngineKind::kDynamo) return driver;
+  switch (engines::find_engine(flags.engine)->kind) {
+    case engines::EngineKind::kSglang:
+    case engines::EngineKind::kMock:
+      return driver;
+    case engines::EngineKind::kVllm:
+    case engines::EngineKind::kDynamo:
+      break;
+  }
   const adapter::Cache cache(
       {.root = cache_root(flags.cache, doors.env), .agent = agent_name(flags)});
   return std::make_unique<engine::PrefixCacheGuard>(std::move(driver), *doors.clock, *doors.folders,

@@ -194,8 +194,8 @@ void add_agent_flags(Command& command, AgentFlags& flags) {
   add_flag(command, "max-lora-rank", flags.rank_max,
            "the engine's rank limit, to refuse larger adapters with a clear reason; 0 is unknown");
   const auto set_engine_flags = [&flags](const std::string& text) -> Result<> {
-    for (const auto engine : {engines::EngineKind::kVllm, engines::EngineKind::kSglang})
-      CHECK_OK(engines::parse_slot_settings(text, engine));
+    for (const engines::EngineTraits& engine : engines::all_engines())
+      CHECK_OK(engines::parse_slot_settings(text, engine.kind));
     flags.engine_flags = text;
     return {};
   };

@@ -193,7 +193,7 @@ Async<std::optional<adapter::BaseModel>> read_checked_base(AdapterDoors* doors,
 
 Result<adapter::EngineLimits> checked_engine(const CheckFlags& flags) {
   adapter::EngineLimits engine{.rank_max = flags.rank_max};
-  if (flags.engine == "sglang") engine.loader = adapter::Loader::kSglang;
+  engine.loader = adapter::loader_of(engines::find_engine(flags.engine)->kind);
   auto slots = engines::parse_slot_settings(flags.engine_flags, engine.kind());
   if (!slots) return std::unexpected(std::move(slots).error().within("--engine-flags"));
   engine.slots = *std::move(slots);

@@ -30,8 +30,10 @@ struct Invocation {
 std::optional<Invocation> invocation_at(std::span<const Word> words, std::size_t i) {
   if (i + 1 >= words.size() || !words[i + 1].is_known) return std::nullopt;
   const std::string_view next = words[i + 1].text;
-  for (const EngineKind engine : {EngineKind::kVllm, EngineKind::kSglang}) {
-    const std::string name(traits_of(engine).name);
+  for (const EngineTraits& traits : all_engines()) {
+    if (!traits.is_standalone) continue;
+    const EngineKind engine = traits.kind;
+    const std::string name(traits.name);
     const std::string_view program = program_name(words[i]);
     if (next == "serve" && (program == name || program.starts_with(name + ".")))
       return Invocation{engine, Launcher::kServe};

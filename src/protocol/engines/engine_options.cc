@@ -177,11 +177,23 @@ std::string usual_switch(std::string_view name) {
   return std::string(name);
 }
 
+std::span<const Spelling> spellings_of(EngineKind engine) {
+  switch (engine) {
+    case EngineKind::kVllm:
+      return kVllmSpellings;
+    case EngineKind::kSglang:
+      return kSglangSpellings;
+    case EngineKind::kDynamo:
+    case EngineKind::kMock:
+      return {};
+  }
+  std::unreachable();
+}
+
 // argparse accepts any unambiguous prefix. One that also matches a flag missing from our tables
 // stops the engine, so the tables alone decide.
 const Spelling* find_spelling(std::string_view name, EngineKind engine) {
-  const auto spellings = engine == EngineKind::kVllm ? std::span<const Spelling>(kVllmSpellings)
-                                                     : std::span<const Spelling>(kSglangSpellings);
+  const std::span<const Spelling> spellings = spellings_of(engine);
   const std::string usual = engine == EngineKind::kVllm ? usual_switch(name) : std::string(name);
   const auto exact = std::ranges::find(spellings, usual, &Spelling::name);
   if (exact != spellings.end()) return &*exact;

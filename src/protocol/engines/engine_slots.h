@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <utility>
 
 #include "protocol/engines/command_line.h"
 #include "protocol/placement/slots.h"
@@ -23,7 +24,15 @@ inline constexpr std::uint32_t kSglangBatchSlots = 8;
 
 // How many of the slots in the engine's batch flag the base model takes: one in SGLang.
 [[nodiscard]] constexpr std::uint32_t base_model_batch_slots(EngineKind engine) {
-  return engine == EngineKind::kSglang ? 1 : 0;
+  switch (engine) {
+    case EngineKind::kVllm:
+    case EngineKind::kDynamo:
+    case EngineKind::kMock:
+      return 0;
+    case EngineKind::kSglang:
+      return 1;
+  }
+  std::unreachable();
 }
 
 }  // namespace dynamod::engines

@@ -7,6 +7,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -166,7 +167,15 @@ bool applies_adapters(EngineKind kind, std::string_view path) {
 
 // SGLang takes what follows the first colon, and does not check what precedes it.
 std::string_view adapter_prefix(EngineKind kind) {
-  return kind == EngineKind::kSglang ? "base:" : "";
+  switch (kind) {
+    case EngineKind::kVllm:
+    case EngineKind::kDynamo:
+    case EngineKind::kMock:
+      return "";
+    case EngineKind::kSglang:
+      return "base:";
+  }
+  std::unreachable();
 }
 
 PathRules rules_of_path(std::string_view path) {

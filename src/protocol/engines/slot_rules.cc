@@ -104,10 +104,22 @@ std::pair<std::string_view, std::string_view> split_module_path(std::string_view
   return {path.substr(0, name), path.substr(name)};
 }
 
+bool matches_parent(EngineKind engine, std::string_view own, std::string_view wanted) {
+  switch (engine) {
+    case EngineKind::kVllm:
+    case EngineKind::kDynamo:
+    case EngineKind::kMock:
+      return own == wanted;
+    case EngineKind::kSglang:
+      return own.ends_with(wanted);
+  }
+  std::unreachable();
+}
+
 }  // namespace
 
 SlotRules::SlotRules(EngineKind engine, std::optional<EngineVersion> version)
-    : engine_(engine == EngineKind::kSglang ? engine : EngineKind::kVllm),
+    : engine_(traits_of(engine).is_standalone ? engine : EngineKind::kVllm),
       version_(version.value_or(traits_of(engine_).versions.assumed)) {}
 
 bool SlotRules::has(SlotTrait trait) const {
@@ -117,7 +129,15 @@ bool SlotRules::has(SlotTrait trait) const {
 }
 
 const SlotFlags& SlotRules::flags() const {
-  return engine_ == EngineKind::kSglang ? kSglangSlotFlags : kVllmSlotFlags;
+  switch (engine_) {
+    case EngineKind::kVllm:
+    case EngineKind::kDynamo:
+    case EngineKind::kMock:
+      return kVllmSlotFlags;
+    case EngineKind::kSglang:
+      return kSglangSlotFlags;
+  }
+  std::unreachable();
 }
 
 bool SlotRules::lacks_layer(std::string_view type, std::string_view layer) const {
@@ -133,11 +153,8 @@ bool SlotRules::selects(std::span<const std::string> targets, std::string_view p
   const auto is_named = [&](std::string_view wanted) {
     return std::ranges::any_of(targets, [&](std::string_view target) {
       const auto [parent, name] = split_module_path(target);
-      // vLLM compares the whole path, and SGLang its end.
-      const std::string_view own = split_module_path(path).first;
       if (!parent.empty())
-        return name == wanted &&
-               (engine_ == EngineKind::kSglang ? own.ends_with(parent) : own == parent);
+        return name == wanted && matches_parent(engine_, split_module_path(path).first, parent);
       return name == wanted ||
              (has(SlotTrait::kTargetsNameParts) && fused_layer_of(name) == wanted);
     });

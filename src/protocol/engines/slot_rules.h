@@ -51,7 +51,7 @@ inline constexpr std::string_view kExpertsTarget = "experts";
 
 class SlotRules {
  public:
-  // Engines other than SGLang have vLLM's rules. Without a version, the assumed one counts.
+  // Dynamo and the mock have vLLM's rules. Without a version, the assumed one counts.
   explicit SlotRules(EngineKind engine, std::optional<EngineVersion> version = {});
 
   [[nodiscard]] bool has(SlotTrait trait) const;

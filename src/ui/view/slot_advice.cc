@@ -123,7 +123,7 @@ engines::SlotBounds bounds_of(const engines::CommandLine& line) {
   if (line.options.is_on(Option::kOverlapLoading)) bounds.host_per_batch_slot = 2;
   if (bounds.least.host != 0) return bounds;
   // Without the flag, vLLM has as many host slots as batch slots, and SGLang has no limit.
-  bounds.least.host = line.engine == engines::EngineKind::kSglang ? UINT32_MAX : bounds.least.batch;
+  bounds.least.host = line.engine == engines::EngineKind::kVllm ? bounds.least.batch : UINT32_MAX;
   return bounds;
 }
 

@@ -68,7 +68,7 @@ bool may_start_followers(const CommandLine& line) {
 // engine.
 void drop_risky_flags(std::string_view text, const CommandLine& line, std::vector<Flag>& flags) {
   // A variable may hold SGLang's --config, or --lora-paths of a higher rank than ours.
-  if (may_refuse_lora(line) || (line.engine == EngineKind::kSglang && !line.is_complete()))
+  if (may_refuse_lora(line) || (line.engine != EngineKind::kVllm && !line.is_complete()))
     flags.clear();
   // Its engine may be on loopback on purpose, behind the user's own proxy.
   std::erase_if(flags, [](const Flag& flag) { return flag.name == "--host"; });
@@ -183,7 +183,7 @@ bool may_run_several_api_servers(const CommandLine& line) {
 std::string add_missing_flags(json::object& container, const CommandLine& line,
                               AdapterServer server) {
   // Any flag overrides the configuration file, and SGLang needs flags that have values.
-  if (line.options.has(Option::kConfig) && line.engine == EngineKind::kSglang) return "";
+  if (line.options.has(Option::kConfig) && line.engine != EngineKind::kVllm) return "";
   std::vector<Flag> flags = absent_flags(line, server);
   if (line.shell) drop_risky_flags(engines::shell_text(container), line, flags);
   std::vector<std::string> words;

@@ -53,8 +53,16 @@ constexpr EngineKey kSglangKeys[] = {
      "DYNAMOD_ENGINE_ADMIN_KEY", "--engine-admin-key", "/dynamod/keys/admin-api-key"}};
 
 std::span<const EngineKey> keys_of(engines::EngineKind kind) {
-  if (kind == engines::EngineKind::kVllm) return kVllmKeys;
-  return kSglangKeys;
+  switch (kind) {
+    case engines::EngineKind::kVllm:
+      return kVllmKeys;
+    case engines::EngineKind::kSglang:
+      return kSglangKeys;
+    case engines::EngineKind::kDynamo:
+    case engines::EngineKind::kMock:
+      return {};
+  }
+  std::unreachable();
 }
 
 struct KeySource {

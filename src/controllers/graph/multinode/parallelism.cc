@@ -44,7 +44,14 @@ ParallelSizes parallel_sizes(const json::object& container, const engines::Comma
 Parallelism choose_parallelism(const json::object& container, const engines::CommandLine& line,
                                std::int64_t nodes, VllmExecutor executor) {
   const engines::Options& options = line.options;
-  if (line.engine == engines::EngineKind::kSglang) return Parallelism::kSglang;
+  switch (line.engine) {
+    case engines::EngineKind::kSglang:
+      return Parallelism::kSglang;
+    case engines::EngineKind::kVllm:
+    case engines::EngineKind::kDynamo:
+    case engines::EngineKind::kMock:
+      break;
+  }
   if (command_mentions(container, "ray start")) return Parallelism::kOwnRay;
   if (options.has(Option::kNodeCount)) return Parallelism::kMultiprocessing;
   if (options.is_on(Option::kElasticExperts) ||

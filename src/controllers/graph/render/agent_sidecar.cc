@@ -64,7 +64,7 @@ void share_numbers(json::object& agent, const json::object& main,
 void call_ipv6_engine(json::object& agent, const engines::CommandLine& line) {
   const engines::OptionValue* host = line.options.find(engines::Option::kHost);
   if (host == nullptr ||
-      !(host->word.is("::1") || (host->word.is("::") && line.engine == EngineKind::kSglang)))
+      !(host->word.is("::1") || (host->word.is("::") && line.engine != EngineKind::kVllm)))
     return;
   const std::string port =
       has_env(array_in(agent, "env"), "DYNAMOD_ENGINE_PORT")

@@ -14,6 +14,7 @@
 #include "protocol/engines/dynamo_runtime.h"
 #include "protocol/engines/engine_slots.h"
 #include "protocol/engines/lora_ranks.h"
+#include "protocol/engines/slot_rules.h"
 #include "ui/diagnosis/why/pods.h"
 #include "ui/diagnosis/why/source_remedies.h"
 #include "ui/diagnosis/why/status_message.h"
@@ -285,10 +286,9 @@ Remedy capacity_exceeded(const Scene& scene, const Problem& problem) {
   const std::uint32_t slots = engines::stated_slots(line).host;
   if (slots == 0) return remedy;
   WorkloadPatch patch(*workload, text_in(workload->engine(), "name"));
-  patch.set_flag(
-      engines::Option::kHostSlots,
-      line.engine == engines::EngineKind::kSglang ? "--max-loaded-loras" : "--max-cpu-loras",
-      std::to_string(2 * slots));
+  patch.set_flag(engines::Option::kHostSlots,
+                 std::string(engines::SlotRules(line.engine).flags().host),
+                 std::to_string(2 * slots));
   remedy.fix.clear();
   scene.apply(remedy, *workload, patch);
   return remedy;

@@ -112,9 +112,11 @@ bool mentions(const kube::Container& container, std::string_view text) {
 }
 
 bool is_agent(const kube::Container& container) {
+  if (container.name == kAgentContainer) return true;
+  if (container.command.empty() && !container.args.empty() && container.args.front() == "agent")
+    return true;
   // Controllers ask this of every pod, so most containers are settled without a conversion.
-  return container.name == kAgentContainer ||
-         (mentions(container, "agent") && is_agent_container(container_fields(container)));
+  return mentions(container, "agent") && is_agent_container(container_fields(container));
 }
 
 bool is_agent_container(const json::object& container) {

@@ -27,11 +27,13 @@ namespace dynamod::kinds {
 // Returns whether a word of the command or the arguments contains the text.
 [[nodiscard]] bool mentions(const kube::Container& container, std::string_view text);
 
-// Both return whether the container is the agent. It is if it has the agent's name, or runs
+// Returns whether a template's container is the agent. It is if it has the agent's name, or runs
 // `dynamod agent`, or runs `agent --engine`. Other products have a command `agent` too, so as an
 // entrypoint's first argument that word counts only with dynamod's image or one of its variables.
-[[nodiscard]] bool is_agent(const kube::Container& container);
 [[nodiscard]] bool is_agent_container(const json::object& container);
+// Does the same for a pod's container, but always accepts that first argument, because
+// kube::Container does not keep the `envFrom` that may supply those variables.
+[[nodiscard]] bool is_agent(const kube::Container& container);
 
 // Accepts only the agent's name and `agent --engine`. A graph without injection has always left
 // other agents as they were written, and must go on doing so, or an upgrade would replace its pods.

@@ -12,17 +12,18 @@ namespace dynamod::kinds {
 namespace {
 
 std::optional<PodReading::Agent> read_agent(const kube::PodSpec& spec) {
-  std::optional<PodReading::Agent> scripted;
+  std::optional<PodReading::Agent> likely;
   for (const auto* containers : {&spec.containers, &spec.init_containers}) {
     for (const kube::Container& container : *containers) {
       PodReading::Agent agent{.container = &container};
       if (const auto* engine = driven_engine(container_fields(container)))
         agent.engine = engine->kind;
-      if (is_agent(container)) return agent;
-      if (agent.engine && !scripted) scripted = agent;
+      // Another product's sidecar may pass for the agent, or have a flag --engine, but not both.
+      if (is_agent(container) && agent.engine) return agent;
+      if (!likely && (is_agent(container) || agent.engine)) likely = agent;
     }
   }
-  return scripted;
+  return likely;
 }
 
 // Each sign outweighs all later ones.

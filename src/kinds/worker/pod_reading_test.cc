@@ -39,8 +39,7 @@ TEST(IsAgent, GivesOneVerdictOnATemplateAndOnItsPod) {
       {"command: [/usr/bin/dynamod], args: [agent]", true},
       {"command: [tini, --, dynamod, agent]", true},
       {"command: [sh, -c, 'cd /; DYNAMOD_ENGINE=vllm exec dynamod agent']", true},
-      {"image: hashicorp/vault, args: [agent, -config=/etc/vault]", false},
-      {"image: dynamod/vault, args: [agent]", false},
+      {"command: [vault], args: [agent]", false},
       {"image: dynamod, args: [gateway], " + variable, false},
       {"command: [vllm, serve, m, --served-model-name, agent], " + variable, false},
       {"command: [sh, -c, 'echo waiting for the dynamod agent; sleep 1']", false},
@@ -53,6 +52,12 @@ TEST(IsAgent, GivesOneVerdictOnATemplateAndOnItsPod) {
               expected)
         << fields;
   }
+}
+
+TEST(IsAgent, TrustsTheBareArgumentOnlyInARunningPod) {
+  const std::string fields = "image: dynamod/other, args: [agent]";
+  EXPECT_FALSE(is_agent_container(container_of(fields)));
+  EXPECT_TRUE(is_agent(spec_of("containers: [{name: a, " + fields + "}]").containers.at(0)));
 }
 
 TEST(ReadPod, FindsTheEngineThatTheAgentDrives) {
@@ -81,9 +86,9 @@ TEST(ReadPod, FindsTheEngineThatTheAgentDrives) {
   }
 }
 
-TEST(ReadPod, PrefersTheAgentToAnotherContainerWithItsFlag) {
+TEST(ReadPod, PrefersTheAgentToSidecarsThatResembleIt) {
   const kube::PodSpec spec = spec_of(
-      "containers: [{name: router, args: [--engine=vllm]}, "
+      "containers: [{name: vault, args: [agent]}, {name: router, args: [--engine=vllm]}, "
       "{name: a, args: [agent, --engine=sglang]}]");
   EXPECT_EQ(read_pod(spec).agent.value().engine, EngineKind::kSglang);
 }

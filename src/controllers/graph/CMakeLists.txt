@@ -1,5 +1,5 @@
 dynamod_layer(controllers/graph
-  USES base kinds kinds/worker kube kube/client kube/runtime protocol/engines protocol/lora protocol/placement protocol/weights
+  USES base kinds kinds/worker kube kube/client kube/runtime protocol/engines protocol/lora protocol/placement protocol/weights protocol/worker
   SOURCES
     adapter_controller.cc caches.cc component_controller.cc graph_controller.cc graph_operator.cc names.cc
     admission/admission_plan.cc admission/dry_run.cc admission/field_names.cc admission/pod_rules.cc
@@ -15,6 +15,8 @@ dynamod_layer(controllers/graph
     injection/agent_resources.cc injection/cache_volume.cc
     generations/compatibility.cc generations/edit_review.cc generations/generation_plan.cc generations/observed_workers.cc
     generations/pacing.cc generations/suffix.cc injection/data_mounts.cc
+    generations/frontend_evidence.cc generations/handover.cc generations/update_plan.cc generations/updated_role.cc
+    status/update_report.cc
     multinode/group_pod.cc multinode/group_templates.cc multinode/launch_plan.cc multinode/parallelism.cc
     gateway/gateway_applier.cc gateway/gateway_args.cc gateway/dynamo_gateway.cc gateway/gateway_plan.cc gateway/render_gateway.cc
     render/disruption_budget.cc render/dynamo_settings.cc status/outdated_pods.cc
@@ -25,7 +27,7 @@ dynamod_layer(controllers/graph
     graph_operator_test.cc operator_fixture.cc apply/documents_test.cc apply/restart_test.cc apply/upkeep_test.cc
     render/dynamo_objects_test.cc render/engine_test.cc render/render_fixture.cc render/render_property_test.cc
     render/render_test.cc status/report_test.cc admission/dry_run_test.cc render/completion_test.cc
-    generations/edit_review_test.cc generations/generations_test.cc generations/pacing_test.cc injection/data_mounts_test.cc
+    generations/edit_review_test.cc generations/generations_test.cc generations/pacing_test.cc generations/update_plan_test.cc injection/data_mounts_test.cc
     admission/pod_rules_test.cc injection/platform_test.cc injection/planned_stop_test.cc
     multinode/group_templates_test.cc multinode/real_shell_test.cc
     workload/workload_test.cc render/dynamo_settings_test.cc day_two_test.cc weights/weights_test.cc weights/base_weights_change_test.cc

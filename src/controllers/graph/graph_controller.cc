@@ -10,6 +10,7 @@
 #include "controllers/graph/apply/ownership.h"
 #include "controllers/graph/apply/restart.h"
 #include "controllers/graph/generations/generation_plan.h"
+#include "controllers/graph/generations/handover.h"
 #include "controllers/graph/picker/endpoint_picker.h"
 #include "controllers/graph/render/disruption_budget.h"
 #include "controllers/graph/status/report_component.h"
@@ -24,6 +25,7 @@ using kinds::DynamoGraphDeployment;
 
 constexpr Duration kWaitPeriod = std::chrono::seconds(1);  // for a name that is about to be free
 constexpr Duration kInstallationPoll = std::chrono::seconds(5);  // for a missing CRD or permission
+constexpr Duration kWarningCheckPeriod = std::chrono::minutes(10);  // for a warning that expires
 
 std::vector<kube::OwnerReference> account_owners(const Caches& caches, const std::string& ns,
                                                  std::string_view type) {
@@ -109,10 +111,9 @@ Async<runtime::Requeue> GraphController::bring_about(GraphPtr graph) {
   const GraphPast past = look_back(*graph, components_of(services_.caches, *graph));
   const RestartPlan restart = plan_restart(*graph, progress_of(*graph, past));
   GraphContext context = context_of(services_.caches, *graph, past, restart);
-  const ObservedGraph observed =
-      observe_graph(services_.caches, *graph, past, context, copy_supply_);
+  const ObservedGraph observed = observe_graph(services_.caches, *graph, past, context);
   const GenerationPlan plan =
-      plan_generation(*graph, observed, {services_.clock.wall(), started_at_});
+      plan_generation(*graph, observed, serving_facts_, services_.clock.wall());
   context.generation = plan.generation;
   RenderedGraph rendered = render_graph(*graph, context);
   follow_plan(plan, observed, rendered);
@@ -122,7 +123,8 @@ Async<runtime::Requeue> GraphController::bring_about(GraphPtr graph) {
   }
   std::optional<GatewayPlan> gateway = *std::move(rendered.gateway);
 
-  GraphOutcome outcome{.restart = restart.status, .awaits_frontends = plan.awaits_frontends};
+  GraphOutcome outcome{
+      .restart = restart.status, .awaits_frontends = plan.awaits_frontends, .update = plan.report};
   Tally tally;
   CO_CHECK(co_await apply_all(graph, std::move(rendered), &outcome, &tally));
   if (gateway) {
@@ -131,11 +133,31 @@ Async<runtime::Requeue> GraphController::bring_about(GraphPtr graph) {
     CO_CHECK(co_await gateways_.remove(graph));
   }
   if (!tally.error) CO_CHECK(co_await remove_surplus(graph, &past, &outcome));
+  const Result<> marked = co_await toggle_marks(plan.marks_to_toggle);
+  if (!marked && !tally.error) tally.error = marked.error();
   outcome.foreign = tally.foreign;
   if (tally.error) outcome.error = tally.error->message;
   CO_TRY(const auto again, co_await report(graph, std::move(outcome)));
   if (tally.error) co_return std::unexpected(*std::move(tally.error));
-  co_return tally.waiting || plan.is_under_way() ? runtime::Requeue{kWaitPeriod} : again;
+  if (tally.waiting || plan.is_under_way()) co_return runtime::Requeue{kWaitPeriod};
+  const bool is_warned =
+      kube::find_condition(graph->status.conditions, kinds::kBaseWeightsChangedCondition) != nullptr;
+  co_return is_warned && !again.after ? runtime::Requeue{kWarningCheckPeriod} : again;
+}
+
+// Kubernetes lets a write to a pod's status change its annotations, so the operator needs no
+// permission to change the specs of pods.
+Async<> GraphController::toggle_marks(Pods pods) {
+  for (const auto& pod : pods) {
+    const client::PatchOptions options{.subresource = "status",
+                                       .resource_version = pod->metadata.resource_version};
+    const Result<json::value> written = co_await services_.client.merge_patch(
+        kube::Pod::kType, pod->metadata.key(), toggle_mark(*pod), options);
+    if (!written && written.error().kind != Error::Kind::kNotFound &&
+        written.error().kind != Error::Kind::kConflict)
+      co_return std::unexpected(written.error());
+  }
+  co_return Result<>{};
 }
 
 Async<> GraphController::apply_all(GraphPtr graph, RenderedGraph rendered, GraphOutcome* outcome,
@@ -205,6 +227,13 @@ Async<runtime::Requeue> GraphController::report(GraphPtr graph, GraphOutcome out
   const std::string message = now->message;
   const bool failed = status.state == kinds::GraphState::kFailed &&
                       (before == nullptr || before->message != message);
+  std::vector<kube::Condition> warnings;
+  for (const std::string_view type :
+       {kinds::kUpdatePausedCondition, kinds::kBaseWeightsChangedCondition}) {
+    const kube::Condition* warning = kube::find_condition(status.conditions, type);
+    if (warning != nullptr && kube::find_condition(graph->status.conditions, type) == nullptr)
+      warnings.push_back(*warning);
+  }
   const bool is_news = failed || turns(graph->status.conditions, status.conditions) ||
                        status.restart != graph->status.restart;
   const Urgency urgency = is_news ? Urgency::kNow : Urgency::kSoon;
@@ -217,6 +246,8 @@ Async<runtime::Requeue> GraphController::report(GraphPtr graph, GraphOutcome out
   if (was_rolling && !is_rolling)
     record(*graph, runtime::EventType::kNormal, "RollingUpdateCompleted",
            "Rolling update completed");
+  for (const kube::Condition& warning : warnings)
+    record(*graph, runtime::EventType::kWarning, warning.type, warning.message);
   if (is_ready && !was_ready) {
     record(*graph, runtime::EventType::kNormal, "Ready", message);
     services_.log.info("Successfully reconciled", {{"graph", graph->metadata.key().text()}});

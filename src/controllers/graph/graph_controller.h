@@ -26,9 +26,9 @@ struct ReconcilerServices : Context {
 class GraphController final : public runtime::Reconciler {
  public:
   GraphController(ReconcilerServices services, std::string gateway_image,
-                  CopySupplyOf copy_supply)
+                  kinds::ServingFacts serving_facts)
       : services_(services),
-        copy_supply_(std::move(copy_supply)),
+        serving_facts_(std::move(serving_facts)),
         gateways_(services.caches, services.applier,
                   PullSecrets(services.client, services.clock, services.log),
                   {.agent_image = std::move(gateway_image)}),
@@ -40,14 +40,14 @@ class GraphController final : public runtime::Reconciler {
  private:
   Async<runtime::Requeue> bring_about(GraphPtr graph);
   Async<> apply_all(GraphPtr graph, RenderedGraph rendered, GraphOutcome* outcome, Tally* tally);
+  Async<> toggle_marks(Pods pods);
   Async<> remove_surplus(GraphPtr graph, const GraphPast* past, const GraphOutcome* outcome);
   Async<runtime::Requeue> report(GraphPtr graph, GraphOutcome outcome);
   void record(const kinds::DynamoGraphDeployment& graph, runtime::EventType type,
               std::string reason, std::string note);
 
   ReconcilerServices services_;
-  CopySupplyOf copy_supply_;
-  WallTime started_at_ = services_.clock.wall();
+  kinds::ServingFacts serving_facts_;
   GatewayApplier gateways_;
   StatusWriter<kinds::DynamoGraphDeployment> statuses_;
 };

@@ -33,7 +33,7 @@ GraphOperator::GraphOperator(Services services, GraphOperatorOptions options)
       caches_(informer_services(services), options.name_space),
       applier_({services.executor, services.faults, services.client, caches_}),
       graph_reconciler_({services.context(), services.client, services.events, caches_, applier_},
-                        options.agent_image, std::move(options.copy_supply)),
+                        options.agent_image, std::move(options.serving_facts)),
       component_reconciler_(
           {services.context(), services.client, services.events, caches_, applier_},
           {.infrastructure = std::move(options.infrastructure),

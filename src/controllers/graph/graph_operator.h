@@ -21,7 +21,7 @@ struct GraphOperatorOptions {
   std::string agent_image = {};
   AgentAuthOptions agent_auth = {};
   bool has_ipv6_pods = false;
-  CopySupplyOf copy_supply = {};
+  kinds::ServingFacts serving_facts = {};
 };
 
 class GraphOperator {

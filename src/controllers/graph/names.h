@@ -86,6 +86,13 @@ inline constexpr std::string_view kNamespaceScope = "dynamod.dev/namespace-scope
 inline constexpr std::string_view kWorkerSuffix = "dynamod.dev/worker-suffix";
 // On a worker's component deployment, during a paced update: how many of its old pods may go.
 inline constexpr std::string_view kReleasedPods = "dynamod.dev/released-pods";
+// Beside it: a lower maxSurge than the user's.
+inline constexpr std::string_view kSurgePods = "dynamod.dev/surge-pods";
+// Beside it: which template the pods of each earlier ReplicaSet have, as "SET=HASH,SET=HASH".
+inline constexpr std::string_view kEarlierSets = "dynamod.dev/earlier-sets";
+// On a worker's component deployment without a suffix: the graph gets a generation at every edit,
+// once all its components run Dynamo's own programs. Otherwise the suffix's mark records the rule.
+inline constexpr std::string_view kAwaitsGenerations = "dynamod.dev/awaits-generations";
 // On a Deployment: the pod template as we wrote it, for the time when we would write another.
 inline constexpr std::string_view kTemplate = "dynamod.dev/template";
 // Hash of an object as we wrote it last: what we no longer want has to go.

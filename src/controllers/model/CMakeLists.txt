@@ -17,7 +17,7 @@ dynamod_layer(controllers/model
     calls/resolver.cc calls/revoker.cc calls/trials.cc
     placement/copies.cc placement/fleet.cc placement/fleet_summary.cc placement/ledger.cc placement/placer.cc placement/substitutes.cc
     placement/newcomers.cc placement/placer_refresh.cc
-    gate/adapter_gate.cc
+    gate/adapter_gate.cc gate/served_adapters.cc calls/frontend_counts.cc
     weights/weights_fleet.cc weights/weights_plan.cc weights/weights_reconciler.cc
     debts.cc history_recorder.cc model_controller.cc model_operator.cc model_service.cc observer.cc
   TESTS

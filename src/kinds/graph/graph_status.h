@@ -131,6 +131,10 @@ struct RollingUpdateStatus {
   friend bool operator==(const RollingUpdateStatus&, const RollingUpdateStatus&) = default;
 };
 
+// A graph has these two conditions only while they are true.
+inline constexpr std::string_view kUpdatePausedCondition = "UpdatePaused";
+inline constexpr std::string_view kBaseWeightsChangedCondition = "BaseWeightsChanged";
+
 struct GraphDeploymentStatus {
   std::int64_t observed_generation = 0;
   GraphState state = GraphState::kInitializing;
@@ -138,6 +142,7 @@ struct GraphDeploymentStatus {
   std::map<std::string, ReplicaStatus> components = {};  // by the component's name
   std::optional<RestartStatus> restart = {};
   std::optional<RollingUpdateStatus> rolling_update = {};
+  std::vector<std::string> paused_by = {};
   json::value checkpoints = {};  // of Dynamo's operator; never written
   json::value placement = {};    // the same
   json::value lpx = {};          // the same
@@ -162,6 +167,9 @@ constexpr void GraphDeploymentStatus::fields(auto&& field) {
         "The progress of the restart that spec.restart has requested.");
   field("rollingUpdate", &GraphDeploymentStatus::rolling_update, kube::kOptional,
         "The progress of the latest update of the workers.");
+  field("pausedBy", &GraphDeploymentStatus::paused_by, kube::kOptional,
+        "The names of up to 100 DynamoModels that the new workers cannot serve, while the "
+        "condition UpdatePaused is true.");
   field("checkpoints", &GraphDeploymentStatus::checkpoints, kube::kOptional,
         "Only Dynamo's operator writes this field.",
         {.more_json = R"({"type":"object","x-kubernetes-preserve-unknown-fields":null,

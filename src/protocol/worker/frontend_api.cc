@@ -1,10 +1,14 @@
 // tests/engine_rules/dynamo gives these functions the answers of the real frontends.
 #include "protocol/worker/frontend_api.h"
 
+#include <algorithm>
 #include <charconv>
+
+#include <fmt/format.h>
 
 #include "base/document/json.h"
 #include "base/document/json_fields.h"
+#include "base/text/url.h"
 #include "protocol/placement/version.h"
 
 namespace dynamod::worker {
@@ -22,6 +26,32 @@ bool lists_adapter(const ServedNames& served, std::string_view name) {
   const std::string without_digits = placement::versioned_name(name, "sha256:");
   const auto next = served.lower_bound(without_digits);
   return served.contains(name) || (next != served.end() && next->starts_with(without_digits));
+}
+
+std::string readiness_path(std::string_view name) {
+  return fmt::format("{}/{}/ready", kServedModelsPath, percent_encode(name, "/"));
+}
+
+std::optional<CountedWorkers> parse_counted_workers(std::string_view body) {
+  const Result<json::value> answer = decode_json(body);
+  const json::value* namespaces = answer ? find_json(*answer, "namespaces") : nullptr;
+  if (namespaces == nullptr || !namespaces->is_object()) return std::nullopt;
+  constexpr std::int64_t kWorkersMax = 1'000'000;
+  CountedWorkers counted;
+  for (const auto& [name_space, state] : namespaces->get_object()) {
+    RoleCounts& counts = counted[name_space];
+    const auto& roles = object_in(object_in(namespaces->get_object(), name_space), "worker_types");
+    for (const auto& [type, role] : roles) {
+      std::int32_t& count = type == "prefill" ? counts.prefill : counts.others;
+      const std::int64_t workers = integer_in(object_in(roles, type), "workers");
+      count += static_cast<std::int32_t>(std::clamp<std::int64_t>(workers, 0, kWorkersMax - count));
+    }
+  }
+  return counted;
+}
+
+bool says_unknown_model(std::string_view body) {
+  return body.contains("Model not found");
 }
 
 bool says_not_ready(std::string_view body) {

@@ -204,6 +204,15 @@ Async<ServedNames> WorkerClient::served_names(Url frontend) {
   co_return fail(Error::Kind::kBadRequest, fmt::format("HTTP {} of /v1/models", answer.status));
 }
 
+Async<CountedWorkers> WorkerClient::counted_workers(Url frontend, std::string name) {
+  http::Request request{.method = "GET", .target = readiness_path(name)};
+  CO_TRY(const Answer answer, co_await call(std::move(frontend), std::move(request), limits_.list));
+  if (auto counted = parse_counted_workers(answer.body)) co_return *std::move(counted);
+  if (answer.status == 404 && says_unknown_model(answer.body)) co_return CountedWorkers();
+  co_return fail(answer.status >= 500 ? Error::Kind::kUnavailable : Error::Kind::kNotFound,
+                 fmt::format("HTTP {} of {}", answer.status, readiness_path(name)));
+}
+
 Async<Answer> WorkerClient::call(WorkerAddress worker, http::Request request, Duration limit) {
   http::SendOptions options;
   options.deadline = limit;

@@ -93,6 +93,8 @@ class WorkerClient {
   [[nodiscard]] Async<weights::Report> order_weights(WorkerAddress worker, weights::Order order);
   // Asks a frontend of Dynamo which names it serves.
   [[nodiscard]] Async<ServedNames> served_names(Url frontend);
+  // Asks it which workers it uses for a name. The error is kNotFound if it lacks the route.
+  [[nodiscard]] Async<CountedWorkers> counted_workers(Url frontend, std::string name);
   [[nodiscard]] Task<HealthOutcome> health(WorkerAddress worker);
   // Resets the prefix cache of a worker that is affected and idle. The result has a warning only if
   // the worker runs vLLM.

@@ -55,7 +55,8 @@ std::optional<engines::EngineVersion> oldest_dynamo(std::span<const GraphMember>
     if (!serves_requests(member.component)) continue;
     const auto version = runtime_version(member.component);
     if (!version) return std::nullopt;
-    oldest = std::min(*version, oldest.value_or(*version));
+    oldest =
+        std::min({*version, oldest.value_or(*version), member.oldest_running.value_or(*version)});
   }
   return oldest;
 }
@@ -162,7 +163,7 @@ std::optional<Addition> review_dynamo_worker(const kinds::DynamoGraphDeployment&
                                        : "dynamo.sglang may answer for it with the base model",
         kinds::kGatewayAnnotation, kVersionedNames));
   }
-  if (!is_sglang && !wants_gateway(graph) &&
+  if (line.engine == engines::EngineKind::kVllm && !wants_gateway(graph) &&
       engines::dynamo_lacks(engines::dynamo_version(main),
                             engines::Behavior::kRefusesUnknownNames)) {
     warnings.emplace_back(

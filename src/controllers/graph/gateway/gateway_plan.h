@@ -9,6 +9,7 @@
 
 #include "controllers/graph/gateway/gateway_args.h"
 #include "kinds/graph/graph_deployment.h"
+#include "protocol/engines/engine_version.h"
 
 namespace dynamod::controllers::graph {
 
@@ -42,6 +43,7 @@ struct GatewayPlan {
 struct GraphMember {
   kinds::Component component = {};
   std::string object = {};
+  std::optional<engines::EngineVersion> oldest_running = {};  // See Generation.
 };
 
 [[nodiscard]] bool wants_gateway(const kinds::DynamoGraphDeployment& graph);

@@ -21,6 +21,18 @@ struct EditedSetting {
   [[nodiscard]] bool differs() const { return before != after; }
 };
 
+EditedSetting read_setting(const json::object& before, const json::object& after,
+                           std::initializer_list<std::string_view> flags) {
+  const auto value_in = [&](const json::object& main) {
+    return engines::read_flag(main, flags).value_or(engines::Word()).text;
+  };
+  return {value_in(before), value_in(after)};
+}
+
+EditedSetting read_block_size(const json::object& before, const json::object& after) {
+  return read_setting(before, after, {"--block-size", "--page-size", "--kv-block-size"});
+}
+
 // A path may hold the same weights as a repository, so only two repositories surely differ.
 bool is_repository(std::string_view model) {
   return std::ranges::count(model, '/') == 1 && !model.starts_with('/') && !model.starts_with('.');
@@ -39,13 +51,10 @@ std::optional<Incompatibility> find_incompatibility(const kinds::Component& befo
                                                     const kinds::Component& after,
                                                     bool has_prefill) {
   using enum Incompatibility::Effect;
+  const json::object& old_main = kinds::main_container(before.pod_template);
+  const json::object& new_main = kinds::main_container(after.pod_template);
   const auto read = [&](std::initializer_list<std::string_view> flags) {
-    const auto value_in_worker = [&](const kinds::Component& worker) {
-      return engines::read_flag(kinds::main_container(worker.pod_template), flags)
-          .value_or(engines::Word())
-          .text;
-    };
-    return EditedSetting{value_in_worker(before), value_in_worker(after)};
+    return read_setting(old_main, new_main, flags);
   };
   if (has_prefill && managed_models(before) != managed_models(after))
     return {{kAnswersWrongly, fmt::format("annotation {}", weights::kAnnotation)}};
@@ -54,7 +63,6 @@ std::optional<Incompatibility> find_incompatibility(const kinds::Component& befo
   if (read({"--served-model-name", "--model", "--model-path"}).differs() && model.differs())
     return std::nullopt;
   const EditedSetting revision = read({"--revision"});
-  const EditedSetting block_size = read({"--block-size", "--page-size", "--kv-block-size"});
   if (has_prefill) {
     if (model.differs()) {
       const bool is_sure = is_repository(model.before) && is_repository(model.after);
@@ -63,15 +71,28 @@ std::optional<Incompatibility> find_incompatibility(const kinds::Component& befo
     if (revision.differs()) return {{kMayPairWrongly, "revision"}};
     if (read({"--kv-cache-dtype"}).differs() || read({"--dtype"}).differs())
       return {{kMayPairWrongly, "KV cache's type"}};
-    if (block_size.differs()) return {{kMayPairWrongly, "block size"}};
+    if (read_block_size(old_main, new_main).differs()) return {{kMayPairWrongly, "block size"}};
   }
   if (engines::dynamo_lacks(runtime_version(after), engines::Behavior::kRejectsOtherCards))
     return std::nullopt;
-  if (block_size.differs()) return {{kIgnoresNewWorkers, "block size"}};
-  if (read({"--max-model-len", "--context-length", "--max-seq-len"}).differs())
-    return {{kIgnoresNewWorkers, "context length"}};
-  if (model.differs()) return {{kIgnoresNewWorkers, "model"}};
+  if (const std::string_view setting = differing_card_setting(old_main, new_main); !setting.empty())
+    return {{kIgnoresNewWorkers, std::string(setting)}};
+  if (read({"--custom-jinja-template"}).differs()) return {{kIgnoresNewWorkers, "chat template"}};
   return std::nullopt;
+}
+
+std::optional<Incompatibility> incompatibility_of_edit(
+    const kinds::Component& before, const kinds::Component& after,
+    std::span<const kinds::Component> components) {
+  return find_incompatibility(before, after, std::ranges::any_of(components, has_prefill_role));
+}
+
+std::string_view differing_card_setting(const json::object& before, const json::object& after) {
+  if (read_block_size(before, after).differs()) return "block size";
+  if (read_setting(before, after, {"--max-model-len", "--context-length", "--max-seq-len"})
+          .differs())
+    return "context length";
+  return read_setting(before, after, {"--model", "--model-path"}).differs() ? "model" : "";
 }
 
 }  // namespace dynamod::controllers::graph

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string>
 
 #include "kinds/graph/graph_component.h"
@@ -23,5 +24,15 @@ struct Incompatibility {
 [[nodiscard]] std::optional<Incompatibility> find_incompatibility(const kinds::Component& before,
                                                                   const kinds::Component& after,
                                                                   bool has_prefill);
+
+// Does the same for an edit of one of `components`, which are those of the edited graph.
+[[nodiscard]] std::optional<Incompatibility> incompatibility_of_edit(
+    const kinds::Component& before, const kinds::Component& after,
+    std::span<const kinds::Component> components);
+
+// Returns a setting in which the model cards of two main containers differ although both can be
+// valid, or "" if none is known.
+[[nodiscard]] std::string_view differing_card_setting(const json::object& before,
+                                                      const json::object& after);
 
 }  // namespace dynamod::controllers::graph

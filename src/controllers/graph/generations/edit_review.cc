@@ -67,15 +67,14 @@ class EditReview {
         before_(inherited_components(stored)),
         after_(inherited_components(graph)),
         history_(history_of(stored)),
-        has_prefill_(std::ranges::any_of(before_, has_prefill_role) &&
-                     std::ranges::any_of(after_, has_prefill_role)) {
+        has_prefill_(std::ranges::any_of(after_, has_prefill_role)) {
     for (std::size_t i = 0; i < after_.size(); ++i) {
       const auto old = std::ranges::find(before_, after_[i].name, &kinds::Component::name);
       if (old == before_.end() || old->replicas == 0) continue;
       review_component(*old, i);
       if (kinds::is_worker_type(after_[i].type) && (has_prefill_ || is_dynamo_worker(after_[i])) &&
           generation_source(stored, *old) != generation_source(graph, after_[i]))
-        edits_.push_back({i, find_incompatibility(*old, after_[i], has_prefill_)});
+        edits_.push_back({i, incompatibility_of_edit(*old, after_[i], after_)});
     }
   }
 

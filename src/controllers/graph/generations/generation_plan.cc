@@ -2,59 +2,49 @@
 
 #include <algorithm>
 #include <array>
-#include <chrono>
-#include <functional>
 #include <set>
 
 #include <fmt/format.h>
 
 #include "base/document/json_fields.h"
-#include "controllers/graph/apply/pod_upkeep.h"
 #include "controllers/graph/generations/compatibility.h"
-#include "controllers/graph/generations/pacing.h"
 #include "controllers/graph/generations/suffix.h"
+#include "controllers/graph/generations/update_plan.h"
 #include "kinds/graph/pod_template.h"
 #include "kinds/worker/dynamo_pod.h"
 #include "protocol/engines/dynamo_namespace.h"
+#include "protocol/engines/dynamo_runtime.h"
 #include "protocol/engines/engine_traits.h"
 
 namespace dynamod::controllers::graph {
 namespace {
 
-// A frontend needs a moment to build the route to a new worker. Pods state times in whole seconds.
-constexpr Duration kDiscoveryTime = std::chrono::seconds(3);
-// The model controller reports a pod's adapters at once, and gives up on them after five minutes.
-// These limits matter only where that controller does not run.
-constexpr Duration kAdapterReportLimit = std::chrono::seconds(30);
-constexpr Duration kAdapterLoadLimit = std::chrono::minutes(6);
-constexpr Duration kSchedulingLimit = std::chrono::minutes(1);
-
-using PodTest = std::function<bool(const kube::Pod&)>;
-using ReleasedPods = decltype(Generation::released_pods);
-
-bool can_be_paced(const kinds::Component& worker) {
-  return worker.replicas.value_or(1) > 0 && !worker.multinode && !is_recreated(worker);
+bool runs_stock_program(const kube::Pod& pod) {
+  constexpr std::array kModules = {"dynamo.frontend", "dynamo.vllm", "dynamo.sglang",
+                                   "dynamo.trtllm", "dynamo.mocker"};
+  const std::vector<std::string> words = words_of(main_container_of(pod));
+  return std::ranges::find_first_of(words, kModules) != words.end();
 }
 
 class GenerationPlanner {
  public:
   GenerationPlanner(const kinds::DynamoGraphDeployment& graph, const ObservedGraph& observed,
-                    GenerationTimes times)
-      : graph_(graph), observed_(observed), times_(times) {
+                    WallTime now)
+      : graph_(graph), observed_(observed), now_(now) {
     for (std::size_t i = 0; i < observed.components.size(); ++i) {
       const Member member{observed.components[i], observed.states[i]};
       if (is_stock_frontend(member.wanted)) frontends_.push_back(member);
+      if (!follows_suffix(graph, member.wanted)) judge_program(member);
       if (!kinds::is_worker_type(member.wanted.type)) continue;
       workers_.push_back(member);
       if (member.state.stored || !member.state.suffix.empty()) stored_.insert(member.state.suffix);
       for (const auto& pod : member.state.pods) {
-        has_stopping_pod_ |= pod->metadata.deleting();
         if (!kube::terminating(*pod)) live_.insert(kinds::worker_suffix_of(pod->spec));
       }
     }
   }
 
-  [[nodiscard]] GenerationPlan plan() const {
+  [[nodiscard]] GenerationPlan plan(const kinds::ServingFacts& facts) const {
     if (workers_.empty()) return {};
     const std::string suffix = choose_suffix();
     GenerationPlan plan{.generation = {.suffix = suffix}, .notes = notes(suffix)};
@@ -66,12 +56,27 @@ class GenerationPlanner {
       plan.generation.scope = scope(suffix);
       plan.generation.updates_frontends = true;
     }
-    if (has_generations && live_.size() != live_.count(suffix)) {
-      plan.awaits_frontends = !stored_.contains(suffix) && has_blind_frontend(suffix);
-      plan.generation.released_pods = pace_generation(suffix);
-    } else {
-      plan.generation.released_pods = pace_in_place(suffix);
+    const bool is_new_generation = has_generations && live_.size() != live_.count(suffix);
+    plan.awaits_frontends =
+        is_new_generation && !stored_.contains(suffix) && has_blind_frontend(suffix);
+    plan.generation.awaits_generations = suffix.empty() && awaits_generations();
+    plan.generation.oldest_running = oldest_replaced_version();
+    UpdateScene scene{.coupling =
+                          is_new_generation ? Coupling::kNewGeneration : Coupling::kSameGeneration,
+                      .now = now_};
+    for (const auto& [wanted, state] : workers_) {
+      scene.roles.push_back(sort_pods(graph_, wanted, state, suffix));
+      plan.generation.earlier_sets.emplace(wanted.name, scene.roles.back().earlier_sets);
     }
+    for (const auto& [wanted, state] : frontends_) {
+      if (wanted.replicas == 0) continue;
+      if (!scene.frontends) scene.frontends.emplace();
+      scene.frontends->insert(scene.frontends->end(), state.pods.begin(), state.pods.end());
+    }
+    UpdatePlan update = plan_update(scene, facts);
+    plan.generation.paces = std::move(update.paces);
+    plan.report = std::move(update.report);
+    if (!plan.awaits_frontends) plan.marks_to_toggle = std::move(update.marks_to_toggle);
     return plan;
   }
 
@@ -81,10 +86,47 @@ class GenerationPlanner {
     const ObservedComponent& state;
   };
 
+  // An unknown command is more often a typo than a program of the user's. So it takes the suffix
+  // away only once a pod has become ready with it, or if no pod of Dynamo's own is to stay.
+  void judge_program(const Member& member) {
+    bool has_stock_pod = false;
+    bool has_other_pod = false;
+    for (const auto& pod : member.state.pods) {
+      if (kube::is_ready(*pod) && !kube::terminating(*pod))
+        (runs_stock_program(*pod) ? has_stock_pod : has_other_pod) = true;
+    }
+    if (!has_stock_pod || !member.wanted.frontend_sidecar.empty()) return;
+    const RoleProgress role = role_at_start(member.wanted);
+    has_proven_other_program_ |= has_other_pod && kinds::is_worker_type(member.wanted.type);
+    if (!has_other_pod && role.unavailable_max < role.replicas)
+      presumed_stock_.insert(member.wanted.name);
+  }
+
+  [[nodiscard]] SuffixHistory history() const {
+    const auto awaits = [](const Member& worker) {
+      return worker.state.stored &&
+             worker.state.stored->metadata.annotations.contains(kAwaitsGenerations);
+    };
+    return {stored_.empty() ? "" : *stored_.rbegin(),
+            (observed_.is_new && observed_.bound_to.empty()) || std::ranges::any_of(workers_, awaits),
+            !live_.empty(), presumed_stock_};
+  }
+
+  // Returns whether a graph that gets no suffix now was entitled to one at every edit.
+  [[nodiscard]] bool awaits_generations() const {
+    SuffixHistory ideal = history();
+    if (!observed_.is_new)
+      return ideal.is_new || ideal.suffix.starts_with(engines::kEveryEditMark);
+    for (const kinds::Component& component : observed_.components) {
+      if (kinds::is_worker_type(component.type) || component.type == kinds::kFrontend)
+        ideal.presumed_stock.insert(component.name);
+    }
+    return suffix_rule(graph_, observed_.components, ideal).kind == SuffixRule::Kind::kEveryEdit;
+  }
+
   [[nodiscard]] std::string choose_suffix() const {
     using enum SuffixRule::Kind;
-    std::string current = stored_.empty() ? "" : *stored_.rbegin();
-    const bool has_prefill = std::ranges::any_of(observed_.components, has_prefill_role);
+    const SuffixHistory past = history();
     // The operator has stopped between the writes of two workers.
     const bool is_half_written =
         stored_.size() > 1 && std::ranges::any_of(stored_, engines::is_minted_suffix);
@@ -93,16 +135,38 @@ class GenerationPlanner {
     for (const auto& [wanted, state] : workers_) {
       if (!state.is_edited) continue;
       edited.push_back(state.suffix);
-      is_incompatible |=
-          !live_.empty() && find_incompatibility(state.stored->spec, wanted, has_prefill);
+      is_incompatible |= !live_.empty() &&
+                         incompatibility_of_edit(state.stored->spec, wanted, observed_.components);
     }
-    if (edited.empty() && !is_half_written && !observed_.is_new) return current;
-    const SuffixHistory history{current, observed_.is_new && observed_.bound_to.empty(),
-                                !live_.empty()};
-    const SuffixRule::Kind kind = suffix_rule(graph_, observed_.components, history).kind;
+    if (edited.empty() && !is_half_written && !observed_.is_new && !has_proven_other_program_)
+      return past.suffix;
+    const SuffixRule::Kind kind = suffix_rule(graph_, observed_.components, past).kind;
     if (kind == kEveryEdit || (kind == kIncompatibleEdit && is_incompatible))
       return mint_suffix(graph_, observed_.components, kind, edited);
-    return kind == kUnusable && engines::is_minted_suffix(current) ? "" : current;
+    return kind == kUnusable && engines::is_minted_suffix(past.suffix) ? "" : past.suffix;
+  }
+
+  // Pods with the wanted image are left out, because only the spec has runtimeVersionOverride.
+  [[nodiscard]] std::optional<engines::EngineVersion> oldest_replaced_version() const {
+    std::optional<engines::EngineVersion> oldest;
+    for (std::size_t i = 0; i < observed_.components.size(); ++i) {
+      const kinds::Component& wanted = observed_.components[i];
+      if (wanted.type != kinds::kFrontend && !kinds::is_worker_type(wanted.type)) continue;
+      const std::string_view image = text_in(kinds::main_container(wanted.pod_template), "image");
+      for (const auto& pod : observed_.states[i].pods) {
+        const auto has_image = [&](const kube::Container& one) { return one.image == image; };
+        if (!may_serve(*pod) || std::ranges::any_of(pod->spec.containers, has_image)) continue;
+        if (const auto version = engines::dynamo_version(main_container_of(*pod)))
+          oldest = std::min(*version, oldest.value_or(*version));
+      }
+    }
+    return oldest;
+  }
+
+  // A terminating pod counts until it is unready. From then on it only finishes its answers.
+  [[nodiscard]] bool may_serve(const kube::Pod& pod) const {
+    if (!pod.metadata.deleting()) return !kube::ended(pod);
+    return kube::is_ready(pod) && is_draining(pod, now_);
   }
 
   [[nodiscard]] NamespaceScope scope(const std::string& suffix) const {
@@ -119,7 +183,6 @@ class GenerationPlanner {
                : NamespaceScope::kGenerations;
   }
 
-  // A terminating frontend counts until it is unready. From then on it only finishes its answers.
   [[nodiscard]] bool has_blind_frontend(const std::string& suffix) const {
     const std::string wanted = engines::suffixed_namespace(
         dynamo_namespace(graph_.metadata.ns, graph_.metadata.name, {}), suffix);
@@ -127,117 +190,17 @@ class GenerationPlanner {
       return engines::frontend_sees(kinds::container_fields(container), wanted);
     };
     const auto is_blind = [&](const auto& pod) {
-      const bool has_left =
-          kube::ended(*pod) || (pod->metadata.deleting() && !kube::is_ready(*pod));
-      return !has_left && std::ranges::none_of(pod->spec.containers, sees);
+      return may_serve(*pod) && std::ranges::none_of(pod->spec.containers, sees);
     };
     // A takeover cannot wait: it would then take the stored workers for the edited ones.
-    const auto is_ours = [](const Member& worker) {
-      return worker.state.stored && !worker.state.stored->metadata.annotation(kSource).empty();
+    const auto is_foreign = [](const Member& worker) {
+      return worker.state.stored ? worker.state.stored->metadata.annotation(kSource).empty()
+                                 : worker.state.workload != nullptr;
     };
-    return std::ranges::all_of(workers_, is_ours) &&
+    return std::ranges::none_of(workers_, is_foreign) &&
            std::ranges::any_of(frontends_, [&](const Member& frontend) {
              return std::ranges::any_of(frontend.state.pods, is_blind);
            });
-  }
-
-  // A pod that stops is about to free its GPU.
-  [[nodiscard]] bool lacks_room(const kube::Pod& pod) const {
-    const kube::PodCondition* scheduled = kube::find_condition(pod, "PodScheduled");
-    return !has_stopping_pod_ && scheduled != nullptr && scheduled->reason == "Unschedulable" &&
-           times_.now >= scheduled->last_transition_time.value_or(WallTime()) + kSchedulingLimit;
-  }
-
-  [[nodiscard]] bool is_serving(const kube::Pod& pod, const Member& worker) const {
-    if (!kube::is_ready(pod)) return false;
-    const auto since = [](const kube::PodCondition* condition) {
-      return condition->last_transition_time.value_or(WallTime());
-    };
-    const WallTime ready_at = since(kube::find_condition(pod, "Ready"));
-    if (!takes_adapters(worker.wanted)) return times_.now >= ready_at + kDiscoveryTime;
-    const kube::PodCondition* loaded = kube::find_condition(pod, kinds::kAdaptersLoadedCondition);
-    if (loaded != nullptr && loaded->status == kube::ConditionStatus::kTrue)
-      return times_.now >= std::max(ready_at, since(loaded)) + kDiscoveryTime;
-    return times_.now >= std::max(ready_at, times_.operator_started_at) +
-                             (loaded == nullptr ? kAdapterReportLimit : kAdapterLoadLimit);
-  }
-
-  // The deletion timestamp is the end of the grace period. A pod on a lost node stays beyond it.
-  [[nodiscard]] bool is_draining(const kube::Pod& pod) const {
-    return !kube::ended(pod) && times_.now < pod.metadata.deletion_timestamp.value_or(WallTime());
-  }
-
-  // Returns the kSource of the pods that the worker is to have. A template that an earlier release
-  // or another operator wrote stays until the next edit, and its pods have none.
-  [[nodiscard]] std::string newest_source(const Member& worker, const std::string& suffix) const {
-    const auto& [wanted, state] = worker;
-    std::string source = worker_source(graph_, wanted, state.restarted_by, suffix);
-    if (!state.stored || !state.workload) return source;
-    const ComponentPast past = past_of(graph_, *state.stored);
-    const bool is_adopted = past.adopt || past.adopted_source == source;
-    if (!is_made_from(*state.workload, {.source = source, .adopt = is_adopted})) return source;
-    const json::object& spec = fields_of(state.workload->spec);
-    return std::string(text_in(object_at(spec, "template.metadata.annotations"), kSource));
-  }
-
-  // A pod that `is_old` rejects counts as new only if it was made from `source`.
-  [[nodiscard]] RoleProgress progress(const Member& worker, const PodTest& is_old,
-                                      const std::string& source) const {
-    RoleProgress role = role_at_start(worker.wanted);
-    role.copies = worker.state.copies;
-    for (const auto& pod : worker.state.pods) {
-      if (is_old(*pod)) {
-        role.old_serving += kube::is_ready(*pod) && !kube::terminating(*pod) ? 1 : 0;
-        role.is_draining |= is_draining(*pod);
-      } else if (!kube::terminating(*pod) && pod->metadata.annotation(kSource) == source) {
-        role.new_serving += is_serving(*pod, worker) ? 1 : 0;
-        role.lacks_room |= lacks_room(*pod);
-      }
-    }
-    // A LeaderWorkerSet is not paced, and holds up no other role.
-    if (worker.wanted.multinode) role.new_serving = role.replicas;
-    return role;
-  }
-
-  [[nodiscard]] ReleasedPods pace_generation(const std::string& suffix) const {
-    // A worker that sets its own suffix would never count as new.
-    if (std::ranges::any_of(observed_.components, names_namespace)) return {};
-    const auto is_old = [&](const kube::Pod& pod) {
-      return kinds::worker_suffix_of(pod.spec) != suffix;
-    };
-    std::vector<RoleProgress> roles;
-    roles.reserve(workers_.size());
-    for (const Member& worker : workers_)
-      roles.push_back(progress(worker, is_old, newest_source(worker, suffix)));
-    const std::vector<std::int32_t> paced = pace_update(roles);
-    ReleasedPods released;
-    for (std::size_t i = 0; i < roles.size(); ++i) {
-      const kinds::Component& worker = workers_[i].wanted;
-      if (can_be_paced(worker)) released.emplace(worker.name, paced[i]);
-    }
-    return released;
-  }
-
-  // A restart, or an edit within one generation, needs pacing only where the loss of an adapter's
-  // holders lets the base model answer. Old and new pods work together, so no role awaits another.
-  [[nodiscard]] ReleasedPods pace_in_place(const std::string& suffix) const {
-    ReleasedPods released;
-    for (const Member& worker : workers_) {
-      if (!worker.state.falls_back || !takes_adapters(worker.wanted) ||
-          !can_be_paced(worker.wanted))
-        continue;
-      const std::string source = newest_source(worker, suffix);
-      const auto is_old = [&](const kube::Pod& pod) {
-        return pod.metadata.annotation(kSource) != source;
-      };
-      const auto remains = [&](const auto& pod) {
-        return is_old(*pod) && !kube::terminating(*pod);
-      };
-      if (std::ranges::none_of(worker.state.pods, remains)) continue;
-      const std::array role{progress(worker, is_old, source)};
-      released.emplace(worker.wanted.name, pace_update(role).front());
-    }
-    return released;
   }
 
   [[nodiscard]] std::vector<Addition> notes(const std::string& suffix) const {
@@ -262,8 +225,9 @@ class GenerationPlanner {
 
   const kinds::DynamoGraphDeployment& graph_;
   const ObservedGraph& observed_;
-  GenerationTimes times_;
-  bool has_stopping_pod_ = false;
+  WallTime now_;
+  std::set<std::string> presumed_stock_;
+  bool has_proven_other_program_ = false;
   std::vector<Member> workers_;
   std::vector<Member> frontends_;
   std::set<std::string> stored_;
@@ -285,19 +249,28 @@ void postpone(const kinds::DynamoComponentDeployment& stored, RenderedComponent&
 }  // namespace
 
 GenerationPlan plan_generation(const kinds::DynamoGraphDeployment& graph,
-                               const ObservedGraph& observed, GenerationTimes times) {
-  return GenerationPlanner(graph, observed, times).plan();
+                               const ObservedGraph& observed, const kinds::ServingFacts& facts,
+                               WallTime now) {
+  return GenerationPlanner(graph, observed, now).plan(facts);
 }
 
 void follow_plan(const GenerationPlan& plan, const ObservedGraph& observed,
                  RenderedGraph& rendered) {
   std::vector<Addition> notes = plan.notes;
+  std::set<std::string> added;
   for (std::size_t i = 0; i < observed.components.size(); ++i) {
     if (!kinds::is_worker_type(observed.components[i].type)) continue;
     RenderedComponent& worker = rendered.components[i];
     for (Addition& note : std::exchange(notes, {})) worker.additions.push_back(std::move(note));
-    if (plan.awaits_frontends) postpone(*observed.states[i].stored, worker);
+    if (!plan.awaits_frontends) continue;
+    if (observed.states[i].stored) {
+      postpone(*observed.states[i].stored, worker);
+    } else {
+      added.insert(worker.name);
+    }
   }
+  std::erase_if(rendered.components,
+                [&](const RenderedComponent& one) { return added.contains(one.name); });
 }
 
 }  // namespace dynamod::controllers::graph

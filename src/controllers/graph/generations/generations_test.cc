@@ -1,6 +1,7 @@
 // Runs the operator on the API server. The tests start and stop the pods themselves.
 #include <gmock/gmock.h>
 
+#include "controllers/graph/apply/documents.h"
 #include "controllers/graph/generations/graph_fixture.h"
 #include "controllers/graph/operator_fixture.h"
 #include "controllers/graph/render/env.h"
@@ -29,6 +30,7 @@ class GenerationsTest : public GraphOperatorTest {
 
   void create_fleet(const TwoRoles& graph) {
     store(graph);
+    start_pod("frontend", "0");
     for (const std::string role : {"prefill", "decode"}) {
       for (int number = 0; number < graph.replicas; ++number)
         start_pod(role, std::to_string(number));
@@ -48,12 +50,13 @@ class GenerationsTest : public GraphOperatorTest {
     pod["kind"] = "Pod";
     make_object(pod, "metadata")["name"] = role + name;
     const json::object owner{{"apiVersion", "apps/v1"},
-                             {"kind", "Deployment"},
-                             {"name", "g-" + role},
+                             {"kind", "ReplicaSet"},
+                             {"name", fingerprint(spec(role).at("template"))},
                              {"uid", string_at(get(deployment_path("g-" + role)), "metadata.uid")},
                              {"controller", true}};
     make_object(pod, "metadata")["ownerReferences"] = json::array(1, json::value(owner));
-    ASSERT_EQ(ask("POST", path_of("v1", "pods"), encode_json(pod)).status, 201);
+    const auto created = ask("POST", path_of("v1", "pods"), encode_json(pod));
+    ASSERT_EQ(created.status, 201) << encode_json(created.body());
     patch(path_of("v1", "pods", role + name) + "/status",
           R"({"status":{"conditions":[{"type":"Ready","status":"True"}]}})");
     run();
@@ -92,6 +95,8 @@ class GenerationsTest : public GraphOperatorTest {
 
 TEST_F(GenerationsTest, AnEditOfOneRoleIsPacedThroughBoth) {
   create({});
+  start_pod("prefill", "old2");
+  start_pod("decode", "old2");
   const std::string first = suffix();
   const json::object frontend = spec("frontend");
   store({.decode_flags = "--x"});
@@ -108,8 +113,9 @@ TEST_F(GenerationsTest, AnEditOfOneRoleIsPacedThroughBoth) {
   run();
   EXPECT_EQ(released("decode"), "0");
 
-  stop_pod("prefill", "old");
-  stop_pod("decode", "old");
+  for (const std::string role : {"prefill", "decode"}) {
+    for (const std::string name : {"old", "old2", "new"}) stop_pod(role, name);
+  }
   EXPECT_EQ(released("prefill"), R"("25%")");
   EXPECT_FALSE(is_paced("prefill"));
   EXPECT_EQ(reported(), "default-g-" + suffix());
@@ -137,71 +143,170 @@ TEST_F(GenerationsTest, TheLastDecodePodWaitsForThePrefillPodUntilItsGracePeriod
   EXPECT_EQ(released("decode"), "1");
 }
 
-TEST_F(GenerationsTest, WorkersWithScarceCopiesStopOneAtATime) {
-  start({.copy_supply = [](const kube::Pod& pod) {
-    return pod.metadata.name == "decode0" ? kinds::CopySupply::kScarce : kinds::CopySupply::kAmple;
-  }});
-  TwoRoles graph{.version = "1.4.2", .replicas = 8};
-  create_fleet(graph);
-  graph.decode_flags = "--x";
-  store(graph);
-  EXPECT_EQ(released("prefill"), "2");
-  EXPECT_EQ(released("decode"), "1");
-}
-
-TEST_F(GenerationsTest, ARestartOfWorkersThatFallBackWaitsForTheCopies) {
-  auto supply = kinds::CopySupply::kScarce;
-  start({.copy_supply = [&](const kube::Pod&) { return supply; }});
-  create_fleet({.version = "1.4.2", .replicas = 4, .takes_adapters = true});
+TEST_F(GenerationsTest, ARestartIsHeldUntilASingleCopyHasMoved) {
+  kinds::ServedAdapter adapter{.name = "a", .base = "a/b", .is_placed = true, .holders = {"decode0"}};
+  start({.serving_facts = {[&](const Pods&) { return kinds::AdapterFacts{true, {adapter}}; }}});
+  create_fleet({.replicas = 4, .takes_adapters = true});
   EXPECT_FALSE(is_paced("decode"));
   patch(graph_path("g"),
         R"({"spec":{"restart":{"id":"1","strategy":{"order":["decode","prefill","frontend"]}}}})");
   run();
   EXPECT_FALSE(is_paced("prefill"));
-  start_pod("decode", "new");
-  run(std::chrono::minutes(1));
-  EXPECT_EQ(released("decode"), "1");
-
-  supply = kinds::CopySupply::kRefilling;
-  stop_pod("decode", "0");
-  EXPECT_EQ(released("decode"), "1");
-  supply = kinds::CopySupply::kScarce;
+  EXPECT_EQ(released("decode"), "0");
+  EXPECT_THAT(encode_json(get(path_of("v1", "pods", "decode0"))),
+              ::testing::HasSubstr(R"(pod-deletion-cost":"-2147483647")"));
+  adapter.holders.insert("decode3");
   run();
-  EXPECT_EQ(released("decode"), "2");
+  EXPECT_EQ(released("decode"), "1");
 
-  for (const std::string name : {"1", "2", "3"}) stop_pod("decode", name);
+  for (const std::string name : {"0", "1", "2", "3"}) stop_pod("decode", name);
   EXPECT_FALSE(is_paced("decode"));
 }
 
-TEST_F(GenerationsTest, AnEditWithoutAGenerationIsPacedOnlyWhereTheBaseModelCouldAnswer) {
-  struct Case {
-    TwoRoles graph;
-    std::string next_version;
-    bool is_paced;
-  };
+TEST_F(GenerationsTest, APauseIsInTheStatusAndInOneEventUntilItsCauseIsGone) {
+  kinds::ServedAdapter adapter{
+      .name = "a", .model = "big", .base = "a/b", .holders = {"prefillold", "decodeold"}};
+  adapter.missing["decodenew"] = {kinds::MissingCopy::Cause::kWorker, "RankTooHigh"};
+  kinds::AdapterFacts facts{true, {adapter}};
+  start({.serving_facts = {[&](const Pods&) { return facts; }}});
+  create({.replicas = 1, .takes_adapters = true});
+  store({.decode_flags = "--x", .replicas = 1, .takes_adapters = true});
+  start_pod("prefill", "new");
+  start_pod("decode", "new");
+  run(std::chrono::minutes(7));
+  EXPECT_EQ(released("prefill") + released("decode"), "00");
+  EXPECT_EQ(array_at(get(graph_path("g")), "status.pausedBy"), json::array{"big"});
+  EXPECT_THAT(events(), ::testing::Contains("UpdatePaused g").Times(1));
 
-  const std::string with_gateway = std::string(kNoGenerations) + R"(, dynamod.dev/gateway: "true")";
-  const TwoRoles old{.version = "1.4.2", .annotations = kNoGenerations, .takes_adapters = true};
-  std::vector<Case> cases = {{old, "1.4.2", true},  {old, "1.6.1", true},  {old, "1.5.1", false},
-                             {old, "1.4.2", false}, {old, "1.4.2", false}, {old, "1.4.2", false}};
-  cases[2].graph.version = "1.5.1";
-  cases[3].graph.annotations = with_gateway;
-  cases[4].graph.takes_adapters = false;
-  cases[5].graph.decode_annotations = "nvidia.com/deployment-strategy: Recreate";
-  for (std::size_t i = 0; i < cases.size(); ++i) {
-    TwoRoles& graph = cases[i].graph;
+  facts.adapters.clear();
+  run();
+  EXPECT_EQ(released("prefill"), "1");
+  EXPECT_FALSE(encode_json(get(graph_path("g")).at("status")).contains("aused"));
+}
+
+TEST_F(GenerationsTest, AnEditWithoutAGenerationIsHeldOnEveryVersion) {
+  for (const std::string version : {"1.4.2", "1.6.1", "latest"}) {
+    TwoRoles graph{.version = version, .annotations = kNoGenerations};
     store(graph);
     start_pod("decode", "old");
-    EXPECT_FALSE(is_paced("decode")) << i;
-    graph.version = cases[i].next_version;
+    EXPECT_FALSE(is_paced("decode")) << version;
     graph.decode_flags = "--x";
     store(graph);
-    EXPECT_EQ(is_paced("decode"), cases[i].is_paced) << i;
-    start_pod("decode", "new");
+    EXPECT_TRUE(is_paced("decode")) << version;
     stop_pod("decode", "old");
-    EXPECT_FALSE(is_paced("decode")) << i;
-    stop_pod("decode", "new");
+    EXPECT_FALSE(is_paced("decode")) << version;
   }
+}
+
+TEST_F(GenerationsTest, PodsWithoutASourceAreToldApartAlsoAfterARevert) {
+  TwoRoles graph{.annotations = kNoGenerations};
+  create_fleet(graph);
+  ASSERT_FALSE(object_at(spec("decode"), "template.metadata.annotations").contains(kSource));
+  graph.decode_flags = "--x";
+  store(graph);
+  EXPECT_EQ(released("decode"), "0");
+  start_pod("decode", "new");
+  EXPECT_EQ(released("decode"), "1");
+  graph.decode_flags = "";
+  store(graph);
+  EXPECT_EQ(released("decode"), "2");
+  stop_pod("decode", "new");
+  EXPECT_FALSE(is_paced("decode"));
+  EXPECT_FALSE(encode_json(get(component_path("g-decode"))).contains(kEarlierSets));
+}
+
+TEST_F(GenerationsTest, TheEvictionOfTheLastOldPodDoesNotEndTheHold) {
+  TwoRoles graph{.annotations = kNoGenerations, .replicas = 1};
+  create(graph);
+  graph.decode_flags = "--x";
+  store(graph);
+  const std::string pod = path_of("v1", "pods", "decodeold");
+  ask("POST", pod + "/binding", R"({"metadata":{"name":"decodeold"},"target":{"name":"node"}})");
+  ask("DELETE", pod + "?gracePeriodSeconds=60");
+  run();
+  EXPECT_EQ(released("decode"), "0");
+}
+
+TEST_F(GenerationsTest, AnUnknownVersionIsAnObstacleOnlyInAGraphThatBeganWithoutGenerations) {
+  create({.version = "latest"});
+  const std::string first = suffix();
+  EXPECT_TRUE(first.starts_with("d0d0"));
+  store({.version = "latest", .decode_flags = "--x"});
+  EXPECT_NE(suffix(), first);
+  for (const std::string role : {"frontend", "prefill", "decode"}) stop_pod(role, "old");
+  remove_all();
+
+  create_without_suffix("latest");
+  store({.version = "latest", .decode_flags = "--max-model-len 9"});
+  EXPECT_EQ(suffix(), "");
+}
+
+TEST_F(GenerationsTest, AMistypedModuleKeepsTheRuleAndAProgramThatRunsEndsTheSuffix) {
+  create({});
+  const json::object decode = spec("decode");
+  store({.decode_module = "dynamo.vlm"});
+  EXPECT_TRUE(suffix().starts_with("d0d0"));
+  store({});
+  EXPECT_EQ(spec("decode"), decode);
+
+  store({.decode_module = "my.worker"});
+  start_pod("decode", "new");
+  EXPECT_EQ(suffix(), "");
+  stop_pod("decode", "new");
+  store({.decode_flags = "--x"});
+  EXPECT_TRUE(suffix().starts_with("d0d0"));
+}
+
+TEST_F(GenerationsTest, AGraphThatIsCreatedWithATypoGetsGenerationsOnceItIsCorrected) {
+  store({.decode_module = "dynamo.vlm"});
+  EXPECT_EQ(suffix(), "");
+  store({});
+  EXPECT_TRUE(suffix().starts_with("d0d0"));
+}
+
+TEST_F(GenerationsTest, TheGatewayFollowsTheOldestDynamoThatStillRuns) {
+  const auto version = [&] {
+    const json::object deployment = spec("gateway");
+    const json::object& gateway = fields_of(array_at(deployment, "template.spec.containers").at(0));
+    return literal_env(array_in(gateway, "env"), "DYNAMOD_FRONTEND_VERSION").value_or("");
+  };
+  TwoRoles graph{
+      .version = "1.3.1", .annotations = R"(dynamod.dev/gateway: "true")", .takes_adapters = true};
+  start({.agent_image = "dynamod:test"});
+  create(graph);
+  graph.version = "1.6.1";
+  store(graph);
+  for (const std::string role : {"prefill", "decode", "frontend"}) {
+    EXPECT_EQ(version(), "1.3") << role;
+    stop_pod(role, "old");
+  }
+  EXPECT_EQ(version(), "1.6");
+}
+
+TEST_F(GenerationsTest, AFrontendOnALostNodeDelaysAnEditOnlyForItsGracePeriod) {
+  create_without_suffix();
+  store({.decode_flags = "--max-model-len 9"});
+  const std::string pod = path_of("v1", "pods", "frontendold");
+  ask("POST", pod + "/binding", R"({"metadata":{"name":"frontendold"},"target":{"name":"node"}})");
+  ask("DELETE", pod + "?gracePeriodSeconds=60");
+  run();
+  EXPECT_EQ(suffix(), "");
+  run(std::chrono::minutes(1));
+  EXPECT_NE(suffix(), "");
+}
+
+TEST_F(GenerationsTest, AnAddedRoleWaitsForTheFrontendsWithTheOthers) {
+  std::string yaml = TwoRoles{.annotations = kNoGenerations}.yaml();
+  const std::size_t prefill = yaml.find("  - name: prefill");
+  apply(yaml.erase(prefill, yaml.find("  - name: decode") - prefill));
+  run();
+  start_pod("frontend", "old");
+  start_pod("decode", "old");
+  store({.annotations = "a: b", .decode_flags = "--dtype half"});
+  EXPECT_FALSE(exists(deployment_path("g-prefill")));
+  EXPECT_FALSE(encode_json(spec("decode")).contains("--dtype"));
+  stop_pod("frontend", "old");
+  EXPECT_TRUE(suffix().starts_with("d0d1"));
 }
 
 TEST_F(GenerationsTest, PodsOfAnEarlierReleaseAreOldOnlyAfterAnEdit) {
@@ -213,7 +318,8 @@ TEST_F(GenerationsTest, PodsOfAnEarlierReleaseAreOldOnlyAfterAnEdit) {
   rewrite_annotation(deployment_path("g-decode"), kTemplate, encode_json(pods));
   run();
   ASSERT_FALSE(object_at(spec("decode"), "template.metadata.annotations").contains(kSource));
-  start_pod("decode", "old");
+  for (const std::string name : {"old", "old2"}) start_pod("decode", name);
+  start_pod("frontend", "old");
   EXPECT_FALSE(is_paced("decode"));
 
   graph.version = "latest";

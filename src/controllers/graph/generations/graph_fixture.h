@@ -15,6 +15,7 @@ struct TwoRoles {
   std::string name = "g";
   int replicas = 2;
   bool takes_adapters = false;
+  std::string decode_module = "dynamo.vllm";
 
   [[nodiscard]] std::string yaml() const {
     return fmt::format(
@@ -43,11 +44,11 @@ spec:
         containers:
         - name: main
           image: "ai-dynamo/x:{0}"
-          command: [sh, -c, "python3 -m dynamo.vllm --model a/b --served-model-name m {2}"]
+          command: [sh, -c, "python3 -m {7} --model a/b --served-model-name m {2}"]
 )",
         version, annotations, decode_flags,
         decode_annotations.empty() ? "" : "metadata: {annotations: {" + decode_annotations + "}}",
-        name, replicas, takes_adapters ? "modelRef: {name: a/b}" : "");
+        name, replicas, takes_adapters ? "modelRef: {name: a/b}" : "", decode_module);
   }
 };
 

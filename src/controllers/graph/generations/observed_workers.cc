@@ -91,8 +91,7 @@ std::string find_seeing_graph(const Caches& caches, const kinds::DynamoGraphDepl
 }  // namespace
 
 ObservedGraph observe_graph(const Caches& caches, const kinds::DynamoGraphDeployment& graph,
-                            const GraphPast& past, const GraphContext& context,
-                            const CopySupplyOf& copy_supply) {
+                            const GraphPast& past, const GraphContext& context) {
   const Children& children = caches.children;
   ObservedGraph observed{.components = inherited_components(graph)};
   for (kinds::Component& component : observed.components) {
@@ -113,11 +112,6 @@ ObservedGraph observe_graph(const Caches& caches, const kinds::DynamoGraphDeploy
     // An update cannot stop a pod that has no controller, so it must not wait for one.
     std::erase_if(state.pods,
                   [](const auto& pod) { return pod->metadata.controller_owner() == nullptr; });
-    for (const auto& pod : state.pods) {
-      if (!kinds::falls_back_to_base(*pod)) continue;
-      state.falls_back = true;
-      if (copy_supply) state.copies = std::max(state.copies, copy_supply(*pod));
-    }
     ChildPtr workload = children.find(workload_type(running), key);
     // Such a workload goes with a deleted graph of the same name.
     if (workload && !state.stored && workload->metadata.controller_owner() != nullptr)

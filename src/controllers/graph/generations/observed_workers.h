@@ -1,22 +1,17 @@
 // Reads from the caches what the plan of a graph's generation depends on.
 #pragma once
 
-#include <functional>
-#include <memory>
 #include <string>
 #include <vector>
 
 #include "controllers/graph/apply/past.h"
 #include "controllers/graph/caches.h"
 #include "controllers/graph/render/render_graph.h"
-#include "kinds/worker/copy_supply.h"
+#include "kinds/worker/serving_facts.h"
 
 namespace dynamod::controllers::graph {
 
-using Pods = std::vector<std::shared_ptr<const kube::Pod>>;
-
-// Asks the model controller about a worker. An empty function stands for kAmple.
-using CopySupplyOf = std::function<kinds::CopySupply(const kube::Pod&)>;
+using kinds::Pods;
 
 struct ObservedComponent {
   ComponentPtr stored = nullptr;
@@ -25,8 +20,6 @@ struct ObservedComponent {
   std::string restarted_by = {};
   ChildPtr workload = nullptr;
   Pods pods = {};
-  bool falls_back = false;  // One of the pods can let the base model answer for an adapter.
-  kinds::CopySupply copies = kinds::CopySupply::kAmple;  // This is the worst among the pods.
 };
 
 struct ObservedGraph {
@@ -41,8 +34,7 @@ struct ObservedGraph {
 
 [[nodiscard]] ObservedGraph observe_graph(const Caches& caches,
                                           const kinds::DynamoGraphDeployment& graph,
-                                          const GraphPast& past, const GraphContext& context,
-                                          const CopySupplyOf& copy_supply);
+                                          const GraphPast& past, const GraphContext& context);
 
 // Returns the graph's values in the index kByOtherNamespace.
 [[nodiscard]] std::vector<std::string> other_namespaces(const kinds::DynamoGraphDeployment& graph);

@@ -15,24 +15,57 @@ namespace {
 
 using Stage = RoleProgress::Stage;
 
-std::int32_t released_pods(const RoleProgress& role, std::span<const RoleProgress> roles) {
+constexpr std::int64_t kHeldSeconds = kNoProgressDeadline - 1;  // It must be below the deadline.
+
+// Returns how many old pods the role may have lost at the pace of the slowest role.
+std::int32_t in_step(const RoleProgress& role, std::span<const RoleProgress> roles) {
   std::int64_t replaced = role.replicas;
   for (const RoleProgress& other : roles) {
     if (other.replicas > 0)
       replaced =
           std::min(replaced, std::int64_t{other.new_serving} * role.replicas / other.replicas);
   }
-  std::int64_t released = role.unavailable_max + replaced;
-  // This role may have taken the only spare GPU. It gives one back, but keeps its last old pod.
-  if (std::ranges::any_of(roles, &RoleProgress::lacks_room))
-    released = std::max<std::int64_t>(released, std::min(role.new_serving, role.replicas - 1));
-  // If that last pod holds the spare GPU, the role that waits must free one of its own.
-  const auto is_replaced = [](const RoleProgress& other) {
-    return other.replicas > 0 && other.new_serving >= other.replicas;
+  return static_cast<std::int32_t>(
+      std::min<std::int64_t>(role.unavailable_max + replaced, role.replicas));
+}
+
+bool has_new_pair(std::span<const RoleProgress> roles) {
+  const auto has_new_pod = [&](bool prefills) {
+    return std::ranges::any_of(roles, [&](const RoleProgress& role) {
+      return (role.stage == Stage::kPrefill) == prefills && role.new_serving > 0;
+    });
   };
+  return has_new_pod(true) && has_new_pod(false);
+}
+
+bool is_replaced(const RoleProgress& role) {
+  return role.replicas > 0 && role.new_serving >= role.replicas;
+}
+
+// This role may have taken the only spare GPU. It gives one back, but the old generation keeps a
+// pod in each stage. What it has given stays given, although no role lacks room while that pod is
+// stopping.
+std::int32_t given_back(const RoleProgress& role, std::span<const RoleProgress> roles) {
+  const auto keeps_stage = [&](const RoleProgress& other) {
+    return (other.stage == Stage::kPrefill) == (role.stage == Stage::kPrefill) &&
+           other.old_serving > 0 && (!is_replaced(other) || &other > &role);
+  };
+  const auto has_given_all = [](const RoleProgress& other) {
+    return other.lacks_room && other.gone() == other.replicas;
+  };
+  const bool may_end = std::ranges::any_of(roles, keeps_stage) ||
+                       (has_new_pair(roles) &&
+                        (role.gone() == role.replicas || std::ranges::any_of(roles, has_given_all)));
+  const std::int32_t most = std::min(role.new_serving, role.replicas - (may_end ? 0 : 1));
+  return std::ranges::any_of(roles, &RoleProgress::lacks_room) ? most : std::min(most, role.gone());
+}
+
+std::int32_t released_pods(const RoleProgress& role, std::span<const RoleProgress> roles) {
+  std::int32_t released = std::max(in_step(role, roles), given_back(role, roles));
+  // If another role's last old pod holds the spare GPU, the role that waits must free its own.
   if (role.lacks_room && role.replicas > 1 && std::ranges::any_of(roles, is_replaced))
-    released = std::max<std::int64_t>(released, role.new_serving + 1);
-  return static_cast<std::int32_t>(std::min<std::int64_t>(released, role.replicas));
+    released = std::max(released, role.new_serving + 1);
+  return std::min(released, role.replicas);
 }
 
 // Once one stage may lose all its old pods, those of the other would only hold GPUs.
@@ -70,43 +103,52 @@ OldPrefill old_prefill(std::span<const RoleProgress> roles,
   return has_role ? OldPrefill::kGone : OldPrefill::kPaced;
 }
 
-bool has_new_pair(std::span<const RoleProgress> roles) {
-  const auto has_new_pod = [&](bool prefills) {
-    return std::ranges::any_of(roles, [&](const RoleProgress& role) {
-      return (role.stage == Stage::kPrefill) == prefills && role.new_serving > 0;
-    });
-  };
-  return has_new_pod(true) && has_new_pod(false);
-}
-
-// The next pod waits until the previous one has ended and its adapters have other holders.
-// Kubernetes refuses a strategy that allows neither a surge nor an unavailable pod, so the limit is
-// 0 only if the user's is.
-std::int32_t one_at_a_time(const RoleProgress& role) {
-  const std::int32_t lost = role.replicas - role.old_serving;
-  const bool waits = role.is_draining || role.copies == kinds::CopySupply::kRefilling;
-  return std::max(waits ? lost : lost + 1, std::min(role.unavailable_max, 1));
-}
-
 }  // namespace
 
-std::vector<std::int32_t> pace_update(std::span<const RoleProgress> roles) {
+std::vector<std::int32_t> release_limits(std::span<const RoleProgress> roles, Coupling coupling) {
   std::vector<std::int32_t> released;
-  for (const RoleProgress& role : roles) released.push_back(released_pods(role, roles));
+  for (const RoleProgress& role : roles) {
+    released.push_back(coupling == Coupling::kNewGeneration ? released_pods(role, roles)
+                                                            : in_step(role, std::span(&role, 1)));
+  }
+  if (coupling == Coupling::kSameGeneration) return released;
   release_unpaired_pods(roles, released);
-  const OldPrefill prefill = old_prefill(roles, released);
   // Dynamo's frontend fails a request whose generation loses its last decode worker during the
   // prefill. But if the new generation cannot serve yet, waiting would only prolong the outage.
-  const bool keeps_decode_pod = prefill == OldPrefill::kLeaving && has_new_pair(roles);
+  if (old_prefill(roles, released) != OldPrefill::kLeaving || !has_new_pair(roles)) return released;
   for (std::size_t i = 0; i < roles.size(); ++i) {
     const RoleProgress& role = roles[i];
-    if (keeps_decode_pod && role.stage != Stage::kPrefill)
+    if (role.stage != Stage::kPrefill)
       released[i] = std::min(released[i], std::max(role.replicas - 1, role.unavailable_max));
-    const bool is_unpaired = prefill == OldPrefill::kGone && role.stage == Stage::kDecode;
-    if (role.copies != kinds::CopySupply::kAmple && !is_unpaired)
-      released[i] = std::min(released[i], one_at_a_time(role));
   }
   return released;
+}
+
+std::vector<RolePace> pace_update(std::span<const RoleProgress> roles, Coupling coupling,
+                                  Handover handover) {
+  const std::vector<std::int32_t> limits = release_limits(roles, coupling);
+  const auto needs_gpus = [](const RoleProgress& role) {
+    return role.new_serving < role.replicas;
+  };
+  std::vector<RolePace> paces;
+  for (std::size_t i = 0; i < roles.size(); ++i) {
+    const RoleProgress& role = roles[i];
+    RolePace& pace = paces.emplace_back(RolePace{.released = limits[i]});
+    if (handover != Handover::kDone)
+      pace.released = std::min(pace.released, role.gone() + role.old_unready);
+    if (std::ranges::count_if(roles, needs_gpus) == (needs_gpus(role) ? 1 : 0)) continue;
+    const bool is_ahead = coupling == Coupling::kNewGeneration && limits[i] > in_step(role, roles);
+    if (role.unavailable_max > 0 || is_ahead)
+      pace.surge = pace.released == 0 || handover == Handover::kNeedsWorker ? 1 : 0;
+    // It could not give back the GPU of its last new pod before the other roles have one each.
+    const auto has_none = [&](const RoleProgress& other) {
+      return &other != &role && other.replicas > 0 && other.new_serving == 0;
+    };
+    if (!pace.surge && coupling == Coupling::kNewGeneration && role.replicas > 1 &&
+        std::ranges::any_of(roles, has_none))
+      pace.surge = role.replicas - 1;
+  }
+  return paces;
 }
 
 RoleProgress role_at_start(const kinds::Component& worker) {
@@ -128,11 +170,26 @@ bool is_recreated(const kinds::Component& worker) {
   return pod.annotation(kStrategy) == "Recreate";
 }
 
-void hold_old_pods(json::object& spec, std::string_view released) {
-  make_object(make_object(spec, "strategy"), "rollingUpdate")["maxUnavailable"] =
-      pods_or_percent(released);
+void hold_old_pods(json::object& spec, const kube::ObjectMeta& component) {
+  const std::string_view released = component.annotation(kReleasedPods);
+  if (released.empty()) return;
+  json::object& limits = make_object(make_object(spec, "strategy"), "rollingUpdate");
+  limits["maxUnavailable"] = pods_or_percent(released);
+  const auto allows_surge = [&] { return limits["maxSurge"] != 0 && limits["maxSurge"] != "0%"; };
+  if (const std::string_view surge = component.annotation(kSurgePods);
+      !surge.empty() && allows_surge())
+    limits["maxSurge"] = pods_or_percent(surge);
+  // Kubernetes refuses a strategy that allows neither a further pod nor a missing one.
+  if (released == "0" && !allows_surge()) {
+    limits["maxUnavailable"] = 1;
+    spec["paused"] = true;
+  }
   spec["progressDeadlineSeconds"] = kNoProgressDeadline;
-  spec["minReadySeconds"] = kNoProgressDeadline - 1;  // It must be below the deadline.
+  spec["minReadySeconds"] = kHeldSeconds;
+}
+
+bool holds_old_pods(const json::object& spec) {
+  return integer_in(spec, "minReadySeconds") == kHeldSeconds;
 }
 
 }  // namespace dynamod::controllers::graph

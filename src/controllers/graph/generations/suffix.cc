@@ -19,19 +19,17 @@ bool runs_module(const kinds::Component& component, std::string_view module) {
   return std::ranges::count(words_of(kinds::main_container(component.pod_template)), module) > 0;
 }
 
-bool follows_suffix(const kinds::DynamoGraphDeployment& graph, kinds::Component component) {
-  if (component.type == kinds::kPlanner || is_stock_frontend(component)) return true;
-  if (!kinds::is_worker_type(component.type) || !component.frontend_sidecar.empty()) return false;
-  (void)complete_worker(component, graph.spec.backend_framework);
-  return !engine_in_command(component).empty() || runs_module(component, "dynamo.mocker");
+bool began_without_generations(const SuffixHistory& history) {
+  return !history.is_new &&
+         (history.suffix.empty() || history.suffix.starts_with(engines::kIncompatibleEditMark));
 }
 
 // These two return the obstacle that one component is, or nothing.
 std::string why_unusable(const kinds::DynamoGraphDeployment& graph,
-                         const kinds::Component& component) {
+                         const kinds::Component& component, const SuffixHistory& history) {
   if (component.global_dynamo_namespace || names_namespace(component))
     return "chooses its own Dynamo namespace: let the graph choose it";
-  if (!follows_suffix(graph, component))
+  if (!follows_suffix(graph, component) && !history.presumed_stock.contains(component.name))
     return "is not one of Dynamo's own frontends, workers or planners: create a second graph";
   if (engines::dynamo_lacks(runtime_version(component), engines::Behavior::kRoutesToHolders))
     return "runs a Dynamo before 1.3: upgrade it";
@@ -41,7 +39,8 @@ std::string why_unusable(const kinds::DynamoGraphDeployment& graph,
 std::string why_frozen(const kinds::Component& component, bool has_prefill,
                        const SuffixHistory& history) {
   const auto version = runtime_version(component);
-  if (!version) return "does not state its version of Dynamo: set its runtimeVersionOverride";
+  if (!version && began_without_generations(history))
+    return "does not state its version of Dynamo: set its runtimeVersionOverride";
   if (component.multinode && has_prefill && !is_recreated(component))
     return fmt::format("is multinode, and cannot be paced: give it the annotation {}: Recreate",
                        kStrategy);
@@ -53,6 +52,13 @@ std::string why_frozen(const kinds::Component& component, bool has_prefill,
 }
 
 }  // namespace
+
+bool follows_suffix(const kinds::DynamoGraphDeployment& graph, kinds::Component component) {
+  if (component.type == kinds::kPlanner || is_stock_frontend(component)) return true;
+  if (!kinds::is_worker_type(component.type) || !component.frontend_sidecar.empty()) return false;
+  (void)complete_worker(component, graph.spec.backend_framework);
+  return !engine_in_command(component).empty() || runs_module(component, "dynamo.mocker");
+}
 
 bool is_stock_frontend(const kinds::Component& component) {
   return runs_dynamo_frontend(component) && !component.global_dynamo_namespace &&
@@ -72,7 +78,7 @@ SuffixRule suffix_rule(const kinds::DynamoGraphDeployment& graph,
   if (!has_component_of(graph, kinds::kFrontend))
     return {kUnusable, "the graph has no frontend of its own: create a second graph"};
   for (const kinds::Component& component : components) {
-    if (const std::string why = why_unusable(graph, component); !why.empty())
+    if (const std::string why = why_unusable(graph, component, history); !why.empty())
       return {kUnusable, component.name + " " + why};
   }
   const std::string_view choice = graph.metadata.annotation(kWorkerGenerations);
@@ -83,9 +89,7 @@ SuffixRule suffix_rule(const kinds::DynamoGraphDeployment& graph,
     if (const std::string why = why_frozen(component, has_prefill, history); !why.empty())
       return {kFrozen, component.name + " " + why};
   }
-  const bool began_without =
-      history.suffix.empty() || history.suffix.starts_with(engines::kIncompatibleEditMark);
-  if (choice == "true" || history.is_new || !began_without) return {};
+  if (choice == "true" || !began_without_generations(history)) return {};
   return {kIncompatibleEdit,
           fmt::format(R"(the graph began without generations: give it the annotation {}: "true")",
                       kWorkerGenerations)};

@@ -4,6 +4,7 @@
 
 #include <array>
 #include <cstdint>
+#include <set>
 #include <span>
 #include <string>
 
@@ -29,14 +30,20 @@ struct SuffixRule {
 
 struct SuffixHistory {
   std::string suffix = {};  // The workers have this one now.
-  bool is_new = false;
+  bool is_new = false;      // The graph is new, or has kAwaitsGenerations.
   bool has_pods = false;
+  // These components count as running Dynamo's own programs, whatever their commands say.
+  std::set<std::string> presumed_stock = {};
 };
 
 // `components` have inherited from the graph, here and below.
 [[nodiscard]] SuffixRule suffix_rule(const kinds::DynamoGraphDeployment& graph,
                                      std::span<const kinds::Component> components,
                                      const SuffixHistory& history);
+
+// Returns whether the component runs one of Dynamo's own programs, which follow a suffix.
+[[nodiscard]] bool follows_suffix(const kinds::DynamoGraphDeployment& graph,
+                                  kinds::Component component);
 
 // Returns a hash of everything in a worker whose change starts a generation.
 [[nodiscard]] std::string generation_source(const kinds::DynamoGraphDeployment& graph,

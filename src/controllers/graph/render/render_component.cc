@@ -85,8 +85,7 @@ Wanted render_deployment(const kinds::DynamoComponentDeployment& component, cons
     spec["strategy"] = rollout_strategy(with_weights_rollout(labels.annotations));
     spec["progressDeadlineSeconds"] = kNoProgressDeadline;
   }
-  if (const auto released = component.metadata.annotation(kReleasedPods); !released.empty())
-    hold_old_pods(spec, released);
+  hold_old_pods(spec, component.metadata);
   if (component.spec.replicas) spec["replicas"] = *component.spec.replicas;
   wanted.object["spec"] = std::move(spec);
   return wanted;

@@ -58,7 +58,7 @@ std::vector<Wanted> all_objects(const kinds::DynamoGraphDeployment& graph,
 std::vector<Wanted> objects_of_new_graph(const kinds::DynamoGraphDeployment& graph) {
   ObservedGraph absent{.components = inherited_components(graph)};
   absent.states.resize(absent.components.size());
-  return all_objects(graph, plan_generation(graph, absent, {}).generation);
+  return all_objects(graph, plan_generation(graph, absent, {}, {}).generation);
 }
 
 }  // namespace dynamod::controllers::graph

@@ -136,9 +136,15 @@ kube::Labels generation_annotations(const Component& component, const Generation
   if ((kinds::is_worker_type(component.type) && !generation.suffix.empty()) ||
       (component.type == kinds::kFrontend && generation.updates_frontends))
     annotations.emplace(kWorkerSuffix, generation.suffix);
-  const auto released = generation.released_pods.find(component.name);
-  if (released != generation.released_pods.end())
-    annotations.emplace(kReleasedPods, std::to_string(released->second));
+  if (kinds::is_worker_type(component.type) && generation.awaits_generations)
+    annotations.emplace(kAwaitsGenerations, "true");
+  const auto pace = generation.paces.find(component.name);
+  if (pace == generation.paces.end()) return annotations;
+  annotations.emplace(kReleasedPods, std::to_string(pace->second.released));
+  if (const auto sets = generation.earlier_sets.find(component.name);
+      sets != generation.earlier_sets.end() && !sets->second.empty())
+    annotations.emplace(kEarlierSets, sets->second);
+  if (pace->second.surge) annotations.emplace(kSurgePods, std::to_string(*pace->second.surge));
   return annotations;
 }
 
@@ -277,7 +283,8 @@ RenderedGraph render_graph(const DynamoGraphDeployment& graph, const GraphContex
     const bool was_adopted =
         past != context.past.end() && is_adopted(graph, component.name, past->second);
     shared.scope = std::max(shared.scope, scope_needed_by(component, was_adopted));
-    members.push_back({.component = std::move(component)});
+    members.push_back(
+        {.component = std::move(component), .oldest_running = context.generation.oldest_running});
   }
 
   RenderedGraph result;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "controllers/graph/gateway/gateway_plan.h"
+#include "controllers/graph/generations/pacing.h"
 #include "controllers/graph/render/dynamo_settings.h"
 #include "controllers/graph/render/engine.h"
 #include "controllers/graph/render/wanted.h"
@@ -28,7 +29,11 @@ struct Generation {
   std::string suffix = {};
   NamespaceScope scope = NamespaceScope::kExact;  // The frontends need at least this one.
   bool updates_frontends = false;  // A frontend that does not see the suffix is replaced.
-  std::map<std::string, std::int32_t> released_pods = {};  // See kReleasedPods.
+  bool awaits_generations = false;             // See kAwaitsGenerations.
+  std::map<std::string, RolePace> paces = {};  // These components are held; see pacing.h.
+  std::map<std::string, std::string> earlier_sets = {};  // See kEarlierSets.
+  // A pod that an update has yet to replace runs this version of Dynamo.
+  std::optional<engines::EngineVersion> oldest_running = {};
 };
 
 struct GraphContext {

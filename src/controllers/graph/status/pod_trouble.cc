@@ -106,15 +106,23 @@ std::string stuck_update_remedy(const Child& workload, const std::vector<PodPtr>
   const bool has_old_pods = integer_in(status, "replicas") > integer_in(status, "updatedReplicas");
   const auto lacks_room = [](const PodPtr& pod) {
     const kube::PodCondition* scheduled = failed_scheduling(*pod);
-    return scheduled != nullptr && scheduled->message.contains("Insufficient");
+    return scheduled != nullptr && 
+           (scheduled->message.contains("Insufficient") || scheduled->reason == "SchedulingGated");
   };
+  // A quota refuses the pod itself.
+  std::string refusal;
+  for (const json::value& condition : array_in(status, "conditions")) {
+    if (string_at(condition, "type") == "ReplicaFailure" &&
+        string_at(condition, "message").contains("exceeded quota"))
+      refusal = string_at(condition, "message");
+  }
   if (!has_old_pods || integer_in(status, "readyReplicas") < desired ||
-      std::ranges::none_of(pods, lacks_room))
+      (refusal.empty() && std::ranges::none_of(pods, lacks_room)))
     return "";
   return fmt::format(
-      "; the old pods keep their resources until a new one is ready: to stop one first, give the "
+      "{}; the old pods keep their resources until a new one is ready: to stop one first, give the "
       "component's podTemplate the annotation {}: \"1\"",
-      kMaxUnavailable);
+      pod_trouble(pods).empty() ? refusal : "", kMaxUnavailable);
 }
 
 }  // namespace dynamod::controllers::graph

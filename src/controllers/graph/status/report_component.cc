@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "base/document/json_fields.h"
+#include "controllers/graph/generations/pacing.h"
 #include "controllers/graph/names.h"
 #include "controllers/graph/render/pod_parts.h"
 #include "controllers/graph/workload/workload.h"
@@ -109,7 +110,7 @@ std::optional<std::string> unready_deployment(const Child& deployment) {
                        integer_in(status, "availableReplicas") >= desired &&
                        integer_in(status, "replicas") == desired;
   const bool says_so = desired == 0 || is_true(available);
-  if (true_in(spec, "paused")) return "it is paused";
+  if (true_in(spec, "paused") && !holds_old_pods(spec)) return "it is paused";
   if (observed && all_new && says_so) return std::nullopt;
   // Why no pod can be made at all, or that it took too long.
   if (std::string text = message_if(condition_of(status, "ReplicaFailure"), "True"); !text.empty())

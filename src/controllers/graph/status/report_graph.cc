@@ -17,8 +17,8 @@ namespace {
 using kinds::GraphState;
 using kube::ConditionStatus;
 
-// "" when it serves.
-std::string unready_text(const ComponentState& component) {
+// "" when it serves. `wait` says what an update waits for, unless a pod reports trouble.
+std::string unready_text(const ComponentState& component, std::string_view wait = "") {
   if (!component.deployment) return "not created yet";
   const kinds::DynamoComponentDeployment& deployment = *component.deployment;
   const std::int64_t generation = deployment.metadata.generation;
@@ -34,6 +34,7 @@ std::string unready_text(const ComponentState& component) {
   const std::string_view why = available == nullptr ? "" : std::string_view(available->message);
   if (why.starts_with(usual) && why.size() > usual.size() + 2)
     return std::string(why.substr(usual.size() + 2));
+  if (!wait.empty()) return std::string(wait);
   std::string text = "Component deployment not ready - Available condition not true";
   if (!why.empty() && why != usual) text.append(": ").append(why);
   return text;
@@ -52,7 +53,10 @@ GraphVerdict judge(const GraphOutcome& outcome, bool is_rolling) {
     return {GraphState::kFailed, "failed_to_reconcile_the_resources", outcome.error};
   std::vector<std::string> unready;
   for (const ComponentState& component : outcome.components) {
-    std::string text = unready_text(component);
+    const bool waits = outcome.update && outcome.update->waits.contains(component.name);
+    std::string text = unready_text(component, waits ? outcome.update->waits.at(component.name)
+                                               : is_rolling ? "waiting for its new pods"
+                                                            : std::string());
     if (outcome.awaits_frontends && component.deployment &&
         kinds::is_worker_type(component.deployment->spec.type))
       text = "its edit waits until every frontend can see the new workers";
@@ -65,6 +69,10 @@ GraphVerdict judge(const GraphOutcome& outcome, bool is_rolling) {
   if (unready.empty())
     return {GraphState::kSuccessful, "all_resources_are_ready", "All resources are ready"};
   const std::string all = fmt::format("{}", fmt::join(unready, "; "));
+  if (outcome.update && outcome.update->pause)
+    return {GraphState::kPending,
+            is_rolling ? "rolling_update_in_progress" : "some_resources_are_not_ready",
+            "The update is paused. " + outcome.update->pause->message};
   if (is_rolling)
     return {GraphState::kPending, "rolling_update_in_progress",
             "Rolling update in progress: " + all};
@@ -126,6 +134,7 @@ kinds::GraphDeploymentStatus report_graph(const kinds::DynamoGraphDeployment& gr
         "The gateway is at the Service " + service_name(outcome.gateway->object));
   }
 
+  if (outcome.update) report_update(*outcome.update, generation, now, status);
   if (!outcome.components.empty()) status.components.clear();
   for (const ComponentState& component : outcome.components) {
     if (component.deployment && component.deployment->status.component)

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "controllers/graph/caches.h"
+#include "controllers/graph/status/update_report.h"
 
 namespace dynamod::controllers::graph {
 
@@ -32,6 +33,7 @@ struct GraphOutcome {
   std::string foreign = {};  // the objects of others that are in the way; "" for none
   bool awaits_adoption = false;  // it has component deployments that Dynamo's operator made
   bool awaits_frontends = false;  // See GenerationPlan.
+  std::optional<UpdateReport> update = {};  // It is empty if the workers were not examined.
 };
 
 // All pods of the component are of its newest spec, and serve.

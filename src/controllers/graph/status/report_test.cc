@@ -147,8 +147,7 @@ TEST(ReportGraph, TellsOfARollingUpdateUntilAllWorkersServe) {
   EXPECT_THAT(graph.status.rolling_update->updated_components, ElementsAre("b"));
   EXPECT_EQ(graph.status.conditions.front().reason, "rolling_update_in_progress");
   EXPECT_EQ(graph.status.conditions.front().message,
-            "Rolling update in progress: g-a: Component deployment not ready - Available condition "
-            "not true");
+            "Rolling update in progress: g-a: waiting for its new pods");
 
   graph.status = report_graph(graph, {.components = {worker("a", kServing)}}, {});
   EXPECT_EQ(graph.status.rolling_update->phase, "Completed");

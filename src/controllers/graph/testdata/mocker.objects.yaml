@@ -47,11 +47,13 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: mocker
     nvidia.com/dynamo-namespace: demo-mocker
-  annotations: {dynamod.dev/source: a73212aca8c4b8ad}
+  annotations: {dynamod.dev/source: a73212aca8c4b8ad, dynamod.dev/worker-suffix: d0d0bb0e}
 spec:
   name: Frontend
   type: frontend
-  podTemplate: {spec: {containers: [{name: main, image: "example.test/dynamo-planner:1.3.0"}]}}
+  podTemplate:
+    spec: {containers: [{name: main, image: "example.test/dynamo-planner:1.3.0"}]}
+    metadata: {annotations: {dynamod.dev/namespace-scope: minted}}
   replicas: 1
 ---
 apiVersion: apps/v1
@@ -63,6 +65,7 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: mocker
     nvidia.com/dynamo-namespace: demo-mocker
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector: {matchLabels: {nvidia.com/selector: mocker-frontend}}
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 25%, maxUnavailable: 25%}}
@@ -77,7 +80,7 @@ spec:
         nvidia.com/dynamo-namespace: demo-mocker
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: mocker-frontend
-      annotations: {dynamod.dev/shutdown-seconds: "60"}
+      annotations: {dynamod.dev/namespace-scope: minted, dynamod.dev/shutdown-seconds: "60"}
     spec:
       containers:
       - name: main
@@ -109,6 +112,7 @@ spec:
         - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
         - {name: DYNAMO_PORT, value: "8000"}
         - {name: DYN_HTTP_PORT, value: "8000"}
+        - {name: DYN_NAMESPACE_PREFIX, value: demo-mocker-d0d0}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]
       volumes: [{name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}]
@@ -129,6 +133,7 @@ metadata:
     nvidia.com/dynamo-discovery-enabled: "true"
     nvidia.com/dynamo-graph-deployment-name: mocker
     nvidia.com/dynamo-namespace: demo-mocker
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector:
     nvidia.com/dynamo-component: Frontend
@@ -145,7 +150,7 @@ metadata:
     nvidia.com/dynamo-component: decode
     nvidia.com/dynamo-graph-deployment-name: mocker
     nvidia.com/dynamo-namespace: demo-mocker
-  annotations: {dynamod.dev/source: 0bf8639f94592614}
+  annotations: {dynamod.dev/source: 889191ee2b5ada13, dynamod.dev/worker-suffix: d0d0bb0e}
 spec:
   name: decode
   type: decode
@@ -182,9 +187,10 @@ spec:
         nvidia.com/dynamo-graph-deployment-name: mocker
         nvidia.com/dynamo-namespace: demo-mocker
         nvidia.com/dynamo-sub-component-type: decode
+        nvidia.com/dynamo-worker-hash: d0d0bb0e
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: mocker-decode
-      annotations: {dynamod.dev/shutdown-seconds: "5"}
+      annotations: {dynamod.dev/source: 889191ee2b5ada13, dynamod.dev/shutdown-seconds: "5"}
     spec:
       containers:
       - name: main
@@ -227,6 +233,7 @@ spec:
         - {name: NIXL_TELEMETRY_ENABLE, value: "n"}
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
+        - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d0bb0e}
         - {name: DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS, value: "45"}
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts: [{name: shared-memory, mountPath: /dev/shm}]

@@ -50,7 +50,7 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: my-deployment
     nvidia.com/dynamo-namespace: default-my-deployment
-  annotations: {dynamod.dev/source: 79b52821defb3691}
+  annotations: {dynamod.dev/source: 79b52821defb3691, dynamod.dev/worker-suffix: d0d0dfb6}
 spec:
   backendFramework: vllm
   name: Frontend
@@ -61,6 +61,7 @@ spec:
       - name: main
         image: "nvcr.io/nvidia/ai-dynamo/vllm-runtime:latest"
         env: [{name: DYN_LORA_ENABLED, value: "true"}]
+    metadata: {annotations: {dynamod.dev/namespace-scope: minted}}
   replicas: 1
 ---
 apiVersion: apps/v1
@@ -72,6 +73,7 @@ metadata:
     nvidia.com/dynamo-component: Frontend
     nvidia.com/dynamo-graph-deployment-name: my-deployment
     nvidia.com/dynamo-namespace: default-my-deployment
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector: {matchLabels: {nvidia.com/selector: my-deployment-frontend}}
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 25%, maxUnavailable: 25%}}
@@ -86,7 +88,7 @@ spec:
         nvidia.com/dynamo-namespace: default-my-deployment
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: my-deployment-frontend
-      annotations: {dynamod.dev/shutdown-seconds: "60"}
+      annotations: {dynamod.dev/namespace-scope: minted, dynamod.dev/shutdown-seconds: "60"}
     spec:
       containers:
       - name: main
@@ -102,6 +104,7 @@ spec:
         - {name: DYN_DISCOVERY_BACKEND, value: kubernetes}
         - {name: DYNAMO_PORT, value: "8000"}
         - {name: DYN_HTTP_PORT, value: "8000"}
+        - {name: DYN_NAMESPACE_PREFIX, value: default-my-deployment-d0d0}
         - {name: DYN_LORA_ENABLED, value: "true"}
         - {name: DYN_LORA_ALLOCATION_ENABLED, value: "false"}
         command: [python3]
@@ -140,6 +143,7 @@ metadata:
     nvidia.com/dynamo-discovery-enabled: "true"
     nvidia.com/dynamo-graph-deployment-name: my-deployment
     nvidia.com/dynamo-namespace: default-my-deployment
+  annotations: {dynamod.dev/namespace-scope: minted}
 spec:
   selector:
     nvidia.com/dynamo-component: Frontend
@@ -156,7 +160,7 @@ metadata:
     nvidia.com/dynamo-component: Worker
     nvidia.com/dynamo-graph-deployment-name: my-deployment
     nvidia.com/dynamo-namespace: default-my-deployment
-  annotations: {dynamod.dev/source: e97fef5799ad72b8}
+  annotations: {dynamod.dev/source: ed461855a7479842, dynamod.dev/worker-suffix: d0d0dfb6}
 spec:
   backendFramework: vllm
   name: Worker
@@ -197,11 +201,12 @@ spec:
         nvidia.com/dynamo-discovery-enabled: "true"
         nvidia.com/dynamo-graph-deployment-name: my-deployment
         nvidia.com/dynamo-namespace: default-my-deployment
+        nvidia.com/dynamo-worker-hash: d0d0dfb6
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: my-deployment-worker
       annotations:
         nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B
-        dynamod.dev/source: e97fef5799ad72b8
+        dynamod.dev/source: ed461855a7479842
         dynamod.dev/shutdown-seconds: "5"
     spec:
       containers:
@@ -227,6 +232,7 @@ spec:
         - {name: NIXL_TELEMETRY_ENABLE, value: "n"}
         - {name: NIXL_TELEMETRY_EXPORTER, value: prometheus}
         - {name: NIXL_TELEMETRY_PROMETHEUS_PORT, value: "19090"}
+        - {name: DYN_NAMESPACE_WORKER_SUFFIX, value: d0d0dfb6}
         - {name: DYN_LORA_ENABLED, value: "true"}
         - {name: DYN_GRACEFUL_SHUTDOWN_GRACE_PERIOD_SECS, value: "45"}
         livenessProbe:

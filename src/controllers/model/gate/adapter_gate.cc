@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/text/timestamp.h"
+#include "controllers/model/gate/served_adapters.h"
 #include "controllers/model/state/describe.h"
 #include "controllers/model/state/pod_conditions.h"
 
@@ -33,14 +34,6 @@ std::string missing_text(const GateView& view) {
 bool is_news(const GateView& view, const std::string& text) {
   if (!view.is_asked || text == view.told) return false;
   return view.no_answer || view.missing.size() <= kNamesInMessage || !view.told.contains(kMissing);
-}
-
-// A gate that waited for such a model would only time out.
-bool gets_no_loads(const kinds::DynamoModel& model) {
-  const kube::Condition* stalled =
-      kube::find_condition(model.status.conditions, kinds::kStalledCondition);
-  return model.spec.suspend ||
-         (stalled != nullptr && stalled->reason == to_string(lora::EndpointReason::kSourceDenied));
 }
 
 json::object gate_condition(const GatePlan& plan, WallTime now) {
@@ -91,7 +84,7 @@ std::vector<std::string> GateReconciler::missing_on(const kube::Pod& pod) const 
   for (const kube::ObjectKey& key : services_.placer.models_for(pod))
     models.push_back(services_.caches.models.find(key));
   for (const auto& model : models) {
-    if (!model || model->metadata.deleting() || gets_no_loads(*model)) continue;
+    if (!model || gets_no_loads(*model)) continue;
     if (worker.listed_once && worker.traits.enforces < lora::Enforcement::kWithin &&
         worker.traits.enforces <
             describe_source(services_.policy.policy(), *model, {}).version.needs)
@@ -117,6 +110,8 @@ GateView GateReconciler::observe(const kube::Pod& pod) const {
     view.containers_ready_since = ready->last_transition_time.value_or(
         pod.metadata.creation_timestamp.value_or(services_.clock.wall()));
   }
+  // The plan then reads nothing else, and finding the missing adapters takes a pass over all models.
+  if (!view.containers_ready_since || view.is_open) return view;
   const WorkerContact worker = services_.pool.contact_of(pod.metadata.uid);
   if (worker.lacks_lora()) return view;  // there is nothing to wait for
   if (worker.contact) view.no_answer = worker.contact->message;

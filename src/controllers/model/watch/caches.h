@@ -47,7 +47,7 @@ inline constexpr const char* kBySlug = "slug";
 
 // Its component asks for the adapter gate (adapter_gate.h).
 [[nodiscard]] bool has_gate(const kube::Pod& pod);
-// Returns whether the pod gets the gate's condition. Without the gate, that only paces updates.
+// Returns whether the pod gets the gate's condition. Without the gate, that only informs users.
 [[nodiscard]] bool reports_adapters(const kube::Pod& pod);
 
 // A DynamoComponentDeployment, as far as it names its base model.

@@ -146,7 +146,7 @@ metadata:
     nvidia.com/dynamo-component: HelloWorldWorker
     nvidia.com/dynamo-graph-deployment-name: hello-world
     nvidia.com/dynamo-namespace: demo-hello-world
-  annotations: {dynamod.dev/source: 928439fbf849c0e6}
+  annotations: {dynamod.dev/awaits-generations: "true", dynamod.dev/source: 928439fbf849c0e6}
 spec:
   backendFramework: vllm
   name: HelloWorldWorker

@@ -1,0 +1,78 @@
+// What the graph controller must know before an update stops a worker: which pods serve which
+// adapters, and which workers Dynamo's frontends use. The model controller supplies both.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "kube/pod.h"
+#include "protocol/worker/frontend_api.h"
+
+namespace dynamod::kinds {
+
+using Pods = std::vector<std::shared_ptr<const kube::Pod>>;
+
+// A copy that a pod is to have, and does not have yet.
+struct MissingCopy {
+  enum class Cause : std::uint8_t {
+    kLoading,
+    kSource,  // The model's source fails.
+    kWorker,  // This worker cannot serve the model.
+  };
+
+  Cause cause = Cause::kLoading;
+  std::string message = {};  // It gives the reason of a failure, and the worker's words.
+};
+
+// An adapter that at least one of the pods serves. Pods are named by their names.
+struct ServedAdapter {
+  std::string name = {};
+  std::string model = {};  // This is the name of its DynamoModel.
+  std::string base = {};
+  std::string frontend_name = {};  // It is empty unless Dynamo's frontend must list the adapter.
+  bool is_placed = false;          // Only some workers have it.
+  bool has_new_holder = false;     // A frontend may not have discovered one of its copies yet.
+  std::set<std::string> holders = {};
+  std::map<std::string, MissingCopy> missing = {};
+};
+
+struct AdapterFacts {
+  bool has_models = false;  // The pods' base models have adapters, whether or not they are loaded.
+  // These must stay served. An OnDemand model without kept copies is listed only if a pod rules it
+  // out, and its holders are then the pods that can load it.
+  std::vector<ServedAdapter> adapters = {};
+  bool is_placing = false;  // The copies of a pod that was just marked may be unassigned yet.
+};
+
+struct FrontendReply {
+  enum class Kind : std::uint8_t {
+    kAwaited,
+    kCounts,
+    kCannotBeAsked,  // It lacks the route, or has never been reachable.
+  };
+
+  Kind kind = Kind::kAwaited;
+  worker::CountedWorkers counted = {};
+};
+
+// Neither function waits. Each returns what is known, and the caller asks again later.
+struct ServingFacts {
+  // Takes all pods of one graph's workers. Returns nothing until each ready one has been asked.
+  std::function<std::optional<AdapterFacts>(const Pods& workers)> adapters = [](const Pods&) {
+    return AdapterFacts();
+  };
+  // Counts that were obtained under another `epoch` are not returned.
+  std::function<FrontendReply(const kube::Pod& frontend, const std::string& name,
+                              std::size_t epoch)>
+      frontend = [](const kube::Pod&, const std::string&, std::size_t) {
+        return FrontendReply{.kind = FrontendReply::Kind::kCannotBeAsked};
+      };
+};
+
+}  // namespace dynamod::kinds

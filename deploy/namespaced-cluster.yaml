@@ -4876,6 +4876,10 @@ spec:
                       type: string
                   progress:
                     type: string
+              pausedBy:
+                type: array
+                items:
+                  type: string
               checkpoints:
                 type: object
                 additionalProperties:

@@ -6162,6 +6162,10 @@ spec:
                     type: array
                     items:
                       type: string
+              pausedBy:
+                type: array
+                items:
+                  type: string
               checkpoints:
                 type: object
                 additionalProperties:
@@ -10437,6 +10441,10 @@ spec:
                       type: string
                   progress:
                     type: string
+              pausedBy:
+                type: array
+                items:
+                  type: string
               checkpoints:
                 type: object
                 additionalProperties:

@@ -5492,6 +5492,10 @@ spec:
                     type: array
                     items:
                       type: string
+              pausedBy:
+                type: array
+                items:
+                  type: string
               checkpoints:
                 type: object
                 additionalProperties:
@@ -9767,6 +9771,10 @@ spec:
                       type: string
                   progress:
                     type: string
+              pausedBy:
+                type: array
+                items:
+                  type: string
               checkpoints:
                 type: object
                 additionalProperties:

@@ -29,11 +29,8 @@ def test_an_object_without_a_status_is_progressing(state):
     assert argocd.health(item)[0] == "Progressing"
 
 
-def test_a_paused_update_is_degraded_until_the_spec_changes():
-    graph = recorded("graph-pending")
-    pause = {"type": "UpdatePaused", "status": "True", "message": "The new workers cannot serve acme/big"}
-    graph["status"]["conditions"].append(pause)
-    assert argocd.health(graph) == ("Degraded", pause["message"])
+def test_a_paused_update_is_progressing_once_the_spec_changes():
+    graph = recorded("graph-update-paused")
     graph["metadata"]["generation"] += 1
     assert argocd.health(graph)[0] == "Progressing"
 

@@ -69,6 +69,18 @@ def _record_graphs(recorder: _Recorder) -> None:
     recorder.save("graph-stale", machine.patch("dgd/fleet", {"spec": {"backendFramework": "vllm"}}))
 
 
+def _record_paused_graph(recorder: _Recorder) -> None:
+    machine = recorder.machine
+    graph = _graph("paused", "paused", "0s")
+    machine.create(graph)
+    machine.create(demo.model("big", demo.PIRATE, baseModelName="paused"))
+    recorder.wait("dgd/paused", " Ready=True")
+    recorder.wait("dm/big", " Ready=True")
+    graph["spec"]["components"][0]["podTemplate"]["spec"]["containers"][0]["args"].append("--max-lora-rank=1")
+    machine.patch("dgd/paused", {"spec": graph["spec"]})
+    recorder.record("graph-update-paused", "dgd/paused", "UpdatePaused=True:ModelNotServed")
+
+
 def _record_models(recorder: _Recorder) -> None:
     machine = recorder.machine
     machine.create(demo.model("shop", demo.PIRATE))
@@ -130,6 +142,7 @@ def record(directory: Path, scratch: Path) -> None:
         _record_graphs(recorder)
         recorder.wait("dgd/fleet", " Ready=True")
         _record_models(recorder)
+        _record_paused_graph(recorder)
 
         parts = {"component": machine.get("dcd/fleet-worker"), "scaling-adapter": machine.get("dgdsa/fleet-worker")}
 

@@ -20,6 +20,7 @@ graph-new: {argo: Progressing, message: Waiting for the operator, kstatus: InPro
 graph-pending: {argo: Progressing, message: cannot be scheduled, kstatus: InProgress}
 graph-ready: {argo: Healthy, message: All resources are ready, kstatus: Current}
 graph-stale: {argo: Progressing, message: Waiting for the operator, kstatus: InProgress}
+graph-update-paused: {argo: Degraded, message: The new workers cannot serve big, kstatus: InProgress}
 graph-invalid: {argo: Degraded, message: Validation failed, kstatus: Failed}
 graph-refused: {argo: Degraded, message: exceeded quota, kstatus: InProgress}
 component-new: {argo: Progressing, message: Waiting for the operator, kstatus: InProgress}

@@ -205,7 +205,7 @@ class GraphCheck {
     const kube::Condition* changed =
         graph_condition(parts_, kinds::kBaseWeightsChangedCondition, kube::ConditionStatus::kTrue);
     if (changed == nullptr) return std::nullopt;
-    return item("Its adapters were trained for other base weights.", changed->message,
+    return item("An update has given its adapters other base weights.", changed->message,
                 describe_command(), kBaseWeightsChanged);
   }
 

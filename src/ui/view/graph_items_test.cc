@@ -103,7 +103,7 @@ TEST_F(GraphItemsTest, ShowsAPauseInPlaceOfTheProgress) {
 TEST_F(GraphItemsTest, WarnsOfOtherBaseWeights) {
   graph_->status.conditions = {
       {.type = "BaseWeightsChanged", .status = kube::ConditionStatus::kTrue}};
-  EXPECT_EQ(items(), "warning: Its adapters were trained for other base weights.");
+  EXPECT_EQ(items(), "warning: An update has given its adapters other base weights.");
 }
 
 TEST_F(GraphItemsTest, StaysCalmWhileAnUpdateLoadsAdapters) {

@@ -49,8 +49,10 @@ json::object finding_json(const Finding& finding) {
         std::pair("inspect", &remedy.inspect)}) {
     if (!lines->empty()) out[name] = json::array(lines->begin(), lines->end());
   }
-  for (const auto& [advice, command] : remedy.alternatives)
-    make_array(out, "alternatives").push_back(json::object{{"advice", advice}, {"command", command}});
+  for (const auto& [advice, command] : remedy.alternatives) {
+    make_array(out, "alternatives")
+        .push_back(json::object{{"advice", advice}, {"command", command}});
+  }
   return out;
 }
 

@@ -409,6 +409,8 @@ def test_an_update_keeps_its_generation_and_ends_with_the_old_pods(programs, sta
     kubectl(data, "patch", "dgd/pairs", "--subresource=status", "--type=merge", '--patch={"status":null}')
     programs.operator(data, free_port())
     eventually(lambda: kubectl(data, "get", "dgd/pairs", "--output=jsonpath={.status.conditions}"), "a reconcile")
+    for worker in recorded.values():  # A role that gives up a pod must not take the other role's GPU.
+        worker["spec"]["strategy"]["rollingUpdate"]["maxSurge"] = 0
     assert stored_generation.workers(data) == recorded
 
     kubectl(data, "delete", "pods", "--all")

@@ -47,11 +47,9 @@ class RoleFleet(workers.Fleet):
         self.start_worker(address, *flags, flag, variables=variables)
         return Worker(address)
 
-    def load(self, *holders):
+    def load(self, *holders, name=ADAPTER):
         for holder in holders:
-            holder.call(
-                "POST", "/v1/loras", {"lora_name": ADAPTER, "source": {"uri": f"file://{self.adapter(ADAPTER)}"}}
-            )
+            holder.call("POST", "/v1/loras", {"lora_name": name, "source": {"uri": f"file://{self.adapter(ADAPTER)}"}})
 
     def serve(self, mode, **variables):
         variables |= {"DYN_NAMESPACE": NAMESPACE, "DYN_NAMESPACE_PREFIX": f"{NAMESPACE}-d0d0"}

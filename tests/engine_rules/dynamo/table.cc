@@ -1,6 +1,7 @@
 // Prints what a version of Dynamo does. `router CONTAINER` instead prints whether a frontend with
 // that container, given as JSON, cannot have DYN_LORA_ENABLED. `answer BODY` prints what we read in
-// a frontend's answer.
+// a frontend's answer, `path NAME` where we ask for a name's workers, and `workers BODY` the
+// prefill and other workers that we count in each namespace, or null.
 #include <string_view>
 
 #include <fmt/format.h>
@@ -42,6 +43,23 @@ int print_answer(std::string_view body) {
   return 0;
 }
 
+int print_path(std::string_view name) {
+  fmt::print("{}\n", base::encode_json(base::json::value_from(worker::readiness_path(name))));
+  return 0;
+}
+
+int print_workers(std::string_view body) {
+  base::json::value read;
+  if (const auto counted = worker::parse_counted_workers(body)) {
+    base::json::object& namespaces = read.emplace_object();
+    for (const auto& [name, counts] : *counted) {
+      namespaces[name] = base::json::array{counts.prefill, counts.others};
+    }
+  }
+  fmt::print("{}\n", base::encode_json(read));
+  return 0;
+}
+
 }  // namespace
 }  // namespace dynamod::engines
 
@@ -49,5 +67,7 @@ int main(int argc, char** argv) {
   namespace engines = dynamod::engines;
   if (argc == 3 && std::string_view(argv[1]) == "router") return engines::print_router(argv[2]);
   if (argc == 3 && std::string_view(argv[1]) == "answer") return engines::print_answer(argv[2]);
+  if (argc == 3 && std::string_view(argv[1]) == "path") return engines::print_path(argv[2]);
+  if (argc == 3 && std::string_view(argv[1]) == "workers") return engines::print_workers(argv[2]);
   return engines::print_table(argc, argv, engines::rules_of);
 }

@@ -19,6 +19,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   DYN_ASSERT(text.starts_with(engines::unsuffixed_namespace(text)));
   if (const auto served = worker::parse_served_names(text); served && !served->empty())
     DYN_ASSERT(worker::lists_adapter(*served, *served->begin()));
+  for (const auto& entry : worker::parse_counted_workers(text).value_or(worker::CountedWorkers()))
+    DYN_ASSERT(entry.second.prefill >= 0 && entry.second.others >= 0);
 
   const auto others = placement::parse_other_demands(text);
   DYN_ASSERT(placement::parse_other_demands(placement::encode_other_demands(others)) == others);

@@ -6,7 +6,7 @@ endif()
 add_executable(sim_test
   invariants.cc model_cluster.cc played_nodes.cc pod_reporter.cc seeds.cc sim_operator.cc sim_test.cc watched_worker.cc
   api_trouble_test.cc conflict_test.cc deletion_test.cc everyday_test.cc gate_test.cc kill_test.cc leaders_test.cc update_test.cc
-  history_test.cc newcomers_test.cc placement_test.cc scripted_agent.cc source_terms_test.cc status_scale_test.cc worker_trouble_test.cc)
+  history_test.cc newcomers_test.cc placement_test.cc scripted_agent.cc serving_facts_test.cc source_terms_test.cc status_scale_test.cc worker_trouble_test.cc)
 target_include_directories(sim_test PRIVATE ${CMAKE_SOURCE_DIR}/tests)
 target_link_libraries(sim_test PRIVATE dynamod_controllers_model dynamod_testing GTest::gmock_main)
 dynamod_compile(sim_test)

@@ -31,6 +31,6 @@ dynamod_layer(controllers/model
     status/degraded_test.cc status/model_gauges_test.cc status/pruned_status_test.cc status/report_test.cc
     status/status_pacing_test.cc status/status_size_test.cc status/writes_test.cc
     placement/copies_test.cc placement/substitutes_test.cc placement/fleet_test.cc placement/fleet_update_test.cc
-    gate/adapter_gate_test.cc
+    gate/adapter_gate_test.cc calls/frontend_counts_test.cc
     debts_test.cc model_service_test.cc
   TEST_USES testing)

@@ -127,8 +127,8 @@ struct KeyTable {
        "is redacted. If an edit of the source removes this annotation, as `kubectl replace` does, "
        "that edit has no record and no last good version."},
       {"AdaptersLoaded", kState,
-       "On a pod, as a condition: the state of the adapter gate; without the gate, it only paces "
-       "[an update](../operations.md#update-dynamos-workers)."},
+       "On a pod, as a condition: whether it has its adapters, which is the state of the adapter "
+       "gate."},
       {"WeightsReady", kState,
        "On a pod, as a condition: whether it has its [base weights](reasons.md#base-weights), and "
        "why not."},
@@ -161,6 +161,15 @@ struct KeyTable {
        "On a component deployment, its [worker "
        "generation](../operations.md#update-dynamos-workers)."},
       {"released-pods", kState, "On a component deployment, how many of its old pods may stop."},
+      {"surge-pods", kState, "On a component deployment, a lower `maxSurge` during an update."},
+      {"earlier-sets", kState,
+       "On a component deployment, the ReplicaSets that had pods before an edit."},
+      {"next-to-stop", kState,
+       "On a pod: [an update](../operations.md#update-the-workers) stops it once other workers "
+       "have its adapters."},
+      {"awaits-generations", kState,
+       "On a component deployment: its graph gets worker generations once its workers run "
+       "Dynamo's own programs."},
       {"namespace-scope", kState,
        "On a frontend's pod: that it needs [a namespace "
        "prefix](dynamographdeployment.md#dynamos-settings)."},

@@ -35,11 +35,12 @@ struct ServedAdapter {
   std::string name = {};
   std::string model = {};  // This is the name of its DynamoModel.
   std::string base = {};
-  std::string frontend_name = {};  // It is empty unless Dynamo's frontend must list the adapter.
   bool is_placed = false;          // Only some workers have it.
   bool has_new_holder = false;     // A frontend may not have discovered one of its copies yet.
   std::set<std::string> holders = {};
   std::map<std::string, MissingCopy> missing = {};
+  // Each holder that is one of Dynamo's workers has the name under which frontends list its copy.
+  std::map<std::string, std::string> frontend_names = {};
 };
 
 struct AdapterFacts {

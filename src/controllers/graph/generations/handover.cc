@@ -22,13 +22,15 @@ struct Holder {
 struct Stages {
   bool prefill = false;
   bool others = false;
+  std::string frontend_name = {};
 
   void add(const Holder& holder) { (holder.is_prefill ? prefill : others) = true; }
 };
 
-// Returns the namespaces that go on serving the adapter, with a flag that says whether a holder
-// leaves them. It returns nothing if the adapter does not depend on a leaving pod.
-std::optional<std::map<std::string, bool>> remaining_namespaces(
+// Returns the namespaces that go on serving the adapter, each with the name to ask frontends for.
+// That is empty if a holder leaves the namespace, because their answer could be about that one.
+// Returns nothing if the adapter does not depend on a leaving pod.
+std::optional<std::map<std::string, std::string>> remaining_namespaces(
     const kinds::ServedAdapter& adapter, const std::map<std::string, Holder>& pods,
     bool keeps_prefill) {
   std::map<std::string, Stages> staying;
@@ -42,14 +44,18 @@ std::optional<std::map<std::string, bool>> remaining_namespaces(
     if (holder.is_leaving) {
       losing.insert(holder.name_space);
     } else {
-      staying[holder.name_space].add(holder);
+      Stages& stages = staying[holder.name_space];
+      stages.add(holder);
+      if (const auto listed = adapter.frontend_names.find(name);
+          listed != adapter.frontend_names.end())
+        stages.frontend_name = listed->second;
     }
   }
   if (losing.empty() || !all.others) return std::nullopt;
-  std::map<std::string, bool> remaining;
+  std::map<std::string, std::string> remaining;
   for (const auto& [name_space, stages] : staying) {
     if (stages.others && (stages.prefill || !all.prefill || !keeps_prefill))
-      remaining.emplace(name_space, losing.contains(name_space));
+      remaining.emplace(name_space, losing.contains(name_space) ? "" : stages.frontend_name);
   }
   return remaining;
 }
@@ -116,9 +122,8 @@ HandoverState check_handover(std::span<const kinds::ServedAdapter> adapters,
     const auto remaining = remaining_namespaces(adapter, pods, keeps_prefill);
     if (!remaining) continue;
     const auto serves = [&](const auto& entry) {
-      const auto& [name_space, loses_holder] = entry;
-      return loses_holder || adapter.frontend_name.empty() ||
-             is_routed(adapter.frontend_name, name_space);
+      const auto& [name_space, name] = entry;
+      return name.empty() || is_routed(name, name_space);
     };
     if (!adapter.has_new_holder && std::ranges::any_of(*remaining, serves)) continue;
     const bool has_taker = !remaining->empty() || !adapter.missing.empty();

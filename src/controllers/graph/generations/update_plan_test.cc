@@ -281,7 +281,7 @@ TEST_F(PlanUpdate, AnAdapterMustStayInBothRolesOfOneGenerationAndBeRoutedThere) 
   counted_["acme/a"] = {{"g-old", {1, 1}}};
   kinds::ServedAdapter& adapter = add_adapter("a", {"p0", "d0", "newp"});
   adapter.is_placed = true;
-  adapter.frontend_name = "acme/a";
+  adapter.frontend_names = {{"d0", "acme/a@old"}, {"newd", "acme/a"}};
   EXPECT_THAT(toggle_marks(), ElementsAre("p0"));
   EXPECT_EQ(released("p"), 0);
   adapter.holders.insert("newd");

@@ -152,7 +152,7 @@ ServedAdapters::Finding ServedAdapters::inspect(const kinds::DynamoModel& model,
       const auto& report = endpoint.adapter(name).told;
       const bool is_versioned = contact.traits.holds_versions && report;
       if (contact.is_dynamo)
-        adapter.frontend_name =
+        adapter.frontend_names[pod.metadata.name] =
             is_versioned ? placement::versioned_name(name, report->digest) : name;
     } else if (!adapter.is_placed || contact.lacks_lora() ||
                services_.placer.is_assigned(model, pod.metadata.uid)) {
@@ -163,7 +163,7 @@ ServedAdapters::Finding ServedAdapters::inspect(const kinds::DynamoModel& model,
         finding.loading_unseen.insert(pod.metadata.name);
     }
   }
-  if (adapter.is_placed && adapter.frontend_name.empty() && !adapter.holders.empty() &&
+  if (adapter.is_placed && adapter.frontend_names.empty() && !adapter.holders.empty() &&
       is_held_by_other_graph(model, workers.front().pod))
     adapter.holders.clear();
   return finding;
@@ -260,7 +260,7 @@ void ServedAdapters::add_findings(std::vector<Finding> findings, GraphMemory& me
         now >= std::max(*known.stuck_since, fails ? SteadyTime::min() : progress_at) + kSourceLimit)
       continue;
     finding.adapter.has_new_holder =
-        !finding.adapter.frontend_name.empty() && now < known.gained_holder_at + kDiscoveryTime;
+        !finding.adapter.frontend_names.empty() && now < known.gained_holder_at + kDiscoveryTime;
     facts.adapters.push_back(std::move(finding.adapter));
   }
 }

@@ -1,5 +1,6 @@
 """A graph with a gateway and versioned names on `dynamod up`, and steady requests to it."""
 
+import http.client
 import json
 import os
 import threading
@@ -121,7 +122,7 @@ class Graph(Up):
                 lines = [line.removeprefix(b"data: ") for line in response]
         except urllib.error.HTTPError as error:
             return Reply(began, time.monotonic() - began, f"{error.code} {error.read().decode()}")
-        except OSError as error:
+        except (OSError, http.client.HTTPException) as error:
             return Reply(began, time.monotonic() - began, repr(error))
         parts = [json.loads(line) for line in lines if line.startswith(b"{")]
         is_whole = {part.get("model") for part in parts} == {model}

@@ -8,7 +8,6 @@ import pytest
 
 from dynamo_graph import BASE, TINY, Clients, version
 from harness import canary, releases, tiny_model, workers
-from harness.paths import DYNAMOD
 from harness.up import lora
 from real_graph import ROLES, RealGraph
 
@@ -84,10 +83,7 @@ def test_an_upgrade_replaces_no_pod_until_an_incompatible_edit(tmp_path):
 
     with RealGraph(tmp_path, "kv", releases.program_of(releases.BEFORE_GENERATIONS)) as graph:
         before = pods()
-        graph.operator.process.stop()
-        graph.program.unlink()
-        graph.program.symlink_to(DYNAMOD)
-        graph.operator.start()
+        graph.upgrade()
         graph.manifest["spec"]["components"][1]["replicas"] += 1
         graph.apply(graph.manifest)
         canary.wait_for(graph.has_settled, "the new operator's first change")

@@ -17,6 +17,8 @@ _numbers = itertools.count()
 class RealGraph(Graph):
     """The stand-in decodes other words if a worker of another generation has prefilled the request."""
 
+    engine_port = 9091
+
     def __init__(self, folder, mode, program=DYNAMOD, roles=ROLES):
         super().__init__(folder, roles, mode)
         self.roles = roles
@@ -33,7 +35,7 @@ class RealGraph(Graph):
     def images(self):
         """The pods share a network here, so an engine is at its pod's address and not on loopback."""
         engine, agent = super().images()
-        script = 'DYNAMOD_ENGINE_URL=http://$DYN_SYSTEM_HOST:9091 exec "$0" "$@"'
+        script = f'DYNAMOD_ENGINE_URL=http://$DYN_SYSTEM_HOST:{self.engine_port} exec "$0" "$@"'
         return [engine, agent | {"entrypoint": ["sh", "-c", script, str(self.program)]}]
 
     def start(self, *_):
@@ -48,6 +50,13 @@ class RealGraph(Graph):
 
     def __exit__(self, *_):
         self._stack.close()
+
+    def upgrade(self):
+        """Replaces the operator of an earlier release with this one."""
+        self.operator.process.stop()
+        self.program.unlink()
+        self.program.symlink_to(DYNAMOD)
+        self.operator.start()
 
     def main(self, role):
         return self.templates[role]["spec"]["containers"][0]

@@ -90,6 +90,21 @@ TEST_P(ServingFactsSim, ADownloadThatHangsCountsAsAFailingSource) {
   EXPECT_THAT(missing_after(30s), IsEmpty());
 }
 
+TEST_P(ServingFactsSim, SeveralDownloadsThatHangAreTheWorkersFault) {
+  serve_everywhere(2);
+  add_new_pod({}, loading_for(50min));
+  EXPECT_THAT(missing_after(6min), ElementsAre("m-0 worker", "m-1 worker"));
+}
+
+TEST_P(ServingFactsSim, DamagedFilesAreTheModelsFaultUnlessTheSettingsDiffer) {
+  serve_everywhere(1);
+  PodOptions options;
+  options.command.emplace_back(cluster.toss() ? "--max-num-seqs=8" : "--lora-target-modules=q");
+  add_new_pod({{"m-0", {Source::Kind::kDamaged}}}, options);
+  EXPECT_THAT(missing_after(1min),
+              ElementsAre(options.command.back().contains("lora") ? "m-0 worker" : "m-0 source"));
+}
+
 DYNAMOD_SIM_WORKLOAD(ServingFactsSim);
 
 }  // namespace

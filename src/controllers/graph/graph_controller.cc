@@ -123,8 +123,9 @@ Async<runtime::Requeue> GraphController::bring_about(GraphPtr graph) {
   }
   std::optional<GatewayPlan> gateway = *std::move(rendered.gateway);
 
-  GraphOutcome outcome{
-      .restart = restart.status, .awaits_frontends = plan.awaits_frontends, .update = plan.report};
+  GraphOutcome outcome{.restart = restart.status,
+                       .awaits_frontends = plan.delay == GenerationPlan::Delay::kFrontends,
+                       .update = plan.report};
   Tally tally;
   CO_CHECK(co_await apply_all(graph, std::move(rendered), &outcome, &tally));
   if (gateway) {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "kube/pod.h"
+#include "protocol/lora/reason.h"
 #include "protocol/worker/frontend_api.h"
 
 namespace dynamod::kinds {
@@ -28,6 +29,7 @@ struct MissingCopy {
 
   Cause cause = Cause::kLoading;
   std::string message = {};  // It gives the reason of a failure, and the worker's words.
+  lora::Reason reason = lora::Reason::kLoading;
 };
 
 // An adapter that at least one of the pods serves. Pods are named by their names.
@@ -48,7 +50,8 @@ struct AdapterFacts {
   // These must stay served. An OnDemand model without kept copies is listed only if a pod rules it
   // out, and its holders are then the pods that can load it.
   std::vector<ServedAdapter> adapters = {};
-  bool is_placing = false;  // The copies of a pod that was just marked may be unassigned yet.
+  // How long ago a pod was last marked as next to stop. At first, its copies are unassigned.
+  Duration marked_for = Duration::max();
 };
 
 struct FrontendReply {
@@ -60,6 +63,7 @@ struct FrontendReply {
 
   Kind kind = Kind::kAwaited;
   worker::CountedWorkers counted = {};
+  worker::CountedWorkers lowest = {};  // These are the lowest counts of the epoch.
 };
 
 // Neither function waits. Each returns what is known, and the caller asks again later.

@@ -40,6 +40,8 @@ std::optional<CountedWorkers> parse_counted_workers(std::string_view body) {
   CountedWorkers counted;
   for (const auto& [name_space, state] : namespaces->get_object()) {
     RoleCounts& counts = counted[name_space];
+    const json::value* ready = find_json(state, "ready");
+    counts.is_ready = ready == nullptr || *ready != false;
     const auto& roles = object_in(object_in(namespaces->get_object(), name_space), "worker_types");
     for (const auto& [type, role] : roles) {
       std::int32_t& count = type == "prefill" ? counts.prefill : counts.others;

@@ -25,6 +25,7 @@ using ServedNames = std::set<std::string, std::less<>>;
 struct RoleCounts {
   std::int32_t prefill = 0;
   std::int32_t others = 0;
+  bool is_ready = true;  // The namespace has every role that a request needs.
 
   friend bool operator==(const RoleCounts&, const RoleCounts&) = default;
 };

@@ -4,9 +4,8 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
-#include <span>
 #include <string>
+#include <vector>
 
 #include "controllers/graph/generations/updated_role.h"
 
@@ -24,13 +23,13 @@ struct FrontendVerdict {
   std::string frontend = {};  // This is the name of the pod that does not use the worker.
   std::string model = {};
   bool shares_namespace = false;
+  bool lacks_partner = false;  // The frontend accepts it, but has no worker to pair it with.
 };
 
 class FrontendEvidence {
  public:
-  // `frontends` is empty if the graph runs none of Dynamo's own. The arguments outlive the object.
-  FrontendEvidence(const std::optional<Pods>& frontends, std::span<const UpdatedRole> roles,
-                   const kinds::ServingFacts& facts, WallTime now);
+  // The arguments outlive the object.
+  FrontendEvidence(const UpdateScene& scene, const kinds::ServingFacts& facts);
 
   // Judges a new pod that is ready. It returns the worst verdict of all frontends.
   [[nodiscard]] FrontendVerdict judge(const kube::Pod& pod, const UpdatedRole& role) const;
@@ -46,18 +45,28 @@ class FrontendEvidence {
     bool is_prefill = false;
     bool is_new = false;
     const kube::Pod* pod = nullptr;
+
+    [[nodiscard]] bool is_counted_with(const Worker& other) const {
+      return model == other.model && name_space == other.name_space &&
+             is_prefill == other.is_prefill;
+    }
   };
 
-  [[nodiscard]] FrontendVerdict::State ask(const kube::Pod& frontend, const Worker& worker) const;
+  [[nodiscard]] FrontendVerdict ask(const kube::Pod& frontend, const Worker& worker) const;
+  [[nodiscard]] bool is_counted(const Worker& worker, const kinds::FrontendReply& reply) const;
+  [[nodiscard]] bool is_presumed_good(const Worker& worker,
+                                      const kinds::FrontendReply& reply) const;
   [[nodiscard]] bool knows_old_workers(const kube::Pod& frontend) const;
-  [[nodiscard]] bool has_other_card(const Worker& worker) const;
 
   const kinds::ServingFacts& facts_;
   WallTime now_;
   bool expects_frontend_ = false;
+  bool was_rejected_ = false;
+  bool has_every_role_ = true;   // Each role has a new pod that is ready.
+  bool is_settled_ = true;       // No old worker or frontend has only just become ready.
   Pods frontends_;               // Only ready ones are listed.
   std::vector<Worker> workers_;  // Likewise.
-  std::size_t epoch_ = 0;        // It changes when an old worker leaves.
+  std::size_t epoch_ = 0;        // It changes when an old worker leaves, and with is_settled_.
 };
 
 }  // namespace dynamod::controllers::graph

@@ -19,6 +19,8 @@
 namespace dynamod::controllers::graph {
 namespace {
 
+using Delay = GenerationPlan::Delay;
+
 bool runs_stock_program(const kube::Pod& pod) {
   constexpr std::array kModules = {"dynamo.frontend", "dynamo.vllm", "dynamo.sglang",
                                    "dynamo.trtllm", "dynamo.mocker"};
@@ -57,12 +59,15 @@ class GenerationPlanner {
       plan.generation.updates_frontends = true;
     }
     const bool is_new_generation = has_generations && live_.size() != live_.count(suffix);
-    plan.awaits_frontends =
-        is_new_generation && !stored_.contains(suffix) && has_blind_frontend(suffix);
+    if (is_new_generation && !stored_.contains(suffix)) {
+      if (has_unpaired_pods()) plan.delay = Delay::kLastStep;
+      if (has_blind_frontend(suffix)) plan.delay = Delay::kFrontends;
+    }
     plan.generation.awaits_generations = suffix.empty() && awaits_generations();
     plan.generation.oldest_running = oldest_replaced_version();
     UpdateScene scene{.coupling =
                           is_new_generation ? Coupling::kNewGeneration : Coupling::kSameGeneration,
+                      .was_rejected = was_rejected(),
                       .now = now_};
     for (const auto& [wanted, state] : workers_) {
       scene.roles.push_back(sort_pods(graph_, wanted, state, suffix));
@@ -76,7 +81,10 @@ class GenerationPlanner {
     UpdatePlan update = plan_update(scene, facts);
     plan.generation.paces = std::move(update.paces);
     plan.report = std::move(update.report);
-    if (!plan.awaits_frontends) plan.marks_to_toggle = std::move(update.marks_to_toggle);
+    if (plan.delay == Delay::kNone) {
+      plan.marks_to_toggle = std::move(update.marks_to_toggle);
+      if (update.postpones_edit) plan.delay = Delay::kHandover;
+    }
     return plan;
   }
 
@@ -100,6 +108,33 @@ class GenerationPlanner {
     has_proven_other_program_ |= has_other_pod && kinds::is_worker_type(member.wanted.type);
     if (!has_other_pod && role.unavailable_max < role.replicas)
       presumed_stock_.insert(member.wanted.name);
+  }
+
+  [[nodiscard]] bool was_rejected() const {
+    const auto* paused =
+        kube::find_condition(graph_.status.conditions, kinds::kUpdatePausedCondition);
+    return paused != nullptr && paused->reason == kFrontendRejectsWorkers &&
+           paused->observed_generation == graph_.metadata.generation;
+  }
+
+  // Returns whether the stored update has released all old prefill pods, and keeps an old decode
+  // pod. At a further edit, Kubernetes would stop a newer decode pod in place of that one.
+  [[nodiscard]] bool has_unpaired_pods() const {
+    bool has_prefill = false;
+    bool has_old_pod = false;
+    for (const auto& [wanted, state] : workers_) {
+      if (!state.stored || !state.stored->metadata.annotations.contains(kReleasedPods)) continue;
+      if (has_prefill_role(wanted)) {
+        has_prefill = true;
+        if (state.stored->metadata.annotation(kReleasedPods) !=
+            std::to_string(state.stored->spec.replicas.value_or(1)))
+          return false;
+        continue;
+      }
+      for (const auto& pod : state.pods)
+        has_old_pod |= !kube::terminating(*pod) && kinds::worker_suffix_of(pod->spec) != state.suffix;
+    }
+    return has_prefill && has_old_pod;
   }
 
   [[nodiscard]] SuffixHistory history() const {
@@ -234,8 +269,12 @@ class GenerationPlanner {
   std::set<std::string> live_;
 };
 
-void postpone(const kinds::DynamoComponentDeployment& stored, RenderedComponent& rendered) {
+void postpone(const kinds::DynamoComponentDeployment& stored, Delay delay,
+              RenderedComponent& rendered) {
   kube::Labels annotations = stored.metadata.annotations;
+  if (const auto released = annotations.find(kReleasedPods);
+      released != annotations.end() && delay == Delay::kLastStep)
+    released->second = std::to_string(stored.spec.replicas.value_or(1));
   annotations.erase(std::string(kRendered));
   json::value spec = kube::to_json(stored.spec);
   spec.get_object()["replicas"] = integer_in(object_in(rendered.object.object, "spec"), "replicas");
@@ -262,9 +301,9 @@ void follow_plan(const GenerationPlan& plan, const ObservedGraph& observed,
     if (!kinds::is_worker_type(observed.components[i].type)) continue;
     RenderedComponent& worker = rendered.components[i];
     for (Addition& note : std::exchange(notes, {})) worker.additions.push_back(std::move(note));
-    if (!plan.awaits_frontends) continue;
+    if (plan.delay == Delay::kNone) continue;
     if (observed.states[i].stored) {
-      postpone(*observed.states[i].stored, worker);
+      postpone(*observed.states[i].stored, plan.delay, worker);
     } else {
       added.insert(worker.name);
     }

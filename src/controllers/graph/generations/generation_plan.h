@@ -7,6 +7,7 @@
 // Pure.
 #pragma once
 
+#include <cstdint>
 #include <vector>
 
 #include "controllers/graph/generations/observed_workers.h"
@@ -17,14 +18,22 @@ namespace dynamod::controllers::graph {
 
 struct GenerationPlan {
   Generation generation = {};
-  bool awaits_frontends = false;
+  // Why the workers' edit is not written yet.
+  enum class Delay : std::uint8_t {
+    kNone,
+    kFrontends,  // A frontend would not see the new workers.
+    kHandover,   // See UpdatePlan::postpones_edit.
+    kLastStep,   // The previous update must first stop the pods that have lost their partners.
+  };
+
+  Delay delay = Delay::kNone;
   std::vector<Addition> notes = {};
   Pods marks_to_toggle = {};  // See toggle_mark().
   UpdateReport report = {};
 
   // No event announces the next step, so the caller must plan again soon.
   [[nodiscard]] bool is_under_way() const {
-    return awaits_frontends || report.is_under_way || !marks_to_toggle.empty() ||
+    return delay != Delay::kNone || report.is_under_way || !marks_to_toggle.empty() ||
            generation.oldest_running;
   }
 };
@@ -33,7 +42,7 @@ struct GenerationPlan {
                                              const ObservedGraph& observed,
                                              const kinds::ServingFacts& facts, WallTime now);
 
-// Adds the plan's notes to `rendered`. While the plan awaits the frontends, it puts the stored
+// Adds the plan's notes to `rendered`. While the plan has a delay, it puts the stored
 // workers back, with their new replicas, and leaves out the added ones.
 void follow_plan(const GenerationPlan& plan, const ObservedGraph& observed,
                  RenderedGraph& rendered);

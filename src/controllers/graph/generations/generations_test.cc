@@ -215,6 +215,32 @@ TEST_F(GenerationsTest, PodsWithoutASourceAreToldApartAlsoAfterARevert) {
   EXPECT_FALSE(encode_json(get(component_path("g-decode"))).contains(kEarlierSets));
 }
 
+TEST_F(GenerationsTest, AnEditThatKubernetesTakesForNoChangeEnds) {
+  TwoRoles graph{.annotations = kNoGenerations};
+  create_fleet(graph);
+  graph.decode_flags = "--x";
+  store(graph);
+  ASSERT_TRUE(is_paced("decode"));
+  patch(deployment_path("g-decode") + "/status",
+        R"({"status":{"observedGeneration":2,"replicas":2,"updatedReplicas":2}})");
+  run();
+  EXPECT_FALSE(is_paced("decode"));
+}
+
+TEST_F(GenerationsTest, AFurtherEditWaitsUntilTheUnpairedDecodePodIsReleased) {
+  create({.replicas = 1});
+  store({.decode_flags = "--x", .replicas = 1});
+  start_pod("prefill", "new");
+  start_pod("decode", "new");
+  ASSERT_EQ(released("prefill") + released("decode"), "10");
+  const std::string second = suffix();
+  store({.decode_flags = "--y", .replicas = 1});
+  EXPECT_EQ(suffix(), second);
+  EXPECT_EQ(released("decode"), "1");
+  stop_pod("decode", "old");
+  EXPECT_NE(suffix(), second);
+}
+
 TEST_F(GenerationsTest, TheEvictionOfTheLastOldPodDoesNotEndTheHold) {
   TwoRoles graph{.annotations = kNoGenerations, .replicas = 1};
   create(graph);

@@ -24,6 +24,10 @@ using kinds::ServedAdapter;
 
 // An autoscaler or a queue may find room within this time, before a role goes beyond its limit.
 constexpr Duration kSchedulingLimit = std::chrono::minutes(1);
+// The placer assigns the copies of a marked pod well within this time, if any worker has room.
+constexpr Duration kPlacingTime = std::chrono::seconds(10);
+// A revert may be urgent, so it waits no longer than this for copies to move.
+constexpr Duration kPostponementLimit = std::chrono::minutes(1);
 constexpr std::size_t kPausedByMax = 100;
 
 bool can_be_held(const kinds::Component& worker) {
@@ -62,18 +66,25 @@ bool is_hold_in_force(const UpdatedRole& role) {
                              role.old_pods.size() + role.stopping_pods.size());
 }
 
+// While a second edit or a revert is unwritten, the role may have more pods than it is to keep.
+bool loses_pods_at_once(const UpdatedRole& role) {
+  return !role.has_newest_template && !next_to_stop(role, 0).empty();
+}
+
 std::string names_text(const ServedAdapter& first, std::size_t count) {
   return count == 1 ? first.name : fmt::format("{} and {} more", first.name, count - 1);
 }
 
 std::string rejection_text(const kube::Pod& pod, const FrontendVerdict& verdict) {
-  const std::string cause =
+  std::string cause =
       verdict.shares_namespace
           ? fmt::format("Its model card is invalid, or differs from that of the old workers in the "
                         R"(same Dynamo namespace. For such an edit, give the graph {}: "true", or )"
                         "the workers {}: Recreate",
                         kWorkerGenerations, kStrategy)
           : "The usual cause is an invalid chat template or tokenizer";
+  if (verdict.lacks_partner)
+    cause = "It has no partner, so check that prefill and decode workers have the same model name";
   return fmt::format(
       "The frontend {0} does not use the new worker {1} for {2}. {3}; `kubectl logs -n {4} {0}` "
       "has the details. The old workers keep serving. Revert the edit, or correct it.",
@@ -83,7 +94,7 @@ std::string rejection_text(const kube::Pod& pod, const FrontendVerdict& verdict)
 class UpdatePlanner {
  public:
   UpdatePlanner(const UpdateScene& scene, const kinds::ServingFacts& facts)
-      : scene_(scene), frontends_(scene.frontends, scene.roles, facts, scene.now) {
+      : scene_(scene), frontends_(scene, facts) {
     Pods pods;
     for (const UpdatedRole& role : scene.roles) {
       for (const Pods* group : {&role.old_pods, &role.new_pods, &role.stopping_pods})
@@ -111,7 +122,10 @@ class UpdatePlanner {
     for (const UpdatedRole& role : scene_.roles) progress.push_back(progress_of(role));
     if (!refused_.empty()) pause_for_refused();
     const std::vector<std::int32_t> limits = release_limits(progress, scene_.coupling);
-    const std::vector<RolePace> paces = pace_update(progress, scene_.coupling, hand_over(limits));
+    const Handover handover = hand_over(limits);
+    const std::vector<RolePace> paces = pace_update(progress, scene_.coupling, handover);
+    plan_.postpones_edit = handover == Handover::kUnderWay && has_fresh_marks_ &&
+                           std::ranges::any_of(scene_.roles, loses_pods_at_once);
     for (std::size_t i = 0; i < paces.size(); ++i) {
       const UpdatedRole& role = scene_.roles[i];
       if (scene_.coupling == Coupling::kSameGeneration && !role.is_updating()) continue;
@@ -208,8 +222,8 @@ class UpdatePlanner {
     wait(role, verdict.state == kUnanswered && verdict.frontend.empty()
                    ? "waiting for a ready frontend"
                    : "waiting for the frontend to use " + pod.metadata.name);
-    if (verdict.state == kRejected && !old_pods_.empty() && !plan_.report.pause)
-      plan_.report.pause = {"FrontendRejectsWorkers", rejection_text(pod, verdict)};
+    if (verdict.state == kRejected && !plan_.report.pause)
+      plan_.report.pause = {kFrontendRejectsWorkers, rejection_text(pod, verdict)};
     return false;
   }
 
@@ -248,11 +262,12 @@ class UpdatePlanner {
       }
     }
     if (leaving.empty()) return Handover::kDone;
+    has_fresh_marks_ = needs_marks && (awaits_marks || known_->marked_for < kPostponementLimit);
     if (!known_ || awaits_marks) return Handover::kUnderWay;
     HandoverState handover = check_handover(
         adapters(), scene_.roles, leaving, std::bind_front(&FrontendEvidence::routes, &frontends_));
     if (handover.state == Handover::kDone) return handover.state;
-    if (known_->is_placing) handover.state = Handover::kUnderWay;
+    if (known_->marked_for < kPlacingTime) handover.state = Handover::kUnderWay;
     std::string text = loading_text("the workers that stay", handover.awaited);
     if (handover.state == Handover::kNeedsWorker) {
       text = fmt::format(
@@ -261,7 +276,27 @@ class UpdatePlanner {
           names_text(*handover.awaited.front(), handover.awaited.size()), *leaving.begin());
     }
     for (const UpdatedRole* role : waiting) wait(*role, text);
+    if (handover.state == Handover::kNeedsWorker && known_->marked_for >= 3 * kPlacingTime &&
+        expects_no_further_worker()) {
+      static const kinds::MissingCopy kNoTaker{
+          Cause::kWorker,
+          "CapacityExceeded: no worker that stays can take it. Check the host slots, and that each "
+          "role has the modelRef"};
+      for (const ServedAdapter* adapter : handover.awaited) {
+        if (adapter->missing.empty()) refused_.try_emplace(adapter->model, adapter, &kNoTaker);
+      }
+      pause_for_refused();
+    }
     return handover.state;
+  }
+
+  [[nodiscard]] bool expects_no_further_worker() const {
+    const auto has_started = [](const UpdatedRole& role) {
+      return !role.is_updating() ||
+             (!role.new_pods.empty() && !lacks_room_since(role) &&
+              std::ranges::all_of(role.new_pods, [](const auto& pod) { return kube::is_ready(*pod); }));
+    };
+    return !has_draining_pod_ && std::ranges::all_of(scene_.roles, has_started);
   }
 
   [[nodiscard]] std::string usual_wait(const UpdatedRole& role, const RoleProgress& progress) const {
@@ -303,6 +338,7 @@ class UpdatePlanner {
   std::optional<kinds::AdapterFacts> known_;
   std::map<std::string, bool> old_pods_;  // The value says whether the pod prefills.
   bool has_draining_pod_ = false;
+  bool has_fresh_marks_ = false;
   // The key is the name of a DynamoModel that a new pod cannot serve.
   std::map<std::string, std::pair<const ServedAdapter*, const kinds::MissingCopy*>> refused_;
   UpdatePlan plan_;

@@ -9,10 +9,7 @@
 #pragma once
 
 #include <map>
-#include <optional>
-#include <span>
 #include <string>
-#include <vector>
 
 #include "controllers/graph/generations/pacing.h"
 #include "controllers/graph/generations/updated_role.h"
@@ -20,16 +17,12 @@
 
 namespace dynamod::controllers::graph {
 
-struct UpdateScene {
-  std::vector<UpdatedRole> roles = {};
-  Coupling coupling = Coupling::kSameGeneration;
-  std::optional<Pods> frontends = {};  // It is empty if the graph runs none of Dynamo's own.
-  WallTime now = {};
-};
-
 struct UpdatePlan {
   std::map<std::string, RolePace> paces = {};  // The key is the name of a component that is held.
   Pods marks_to_toggle = {};                   // See toggle_mark().
+  // Kubernetes would stop pods of an unfinished update as soon as it sees the edit, so the edit
+  // must wait until they have handed their copies over.
+  bool postpones_edit = false;
   UpdateReport report = {};
 };
 

@@ -87,7 +87,7 @@ class PlanUpdate : public ::testing::Test {
   UpdatePlan plan() {
     return plan_update(scene_, {[this](const Pods&) { return known_; },
                                 [this](const kube::Pod&, const std::string& name, std::size_t) {
-                                  return kinds::FrontendReply{reply_, counted_[name]};
+                                  return kinds::FrontendReply{reply_, counted_[name], lowest_};
                                 }});
   }
 
@@ -112,6 +112,7 @@ class PlanUpdate : public ::testing::Test {
   std::optional<kinds::AdapterFacts> known_ = kinds::AdapterFacts();
   kinds::FrontendReply::Kind reply_ = kinds::FrontendReply::Kind::kCounts;
   std::map<std::string, worker::CountedWorkers> counted_;
+  worker::CountedWorkers lowest_;
 };
 
 TEST_F(PlanUpdate, WaitsForLoadsHoweverLongTheyTake) {
@@ -254,6 +255,9 @@ TEST_F(PlanUpdate, ATimerDecidesOnlyWithoutEvidence) {
   reply_ = kinds::FrontendReply::Kind::kCannotBeAsked;
   EXPECT_EQ(released(), 0);
   scene_.now += 3s;
+  scene_.was_rejected = true;
+  EXPECT_EQ(released(), 0);
+  scene_.was_rejected = false;
   EXPECT_EQ(released(), 1);
   // This frontend does not know the old workers under the name in their flags either.
   reply_ = kinds::FrontendReply::Kind::kCounts;
@@ -271,6 +275,64 @@ TEST_F(PlanUpdate, InOneNamespaceTheOldWorkersAreSubtracted) {
   // A frontend never counts this worker beside the old ones, however good it is.
   pod->spec.containers[0].args.emplace_back("--max-model-len=9");
   EXPECT_EQ(released(), 1);
+}
+
+TEST_F(PlanUpdate, AnOldWorkerThatTheFrontendLeavesOutBlocksNoRestartAndNoRevert) {
+  use_dynamo(Coupling::kSameGeneration);
+  UpdatedRole& role = add_role("w", 2);
+  add_new_pod(role, "new", 1min);
+  counted_["acme/base"] = lowest_ = {{"g-old", {.others = 2}}};
+  EXPECT_EQ(released(), 0);
+  lowest_ = {{"g-old", {.others = 1}}};
+  EXPECT_EQ(released(), 1);
+
+  lowest_ = counted_["acme/base"];
+  std::swap(role.old_pods, role.new_pods);
+  EXPECT_EQ(released(), 2);
+}
+
+TEST_F(PlanUpdate, PausesIfTheFrontendCannotPairTheNewRoles) {
+  use_dynamo(Coupling::kNewGeneration);
+  add_new_pod(add_role("p", 1, "prefill"), "newp", 1min)->spec.containers[0].args[1] = "acme/typo";
+  UpdatedRole& decode = add_role("d", 1, "decode");
+  counted_["acme/base"] = {{"g-old", {1, 1}}};
+  counted_["acme/typo"] = {{"g-new", {1, 0, false}}};
+  EXPECT_FALSE(plan().report.pause);
+  add_new_pod(decode, "newd", 1min);
+  counted_["acme/base"]["g-new"] = {0, 1, false};
+  EXPECT_EQ(released("p") + released("d"), 0);
+  EXPECT_THAT(plan().report.pause.value().message, HasSubstr("no partner"));
+}
+
+TEST_F(PlanUpdate, PausesIfNoWorkerThatStaysTakesACopy) {
+  add_new_pod(add_role("w", 1), "new");
+  add_adapter("a", {"w0"}).is_placed = true;
+  EXPECT_THAT(toggle_marks(), ElementsAre("w0"));
+  known_->marked_for = 5s;
+  EXPECT_FALSE(plan().report.pause);
+  known_->marked_for = 1min;
+  EXPECT_EQ(released(), 0);
+  EXPECT_THAT(plan().report.pause.value().message, HasSubstr("CapacityExceeded"));
+}
+
+TEST_F(PlanUpdate, ARevertWaitsBrieflyForTheCopiesOfThePodThatKubernetesWouldStop) {
+  UpdatedRole& role = add_role("w", 2);
+  role.has_newest_template = false;
+  kinds::ServedAdapter& adapter = add_adapter("a", {"w0"});
+  adapter.is_placed = true;
+  EXPECT_FALSE(plan().postpones_edit);
+  role.old_pods.push_back(make_pod("z", role, "abandoned", 1min));
+  adapter.holders = {"z"};
+  EXPECT_TRUE(plan().postpones_edit);
+  EXPECT_THAT(toggle_marks(), ElementsAre("z"));
+  adapter.missing["w0"] = {};
+  known_->marked_for = 20s;
+  EXPECT_TRUE(plan().postpones_edit);
+  known_->marked_for = 1min;
+  EXPECT_FALSE(plan().postpones_edit);
+  known_->marked_for = 20s;
+  adapter.holders.insert("w0");
+  EXPECT_FALSE(plan().postpones_edit);
 }
 
 TEST_F(PlanUpdate, AnAdapterMustStayInBothRolesOfOneGenerationAndBeRoutedThere) {

@@ -63,6 +63,13 @@ UpdatedRole sort_pods(const kinds::DynamoGraphDeployment& graph, const kinds::Co
   const std::string_view live_source =
       text_in(object_at(fields_of(live.spec), "template.metadata.annotations"), kSource);
   const TemplatesBySet recorded = read_earlier_sets(state.stored->metadata.annotation(kEarlierSets));
+  // An edit that only spells out a default makes no new set, so the recorded one is the newest.
+  const bool is_rolled_out = role.has_newest_template && has_only_newest_pods(live);
+  const bool has_one_set = integer_in(fields_of(live.status), "updatedReplicas") > 0 &&
+                           std::ranges::all_of(state.pods, [&](const auto& pod) {
+                             return pod->metadata.controller_owner()->uid ==
+                                    state.pods.front()->metadata.controller_owner()->uid;
+                           });
   TemplatesBySet earlier;
   bool has_stopping_old_pod = false;
   for (const auto& pod : state.pods) {
@@ -72,8 +79,7 @@ UpdatedRole sort_pods(const kinds::DynamoGraphDeployment& graph, const kinds::Co
     if (known != recorded.end()) hash = known->second;
     if (known != recorded.end() || !role.has_newest_template) earlier.emplace(set, hash);
     bool is_old = !role.has_newest_template || hash != live_hash;
-    if (role.has_newest_template && known == recorded.end() && has_only_newest_pods(live))
-      is_old = false;
+    if (is_rolled_out && (known == recorded.end() || has_one_set)) is_old = false;
     // The pods of a LeaderWorkerSet are not held, and only keep an old generation alive.
     if (wanted.multinode || state.stored->spec.multinode)
       is_old = !names_namespace(wanted) && kinds::worker_suffix_of(pod->spec) != suffix;

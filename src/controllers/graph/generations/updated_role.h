@@ -1,9 +1,12 @@
 // One worker component during an update, with its pods sorted into old and new ones.
 #pragma once
 
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "controllers/graph/generations/observed_workers.h"
+#include "controllers/graph/generations/pacing.h"
 
 namespace dynamod::controllers::graph {
 
@@ -20,6 +23,14 @@ struct UpdatedRole {
   std::string earlier_sets = {};  // This is the next value of kEarlierSets.
 
   [[nodiscard]] bool is_updating() const { return !old_pods.empty() || awaits_old_pod; }
+};
+
+struct UpdateScene {
+  std::vector<UpdatedRole> roles = {};
+  Coupling coupling = Coupling::kSameGeneration;
+  std::optional<Pods> frontends = {};  // It is empty if the graph runs none of Dynamo's own.
+  bool was_rejected = false;           // The stored status says that a frontend rejects the workers.
+  WallTime now = {};
 };
 
 // Most pods do not say which template they were made from. So at each edit, the ReplicaSets that

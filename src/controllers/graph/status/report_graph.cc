@@ -25,6 +25,7 @@ std::string unready_text(const ComponentState& component, std::string_view wait 
   const auto* available = kube::find_condition(deployment.status.conditions, kAvailableCondition);
   const bool is_new = available != nullptr && available->observed_generation == generation;
   if (is_new && available->reason == kReconcilingReason) return available->message;
+  if (!component.current && !wait.empty()) return std::string(wait);
   if (!component.current || deployment.status.observed_generation != generation)
     return fmt::format("spec not yet processed: generation={}, observedGeneration={}", generation,
                        deployment.status.observed_generation);

@@ -10,6 +10,8 @@
 
 namespace dynamod::controllers::graph {
 
+inline constexpr const char* kFrontendRejectsWorkers = "FrontendRejectsWorkers";
+
 struct UpdatePause {
   std::string reason = {};
   std::string message = {};

@@ -1,5 +1,6 @@
 #include "controllers/model/calls/frontend_counts.h"
 
+#include <algorithm>
 #include <chrono>
 
 #include "kinds/worker/dynamo_pod.h"
@@ -28,8 +29,9 @@ kinds::FrontendReply FrontendCounts::find(const kube::Pod& pod, const std::strin
           .first->second;
   frontend.last_asked_at = now;
   Question& question = frontend.questions[name];
-  if (std::exchange(question.epoch, epoch) != epoch || question.answered_at + kReplyLifetime < now)
-    question.counted.reset();
+  if (std::exchange(question.epoch, epoch) != epoch) 
+    question.counted = question.lowest = std::nullopt;
+  if (question.answered_at + kReplyLifetime < now) question.counted.reset();
   if (!std::exchange(question.is_queued, true)) {
     frontend.queue.push_back(name);
     Url address{.scheme = "http",
@@ -39,7 +41,7 @@ kinds::FrontendReply FrontendCounts::find(const kube::Pod& pod, const std::strin
     if (frontend.queue.size() == 1)
       tasks_.spawn("count a frontend's workers", drain(pod.metadata.uid, std::move(address)));
   }
-  if (question.counted) return {kCounts, *question.counted};
+  if (question.counted) return {kCounts, *question.counted, *question.lowest};
   return {frontend.cannot_be_asked ? kCannotBeAsked : kAwaited};
 }
 
@@ -59,6 +61,13 @@ Async<> FrontendCounts::drain(std::string pod_uid, Url address) {
         !frontend.has_counted && (counted.error().kind == Error::Kind::kNotFound ||
                                   clock_.now() >= frontend.first_asked_at + kContactLimit);
     if (!counted || question.epoch != epoch) continue;
+    if (!question.lowest) question.lowest = *counted;
+    for (auto& [name_space, lowest] : *question.lowest) {
+      const auto now = counted->find(name_space);
+      if (now == counted->end()) continue;
+      lowest.prefill = std::min(lowest.prefill, now->second.prefill);
+      lowest.others = std::min(lowest.others, now->second.others);
+    }
     question.counted = *std::move(counted);
     question.answered_at = clock_.now();
   }

@@ -30,6 +30,7 @@ class FrontendCounts {
   struct Question {
     std::size_t epoch = 0;
     std::optional<worker::CountedWorkers> counted = {};
+    std::optional<worker::CountedWorkers> lowest = {};
     SteadyTime answered_at = {};
     bool is_queued = false;
   };

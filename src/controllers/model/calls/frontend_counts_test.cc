@@ -51,12 +51,12 @@ class FrontendCountsTest : public ::testing::Test, public http::Handler {
 };
 
 constexpr const char* kLonePrefill =
-    R"({"ready":false,"namespaces":{"g":{"worker_types":{"prefill":{"workers":2}}}}})";
+    R"({"ready":false,"namespaces":{"g":{"ready":false,"worker_types":{"prefill":{"workers":2}}}}})";
 
 TEST_F(FrontendCountsTest, ReadsTheCountsOfAModelThatIsNotReadyAndOfAnUnknownOne) {
   answer(503, kLonePrefill);
   EXPECT_EQ(after(0s).kind, kAwaited);
-  EXPECT_EQ(after(1s).counted, (worker::CountedWorkers{{"g", {.prefill = 2}}}));
+  EXPECT_EQ(after(1s).counted, (worker::CountedWorkers{{"g", {2, 0, false}}}));
   EXPECT_EQ(after(0s, 1).kind, kAwaited);
   answer(404, R"({"message":"Model not found","type":"Not Found","code":404})");
   EXPECT_EQ(after(2s, 1).kind, kCounts);

@@ -11,8 +11,10 @@
 #include "kinds/model/serving.h"
 #include "kinds/worker/dynamo_pod.h"
 #include "kinds/worker/next_to_stop.h"
+#include "protocol/engines/command_line.h"
 #include "protocol/engines/dynamo_runtime.h"
 #include "protocol/placement/version.h"
+#include "protocol/weights/pod_contract.h"
 
 namespace dynamod::controllers::model {
 namespace {
@@ -20,7 +22,6 @@ namespace {
 using Cause = kinds::MissingCopy::Cause;
 
 constexpr Duration kDiscoveryTime = std::chrono::seconds(3);
-constexpr Duration kPlacingTime = std::chrono::seconds(10);
 constexpr Duration kMemoryLifetime = std::chrono::minutes(1);
 
 kinds::MissingCopy explain(const Failure& failure) {
@@ -28,18 +29,50 @@ kinds::MissingCopy explain(const Failure& failure) {
   Cause cause = traits.is_failure() ? Cause::kWorker : Cause::kLoading;
   if (traits.link == kinds::Link::kSource) cause = Cause::kSource;
   return {cause, fmt::format("{}{}{}", to_string(failure.reason),
-                             failure.message.empty() ? "" : ": ", failure.message)};
+                             failure.message.empty() ? "" : ": ", failure.message),
+          failure.reason};
 }
 
-// Returns 0 if the pod does not state its limit.
+// Returns 0 if the pod's limit is unknown.
 std::int32_t rank_limit(const kube::PodSpec& spec) {
+  constexpr std::int32_t kVllmDefault = 16;
+  std::int32_t limit = 0;
   for (const auto* containers : {&spec.containers, &spec.init_containers}) {
     for (const kube::Container& container : *containers) {
-      const auto word = engines::read_flag(kinds::container_fields(container), {"--max-lora-rank"});
-      if (word && word->is_known) return parse_number<std::int32_t>(word->text).value_or(0);
+      const json::object fields = kinds::container_fields(container);
+      if (const auto word = engines::read_flag(fields, {"--max-lora-rank", "--max_lora_rank"}))
+        return word->is_known ? parse_number<std::int32_t>(word->text).value_or(0) : 0;
+      const auto line = engines::read_command_line(fields, engines::EngineKind::kVllm);
+      if (line.engine == engines::EngineKind::kVllm && line.is_complete() &&
+          line.launcher != engines::Launcher::kUnnamed)
+        limit = kVllmDefault;
     }
   }
-  return 0;
+  return limit;
+}
+
+// Pods with the same result find the same adapters invalid. It has the images, the base weights and
+// the flags for LoRA.
+std::string adapter_settings(const kube::Pod& pod) {
+  std::string settings(pod.metadata.annotation(weights::kAnnotation));
+  for (const kube::Container& container : pod.spec.containers) {
+    settings += container.image;
+    for (const auto* words : {&container.command, &container.args}) {
+      bool counts = true;
+      for (const std::string& word : *words) {
+        if (word.starts_with("--"))
+          counts = word.contains("lora") || word.starts_with("--model") || word.contains("revision");
+        if (counts) settings.append(" ").append(word);
+      }
+    }
+  }
+  return settings;
+}
+
+// Returns whether missing credentials, a missing mount or an outage could cause the failure.
+bool may_lack_access(lora::Reason reason, std::string_view access) {
+  return reason == lora::Reason::kSourceDenied || reason == lora::Reason::kSourceUnavailable ||
+         (reason == lora::Reason::kSourceNotFound && access == "file");
 }
 
 // Models with the same value are read with the same credentials and mounts, which are the worker's.
@@ -55,6 +88,7 @@ struct ServedAdapters::Worker {
   const kube::Pod& pod;
   WorkerContact contact;
   std::int32_t rank_max = 0;
+  std::string settings = {};  // See adapter_settings().
 };
 
 struct ServedAdapters::Finding {
@@ -101,8 +135,12 @@ std::optional<kinds::AdapterFacts> ServedAdapters::find(const kinds::Pods& worke
         kinds::is_group_follower(*pod))
       continue;
     const WorkerContact contact = services_.pool.contact_of(pod->metadata.uid);
-    if (!contact.contact && !contact.listed_once) return std::nullopt;
-    members.push_back({*pod, contact, rank_limit(pod->spec)});
+    // A worker whose first call has failed may still hold everything.
+    const bool is_unknown = contact.predates_process && !contact.has_answered &&
+                            !contact.lacks_lora() &&
+                            services_.clock.now() < created_at_ + kSourceLimit;
+    if (is_unknown || (!contact.contact && !contact.listed_once)) return std::nullopt;
+    members.push_back({*pod, contact, rank_limit(pod->spec), adapter_settings(*pod)});
   }
   const SteadyTime now = services_.clock.now();
   std::erase_if(graphs_,
@@ -124,8 +162,9 @@ std::optional<kinds::AdapterFacts> ServedAdapters::find(const kinds::Pods& worke
       memory.marked_pods.insert(worker.pod.metadata.name);
       if (!marked_before.contains(worker.pod.metadata.name)) memory.marked_at = now;
     }
-    facts.is_placing |= now < memory.marked_at + kPlacingTime;
-    add_findings(std::move(findings), memory, facts);
+    if (!memory.marked_pods.empty())
+      facts.marked_for = std::min(facts.marked_for, now - memory.marked_at);
+    add_findings(std::move(findings), members, memory, facts);
   }
   std::ranges::sort(facts.adapters, {}, &kinds::ServedAdapter::name);
   return facts;
@@ -143,25 +182,37 @@ ServedAdapters::Finding ServedAdapters::inspect(const kinds::DynamoModel& model,
   }
   kinds::ServedAdapter& adapter = finding.adapter;
   adapter.is_placed = is_placed(model);
-  for (const auto& [pod, contact, rank_max] : workers) {
+  std::set<std::string_view> settings_that_work;
+  for (const auto& [pod, contact, rank_max, settings] : workers) {
+    const bool holds = services_.pool.holds(pod.metadata.uid, model);
+    if (!holds && adapter.is_placed && !contact.lacks_lora() &&
+        !services_.placer.is_assigned(model, pod.metadata.uid))
+      continue;
     EndpointView endpoint;
-    if (const WorkerQueue* queue = services_.pool.find(pod.metadata.uid))
+    const WorkerQueue* queue = services_.pool.find(pod.metadata.uid);
+    if (queue != nullptr && (!holds || contact.traits.holds_versions))
       queue->show(endpoint, {name, model.spec.model_name}, services_.clock.now());
-    if (services_.pool.holds(pod.metadata.uid, model)) {
+    if (holds) {
       adapter.holders.insert(pod.metadata.name);
+      settings_that_work.insert(settings);
       const auto& report = endpoint.adapter(name).told;
-      const bool is_versioned = contact.traits.holds_versions && report;
       if (contact.is_dynamo)
         adapter.frontend_names[pod.metadata.name] =
-            is_versioned ? placement::versioned_name(name, report->digest) : name;
-    } else if (!adapter.is_placed || contact.lacks_lora() ||
-               services_.placer.is_assigned(model, pod.metadata.uid)) {
-      const AdapterView& copy = endpoint.adapter(model.spec.model_name);
-      adapter.missing[pod.metadata.name] = 
-          explain_missing_copy(model.status, pod.metadata.name, contact, copy);
-      if (copy.running && !contact.traits.reads_uids)
-        finding.loading_unseen.insert(pod.metadata.name);
+            report ? placement::versioned_name(name, report->digest) : name;
+      continue;
     }
+    const AdapterView& copy = endpoint.adapter(model.spec.model_name);
+    adapter.missing[pod.metadata.name] =
+        explain_missing_copy(model.status, pod.metadata.name, contact, copy);
+    if (copy.running && !contact.traits.reads_uids)
+      finding.loading_unseen.insert(pod.metadata.name);
+  }
+  // If a worker with the same settings has accepted the files, they have been damaged since.
+  for (const Worker& worker : workers) {
+    const auto copy = adapter.missing.find(worker.pod.metadata.name);
+    if (copy != adapter.missing.end() && copy->second.reason == lora::Reason::kInvalidAdapter &&
+        settings_that_work.contains(worker.settings))
+      copy->second.cause = Cause::kSource;
   }
   if (adapter.is_placed && adapter.frontend_names.empty() && !adapter.holders.empty() &&
       is_held_by_other_graph(model, workers.front().pod))
@@ -189,7 +240,7 @@ void ServedAdapters::rule_out(std::span<const Worker> workers, Finding& finding)
   const std::vector<DemandReport> reports = services_.pool.demand_of(finding.model.metadata.uid);
   const bool is_loaded = std::ranges::any_of(reports, [](const auto& one) { return !one.failure; });
   kinds::ServedAdapter& adapter = finding.adapter;
-  for (const auto& [pod, contact, rank_max] : workers) {
+  for (const auto& [pod, contact, rank_max, settings] : workers) {
     kinds::MissingCopy copy;
     if (contact.lacks_lora()) copy = explain(*contact.contact);
     if (rank_max != 0 && rank > rank_max) {
@@ -212,53 +263,75 @@ void ServedAdapters::rule_out(std::span<const Worker> workers, Finding& finding)
   }
 }
 
-void ServedAdapters::add_findings(std::vector<Finding> findings, GraphMemory& memory,
-                                  kinds::AdapterFacts& facts) const {
+// If the pods of one template can read none of several sources of one kind, they lack credentials or
+// a mount, or the store is down. That is no model's own fault, and going on would lose them all.
+class ServedAdapters::SourceReads {
+ public:
+  SourceReads(std::span<const Finding> findings, std::span<const Worker> workers) {
+    for (const Worker& worker : workers) {
+      const kube::OwnerReference* owner = worker.pod.metadata.controller_owner();
+      sets_[worker.pod.metadata.name] = owner == nullptr ? worker.pod.metadata.uid : owner->uid;
+    }
+    for (const Finding& finding : findings) {
+      const std::string access = access_of(finding.model);
+      for (const std::string& pod : finding.adapter.holders) reads_[{sets_[pod], access}].works = true;
+      for (const auto& [pod, copy] : finding.adapter.missing) {
+        if (!access.empty() &&
+            (may_lack_access(copy.reason, access) || finding.loading_unseen.contains(pod)))
+          reads_[{sets_[pod], access}].stuck.insert(&finding.model);
+      }
+    }
+  }
+
+  [[nodiscard]] bool is_fault_of(const std::string& pod, const kinds::DynamoModel& model) const {
+    const auto reads = reads_.find({sets_.at(pod), access_of(model)});
+    return reads != reads_.end() && !reads->second.works && reads->second.stuck.size() > 1 &&
+           reads->second.stuck.contains(&model);
+  }
+
+ private:
+  struct Reads {
+    bool works = false;
+    std::set<const kinds::DynamoModel*> stuck = {};
+  };
+
+  std::map<std::string, std::string> sets_;  // The key is a pod, and the value its ReplicaSet.
+  std::map<std::pair<std::string, std::string>, Reads> reads_;  // The key is a set and an access.
+};
+
+void ServedAdapters::add_findings(std::vector<Finding> findings, std::span<const Worker> workers,
+                                  GraphMemory& memory, kinds::AdapterFacts& facts) const {
   const SteadyTime now = services_.clock.now();
   memory.asked_at = now;
   auto before = std::exchange(memory.models_by_uid, {});
-  const auto is_stuck = [](const Finding& finding, const auto& entry) {
-    return entry.second.cause == Cause::kSource || finding.loading_unseen.contains(entry.first);
-  };
-  // If a pod can read none of several sources of one kind, it lacks credentials or a mount, or the
-  // store is down. That is no model's own fault, and going on would lose them all.
-  struct Reads {
-    std::size_t done = 0;
-    std::size_t stuck = 0;
-  };
-
-  std::map<std::pair<std::string, std::string>, Reads> reads;  // The key is a pod and its access.
   SteadyTime progress_at = SteadyTime::min();
   for (const Finding& finding : findings) {
-    const std::string access = access_of(finding.model);
-    for (const std::string& pod : finding.adapter.holders) ++reads[{pod, access}].done;
-    for (const auto& entry : finding.adapter.missing)
-      reads[{entry.first, access}].stuck += is_stuck(finding, entry) && !access.empty() ? 1 : 0;
-    const std::string& uid = finding.model.metadata.uid;
-    ModelMemory& known = memory.models_by_uid[uid] = before[uid];
-    const std::size_t holders = finding.adapter.holders.size();
-    if (std::exchange(known.holders, holders) < holders && before[uid].holders != 0)
-      known.gained_holder_at = now;
+    ModelMemory& known = memory.models_by_uid[finding.model.metadata.uid] =
+        before[finding.model.metadata.uid];
+    const std::size_t holders = std::exchange(known.holders, finding.adapter.holders.size());
+    if (holders != 0 && holders < known.holders) known.gained_holder_at = now;
     progress_at = std::max(progress_at, known.gained_holder_at);
   }
+  const SourceReads reads(findings, workers);
   for (Finding& finding : findings) {
     ModelMemory& known = memory.models_by_uid[finding.model.metadata.uid];
-    bool fails = false;
-    bool hangs = false;
-    bool is_workers_fault = false;
-    for (auto& entry : finding.adapter.missing) {
-      const Reads& alike = reads[{entry.first, access_of(finding.model)}];
-      const bool is_own = alike.done > 0 || alike.stuck < 2;
-      Cause& cause = entry.second.cause;
-      if (!is_own && cause == Cause::kSource) cause = Cause::kWorker;
-      fails |= cause == Cause::kSource;
-      hangs |= is_own && is_stuck(finding, entry);
-      is_workers_fault |= cause == Cause::kWorker;
+    auto& missing = finding.adapter.missing;
+    const auto has_cause = [&](Cause cause) {
+      return std::ranges::count(missing | std::views::values, cause, &kinds::MissingCopy::cause) > 0;
+    };
+    const bool fails = has_cause(Cause::kSource);
+    const bool is_stuck = fails || !finding.loading_unseen.empty();
+    known.stuck_since = is_stuck ? std::optional(known.stuck_since.value_or(now)) : std::nullopt;
+    const bool is_overdue =
+        is_stuck && now >= std::max(*known.stuck_since, fails ? SteadyTime::min() : progress_at) +
+                               kSourceLimit;
+    for (auto& [pod, copy] : missing) {
+      if (!reads.is_fault_of(pod, finding.model) || (copy.cause == Cause::kLoading && !is_overdue))
+        continue;
+      copy.cause = Cause::kWorker;
+      if (copy.message.empty()) copy.message = "no download has ended for 5 minutes";
     }
-    known.stuck_since = hangs ? std::optional(known.stuck_since.value_or(now)) : std::nullopt;
-    if (hangs && !is_workers_fault &&
-        now >= std::max(*known.stuck_since, fails ? SteadyTime::min() : progress_at) + kSourceLimit)
-      continue;
+    if (is_overdue && !has_cause(Cause::kWorker)) continue;
     finding.adapter.has_new_holder =
         !finding.adapter.frontend_names.empty() && now < known.gained_holder_at + kDiscoveryTime;
     facts.adapters.push_back(std::move(finding.adapter));

@@ -47,6 +47,7 @@ class ServedAdapters {
  private:
   struct Worker;
   struct Finding;
+  class SourceReads;
 
   struct ModelMemory {
     std::size_t holders = 0;
@@ -65,10 +66,11 @@ class ServedAdapters {
   [[nodiscard]] bool is_held_by_other_graph(const kinds::DynamoModel& model,
                                             const kube::Pod& own) const;
   void rule_out(std::span<const Worker> workers, Finding& finding) const;
-  void add_findings(std::vector<Finding> findings, GraphMemory& memory,
-                    kinds::AdapterFacts& facts) const;
+  void add_findings(std::vector<Finding> findings, std::span<const Worker> workers,
+                    GraphMemory& memory, kinds::AdapterFacts& facts) const;
 
   Services services_;
+  SteadyTime created_at_ = services_.clock.now();
   std::map<std::string, GraphMemory> graphs_;
 };
 

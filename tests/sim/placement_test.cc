@@ -227,8 +227,7 @@ TEST_P(PlacementSim, AnUpdateInOneNamespaceUnloadsNothingUntilItHasEnded) {
   declare_many(kModels, "Replicas", 1);
   cluster.run_for(10s);
   for (const char* pod : {"new-0", "new-1"}) {
-    cluster.nodes.add_pod(pod);
-    annotate(pod, kinds::kSourceAnnotation, "edited");
+    cluster.nodes.add_pod(pod, {.labels = {{"pod-template-hash", "edited"}}});
     cluster.run_for(20s);
   }
   EXPECT_GT(cluster.posts(), kModels);

@@ -105,6 +105,26 @@ TEST_P(ServingFactsSim, DamagedFilesAreTheModelsFaultUnlessTheSettingsDiffer) {
               ElementsAre(options.command.back().contains("lora") ? "m-0 worker" : "m-0 source"));
 }
 
+TEST_P(ServingFactsSim, AnOldWorkerThatCrashesLoadsAgainWhatTheNewOneRefuses) {
+  constexpr std::size_t kModels = 24;
+  cluster.add_pods(1, {.labels = {{"pod-template-hash", "old"}}});
+  start();
+  declare_many(kModels, "Replicas", 1);
+  cluster.run_for(10s);
+  std::map<std::string, Source> sources;
+  for (std::size_t i = 0; i < kModels; ++i) sources[name_of(i)] = {.rank = 4096};
+  add_new_pod(sources, {.labels = {{"pod-template-hash", "new"}}});
+  const std::vector<std::string> refused = missing_after(10s);
+  ASSERT_THAT(refused, ::testing::Not(IsEmpty()));
+
+  cluster.nodes.set_readiness("w-0", Readiness::kNotReady);
+  cluster.nodes.restart_container("w-0");
+  EXPECT_THAT(missing_after(2min), ::testing::IsSupersetOf(refused));
+  cluster.nodes.set_readiness("w-0", Readiness::kReady);
+  EXPECT_THAT(missing_after(1min), ::testing::IsSupersetOf(refused));
+  EXPECT_EQ(cluster.nodes.pod("w-0").adapters().size(), kModels);
+}
+
 DYNAMOD_SIM_WORKLOAD(ServingFactsSim);
 
 }  // namespace

@@ -32,17 +32,18 @@ struct MissingCopy {
   lora::Reason reason = lora::Reason::kLoading;
 };
 
-// An adapter that at least one of the pods serves. Pods are named by their names.
+// An adapter that the pods serve. Pods are named by their names.
 struct ServedAdapter {
   std::string name = {};
   std::string model = {};  // This is the name of its DynamoModel.
   std::string base = {};
-  bool is_placed = false;          // Only some workers have it.
-  bool has_new_holder = false;     // A frontend may not have discovered one of its copies yet.
+  bool is_placed = false;       // Only some workers have it.
+  bool has_new_holder = false;  // A frontend may not have discovered one of its copies yet.
   std::set<std::string> holders = {};
   std::map<std::string, MissingCopy> missing = {};
   // Each holder that is one of Dynamo's workers has the name under which frontends list its copy.
   std::map<std::string, std::string> frontend_names = {};
+  bool has_lost_holders = false;  // It was served earlier in this update, as before a crash.
 };
 
 struct AdapterFacts {

@@ -150,7 +150,8 @@ bool FrontendEvidence::is_presumed_good(const Worker& worker,
   for (const Worker& old : workers_) {
     if (old.is_new || !worker.is_counted_with(old)) continue;
     // A frontend ignores such a worker, however good, until the old ones are gone.
-    if (!differing_card_setting(main_container_of(*old.pod), main_container_of(*worker.pod)).empty())
+    if (!differing_card_setting(main_container_of(*old.pod), main_container_of(*worker.pod))
+             .empty())
       return true;
     shares_count = true;
     is_reverted &= worker.pod->metadata.creation_timestamp < old.pod->metadata.creation_timestamp;
@@ -159,8 +160,8 @@ bool FrontendEvidence::is_presumed_good(const Worker& worker,
   const auto count = [&](const worker::CountedWorkers& counted) {
     return count_in(counted, worker.name_space, worker.is_prefill);
   };
-  const bool has_risen = is_settled_ && count(reply.lowest) > 0 &&
-                         count(reply.counted) > count(reply.lowest);
+  const bool has_risen =
+      is_settled_ && count(reply.lowest) > 0 && count(reply.counted) > count(reply.lowest);
   return shares_count && (is_reverted || has_risen);
 }
 
@@ -187,9 +188,8 @@ bool FrontendEvidence::routes(const std::string& name, const std::string& name_s
       return is_served_from(reply.counted, entry.first);
     };
     // An adapter that the frontend routes nowhere cannot be lost.
-    is_routed &= reply.kind != Reply::kAwaited &&
-                 (is_served_from(reply.counted, name_space) ||
-                  std::ranges::none_of(reply.counted, is_served));
+    is_routed &= reply.kind != Reply::kAwaited && (is_served_from(reply.counted, name_space) ||
+                                                   std::ranges::none_of(reply.counted, is_served));
   }
   return is_routed;
 }

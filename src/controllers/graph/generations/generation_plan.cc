@@ -65,10 +65,10 @@ class GenerationPlanner {
     }
     plan.generation.awaits_generations = suffix.empty() && awaits_generations();
     plan.generation.oldest_running = oldest_replaced_version();
-    UpdateScene scene{.coupling =
-                          is_new_generation ? Coupling::kNewGeneration : Coupling::kSameGeneration,
-                      .was_rejected = was_rejected(),
-                      .now = now_};
+    UpdateScene scene{
+        .coupling = is_new_generation ? Coupling::kNewGeneration : Coupling::kSameGeneration,
+        .was_rejected = was_rejected(),
+        .now = now_};
     for (const auto& [wanted, state] : workers_) {
       scene.roles.push_back(sort_pods(graph_, wanted, state, suffix));
       plan.generation.earlier_sets.emplace(wanted.name, scene.roles.back().earlier_sets);
@@ -132,7 +132,8 @@ class GenerationPlanner {
         continue;
       }
       for (const auto& pod : state.pods)
-        has_old_pod |= !kube::terminating(*pod) && kinds::worker_suffix_of(pod->spec) != state.suffix;
+        has_old_pod |=
+            !kube::terminating(*pod) && kinds::worker_suffix_of(pod->spec) != state.suffix;
     }
     return has_prefill && has_old_pod;
   }
@@ -142,16 +143,16 @@ class GenerationPlanner {
       return worker.state.stored &&
              worker.state.stored->metadata.annotations.contains(kAwaitsGenerations);
     };
-    return {stored_.empty() ? "" : *stored_.rbegin(),
-            (observed_.is_new && observed_.bound_to.empty()) || std::ranges::any_of(workers_, awaits),
-            !live_.empty(), presumed_stock_};
+    return {
+        stored_.empty() ? "" : *stored_.rbegin(),
+        (observed_.is_new && observed_.bound_to.empty()) || std::ranges::any_of(workers_, awaits),
+        !live_.empty(), presumed_stock_};
   }
 
   // Returns whether a graph that gets no suffix now was entitled to one at every edit.
   [[nodiscard]] bool awaits_generations() const {
     SuffixHistory ideal = history();
-    if (!observed_.is_new)
-      return ideal.is_new || ideal.suffix.starts_with(engines::kEveryEditMark);
+    if (!observed_.is_new) return ideal.is_new || ideal.suffix.starts_with(engines::kEveryEditMark);
     for (const kinds::Component& component : observed_.components) {
       if (kinds::is_worker_type(component.type) || component.type == kinds::kFrontend)
         ideal.presumed_stock.insert(component.name);

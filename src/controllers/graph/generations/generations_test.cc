@@ -144,7 +144,8 @@ TEST_F(GenerationsTest, TheLastDecodePodWaitsForThePrefillPodUntilItsGracePeriod
 }
 
 TEST_F(GenerationsTest, ARestartIsHeldUntilASingleCopyHasMoved) {
-  kinds::ServedAdapter adapter{.name = "a", .base = "a/b", .is_placed = true, .holders = {"decode0"}};
+  kinds::ServedAdapter adapter{
+      .name = "a", .base = "a/b", .is_placed = true, .holders = {"decode0"}};
   start({.serving_facts = {[&](const Pods&) { return kinds::AdapterFacts{true, {adapter}}; }}});
   create_fleet({.replicas = 4, .takes_adapters = true});
   EXPECT_FALSE(is_paced("decode"));

@@ -77,9 +77,10 @@ Pods next_to_stop(const UpdatedRole& role, std::int32_t released) {
   Pods pods = role.old_pods;
   std::ranges::sort(pods, {}, [&](const auto& pod) {
     const WallTime began = set_began.at(owner(*pod));
-    return std::tuple(kube::is_ready(*pod), began == first, began, !kinds::is_next_to_stop(*pod),
-                      parse_number<std::int32_t>(pod->metadata.annotation(kDeletionCost)).value_or(0),
-                      pod->metadata.name);
+    return std::tuple(
+        kube::is_ready(*pod), began == first, began, !kinds::is_next_to_stop(*pod),
+        parse_number<std::int32_t>(pod->metadata.annotation(kDeletionCost)).value_or(0),
+        pod->metadata.name);
   });
   const std::int32_t staying = role.wanted.replicas.value_or(1) - released;
   pods.resize(pods.size() - std::min(pods.size(), static_cast<std::size_t>(staying)));

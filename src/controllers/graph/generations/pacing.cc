@@ -54,8 +54,8 @@ std::int32_t given_back(const RoleProgress& role, std::span<const RoleProgress> 
     return other.lacks_room && other.gone() == other.replicas;
   };
   const bool may_end = std::ranges::any_of(roles, keeps_stage) ||
-                       (has_new_pair(roles) &&
-                        (role.gone() == role.replicas || std::ranges::any_of(roles, has_given_all)));
+                       (has_new_pair(roles) && (role.gone() == role.replicas ||
+                                                std::ranges::any_of(roles, has_given_all)));
   const std::int32_t most = std::min(role.new_serving, role.replicas - (may_end ? 0 : 1));
   return std::ranges::any_of(roles, &RoleProgress::lacks_room) ? most : std::min(most, role.gone());
 }
@@ -127,9 +127,7 @@ std::vector<std::int32_t> release_limits(std::span<const RoleProgress> roles, Co
 std::vector<RolePace> pace_update(std::span<const RoleProgress> roles, Coupling coupling,
                                   Handover handover) {
   const std::vector<std::int32_t> limits = release_limits(roles, coupling);
-  const auto needs_gpus = [](const RoleProgress& role) {
-    return role.new_serving < role.replicas;
-  };
+  const auto needs_gpus = [](const RoleProgress& role) { return role.new_serving < role.replicas; };
   std::vector<RolePace> paces;
   for (std::size_t i = 0; i < roles.size(); ++i) {
     const RoleProgress& role = roles[i];

@@ -29,7 +29,9 @@ TEST(PaceUpdate, ReleasesOldPodsAtThePaceOfTheSlowestRole) {
   } cases[] = {
       {"a faster role waits", {{kPrefill, 3, 0, 1, false, 3}, {kDecode, 3, 0, 0}}, {0, 0}},
       {"both advance", {{kPrefill, 3, 0, 2, false, 3}, {kDecode, 3, 0, 1}}, {1, 1}},
-      {"a single pod stays to the end", {{kPrefill, 1, 0, 1, false, 1}, {kDecode, 4, 1, 2, false, 2}}, {0, 3}},
+      {"a single pod stays to the end",
+       {{kPrefill, 1, 0, 1, false, 1}, {kDecode, 4, 1, 2, false, 2}},
+       {0, 3}},
       {"without surge, one of each goes", {{kPrefill, 3, 1, 0}, {kDecode, 3, 1, 0}}, {1, 1}},
       {"a lost stage frees the other", {{kPrefill, 1, 1, 0}, {kDecode, 8, 2, 0}}, {1, 8}},
       {"a stage may have two roles",
@@ -43,7 +45,8 @@ TEST(PaceUpdate, ReleasesOldPodsAtThePaceOfTheSlowestRole) {
       {"but not for the last old pod", {{kPrefill, 1, 0, 1}, {kDecode, 1, 0, 0, true}}, {0, 0}},
   };
 
-  for (const auto& one : cases) EXPECT_EQ(release_limits(one.roles, kNewGeneration), one.released) << one.rule;
+  for (const auto& one : cases)
+    EXPECT_EQ(release_limits(one.roles, kNewGeneration), one.released) << one.rule;
 }
 
 TEST(PaceUpdate, StopsTheLastPodsInOrder) {
@@ -72,7 +75,8 @@ TEST(PaceUpdate, StopsTheLastPodsInOrder) {
       {"the user's allowance stays", {{kPrefill, 2, 0, 2, false, 1}, {kDecode, 1, 1, 1}}, {2, 1}},
   };
 
-  for (const auto& one : cases) EXPECT_EQ(release_limits(one.roles, kNewGeneration), one.released) << one.rule;
+  for (const auto& one : cases)
+    EXPECT_EQ(release_limits(one.roles, kNewGeneration), one.released) << one.rule;
 }
 
 TEST(PaceUpdate, LimitsTheSurgeOfARoleThatGivesUpAPod) {
@@ -274,7 +278,9 @@ TEST(PaceUpdate, AlwaysEndsAndAlwaysLeavesACompleteGeneration) {
       if (roles[i].new_serving < std::min(roles[i].replicas, released[i] + surges[i]))
         ++roles[i].new_serving;
     }
-    ASSERT_EQ(release_limits(roles, kNewGeneration), (std::vector{roles[0].replicas, roles[1].replicas})) << seed;
+    ASSERT_EQ(release_limits(roles, kNewGeneration),
+              (std::vector{roles[0].replicas, roles[1].replicas}))
+        << seed;
   }
 }
 

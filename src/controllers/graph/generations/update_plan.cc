@@ -78,10 +78,11 @@ std::string names_text(const ServedAdapter& first, std::size_t count) {
 std::string rejection_text(const kube::Pod& pod, const FrontendVerdict& verdict) {
   std::string cause =
       verdict.shares_namespace
-          ? fmt::format("Its model card is invalid, or differs from that of the old workers in the "
-                        R"(same Dynamo namespace. For such an edit, give the graph {}: "true", or )"
-                        "the workers {}: Recreate",
-                        kWorkerGenerations, kStrategy)
+          ? fmt::format(
+                "Its model card is invalid, or differs from that of the old workers in the "
+                R"(same Dynamo namespace. For such an edit, give the graph {}: "true", or )"
+                "the workers {}: Recreate",
+                kWorkerGenerations, kStrategy)
           : "The usual cause is an invalid chat template or tokenizer";
   if (verdict.lacks_partner)
     cause = "It has no partner, so check that prefill and decode workers have the same model name";
@@ -144,7 +145,8 @@ class UpdatePlanner {
   // In a new generation, one role's gap ends the service of all.
   [[nodiscard]] bool is_protected(const UpdatedRole& role) const {
     const auto ends_generation = [&](const UpdatedRole& other) {
-      return has_chosen_gap(other) && has_prefill_role(other.wanted) != has_prefill_role(role.wanted);
+      return has_chosen_gap(other) &&
+             has_prefill_role(other.wanted) != has_prefill_role(role.wanted);
     };
     return can_be_held(role.wanted) && !has_chosen_gap(role) &&
            (scene_.coupling == Coupling::kSameGeneration ||
@@ -189,10 +191,12 @@ class UpdatePlanner {
     std::vector<const ServedAdapter*> awaited;
     for (const ServedAdapter& adapter : adapters()) {
       const auto copy = adapter.missing.find(pod.metadata.name);
-      if (copy == adapter.missing.end() ||
+      if (copy == adapter.missing.end()) continue;
+      const bool is_refused = copy->second.cause == Cause::kWorker;
+      // An old worker that has crashed will load the adapter again.
+      if (!(is_refused && adapter.has_lost_holders) &&
           std::ranges::none_of(adapter.holders, is_old_of_same_stage))
         continue;
-      const bool is_refused = copy->second.cause == Cause::kWorker;
       if (is_refused) refused_.try_emplace(adapter.model, &adapter, &copy->second);
       if (is_refused || !adapter.is_placed) awaited.push_back(&adapter);
     }
@@ -292,14 +296,16 @@ class UpdatePlanner {
 
   [[nodiscard]] bool expects_no_further_worker() const {
     const auto has_started = [](const UpdatedRole& role) {
-      return !role.is_updating() ||
-             (!role.new_pods.empty() && !lacks_room_since(role) &&
-              std::ranges::all_of(role.new_pods, [](const auto& pod) { return kube::is_ready(*pod); }));
+      return !role.is_updating() || (!role.new_pods.empty() && !lacks_room_since(role) &&
+                                     std::ranges::all_of(role.new_pods, [](const auto& pod) {
+                                       return kube::is_ready(*pod);
+                                     }));
     };
     return !has_draining_pod_ && std::ranges::all_of(scene_.roles, has_started);
   }
 
-  [[nodiscard]] std::string usual_wait(const UpdatedRole& role, const RoleProgress& progress) const {
+  [[nodiscard]] std::string usual_wait(const UpdatedRole& role,
+                                       const RoleProgress& progress) const {
     const auto starting =
         std::ranges::find_if(role.new_pods, [](const auto& pod) { return !kube::is_ready(*pod); });
     if (starting != role.new_pods.end())
@@ -326,11 +332,11 @@ class UpdatePlanner {
       return;
     const kube::ObjectMeta wanted{.annotations =
                                       kinds::template_annotations(role.wanted.pod_template)};
-    plan_.report.weights_warning = base_weights_warning(
-        read_base_weights(main_container_of(*oldest),
-                          oldest->metadata.annotation(weights::kAnnotation)),
-        read_base_weights(kinds::main_container(role.wanted.pod_template),
-                          wanted.annotation(weights::kAnnotation)));
+    plan_.report.weights_warning =
+        base_weights_warning(read_base_weights(main_container_of(*oldest),
+                                               oldest->metadata.annotation(weights::kAnnotation)),
+                             read_base_weights(kinds::main_container(role.wanted.pod_template),
+                                               wanted.annotation(weights::kAnnotation)));
   }
 
   const UpdateScene& scene_;

@@ -143,6 +143,15 @@ TEST_F(PlanUpdate, PausesForAnAdapterThatANewPodCannotServe) {
   EXPECT_THAT(paused.report.pause.value().models, ElementsAre("big"));
 }
 
+TEST_F(PlanUpdate, ACrashOfTheOldHolderDoesNotEndAPause) {
+  add_new_pod(add_role("w", 2), "new");
+  kinds::ServedAdapter& adapter = add_adapter("big", {});
+  adapter.missing["new"] = {Cause::kWorker, "RankTooHigh"};
+  adapter.has_lost_holders = true;
+  EXPECT_EQ(released(), 0);
+  EXPECT_TRUE(plan().report.pause);
+}
+
 TEST_F(PlanUpdate, AFailingSourceIsAWaitAndNoPause) {
   add_new_pod(add_role("w", 1), "new");
   add_adapter("a", {"w0"}).missing["new"] = {Cause::kSource, "SourceNotFound"};
@@ -367,8 +376,9 @@ TEST_F(PlanUpdate, AQuotaAndASchedulingGateAreALackOfRoom) {
   EXPECT_EQ(plan().paces.at("p"), (RolePace{1, 0}));
 
   decode.workload = calm;
-  add_new_pod(decode, "newd", 1min)->status.conditions = {
-      {.type = "PodScheduled", .status = kube::ConditionStatus::kFalse, .reason = "SchedulingGated"}};
+  add_new_pod(decode, "newd", 1min)->status.conditions = {{.type = "PodScheduled",
+                                                           .status = kube::ConditionStatus::kFalse,
+                                                           .reason = "SchedulingGated"}};
   EXPECT_EQ(released("p"), 1);
 
   // A stopping pod will free a GPU, unless its node is lost.

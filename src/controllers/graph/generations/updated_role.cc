@@ -62,7 +62,8 @@ UpdatedRole sort_pods(const kinds::DynamoGraphDeployment& graph, const kinds::Co
   const std::string live_hash = fingerprint(json::string(live.metadata.annotation(kTemplate)));
   const std::string_view live_source =
       text_in(object_at(fields_of(live.spec), "template.metadata.annotations"), kSource);
-  const TemplatesBySet recorded = read_earlier_sets(state.stored->metadata.annotation(kEarlierSets));
+  const TemplatesBySet recorded =
+      read_earlier_sets(state.stored->metadata.annotation(kEarlierSets));
   // An edit that only spells out a default makes no new set, so the recorded one is the newest.
   const bool is_rolled_out = role.has_newest_template && has_only_newest_pods(live);
   const bool has_one_set = integer_in(fields_of(live.status), "updatedReplicas") > 0 &&
@@ -91,7 +92,8 @@ UpdatedRole sort_pods(const kinds::DynamoGraphDeployment& graph, const kinds::Co
     }
   }
   role.earlier_sets = earlier_sets_text(earlier);
-  const auto released = parse_number<std::int32_t>(state.stored->metadata.annotation(kReleasedPods));
+  const auto released =
+      parse_number<std::int32_t>(state.stored->metadata.annotation(kReleasedPods));
   role.awaits_old_pod = has_stopping_old_pod && released && *released < wanted.replicas.value_or(1);
   return role;
 }

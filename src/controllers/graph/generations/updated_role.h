@@ -29,7 +29,7 @@ struct UpdateScene {
   std::vector<UpdatedRole> roles = {};
   Coupling coupling = Coupling::kSameGeneration;
   std::optional<Pods> frontends = {};  // It is empty if the graph runs none of Dynamo's own.
-  bool was_rejected = false;           // The stored status says that a frontend rejects the workers.
+  bool was_rejected = false;  // The stored status says that a frontend rejects the workers.
   WallTime now = {};
 };
 

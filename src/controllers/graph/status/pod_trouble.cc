@@ -8,6 +8,7 @@
 #include "base/document/json_fields.h"
 #include "controllers/graph/names.h"
 #include "controllers/graph/render/pod_parts.h"
+#include "controllers/graph/workload/workload.h"
 #include "kinds/weights_pod.h"
 #include "protocol/lora/log_excerpt.h"
 #include "protocol/lora/worker_text.h"
@@ -109,6 +110,11 @@ std::string stuck_update_remedy(const Child& workload, const std::vector<PodPtr>
     return scheduled != nullptr && 
            (scheduled->message.contains("Insufficient") || scheduled->reason == "SchedulingGated");
   };
+  // A stopping pod is about to make room, and so is one that the user already lets go.
+  if (std::ranges::any_of(pods, [](const PodPtr& pod) { return pod->metadata.deleting(); }) ||
+      (workload.metadata.annotations.contains(kMaxUnavailable) &&
+       unavailable_pods_max(desired, "", workload.metadata.annotation(kMaxUnavailable)) > 0))
+    return "";
   // A quota refuses the pod itself.
   std::string refusal;
   for (const json::value& condition : array_in(status, "conditions")) {

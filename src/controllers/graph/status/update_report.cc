@@ -17,10 +17,9 @@ void report_update(const UpdateReport& update, std::int64_t generation, WallTime
   const bool stays_paused = update.pause || (update.lacks_answers && paused != nullptr &&
                                              paused->observed_generation == generation);
   const auto* warned = kube::find_condition(status.conditions, kinds::kBaseWeightsChangedCondition);
-  const bool stays_warned =
-      update.weights_warning ||
-      (warned != nullptr && (!update.is_under_way || update.lacks_answers) &&
-       now < warned->last_transition_time + kWeightsWarningLifetime);
+  const bool stays_warned = update.weights_warning ||
+                            (warned != nullptr && (!update.is_under_way || update.lacks_answers) &&
+                             now < warned->last_transition_time + kWeightsWarningLifetime);
   std::erase_if(status.conditions, [&](const kube::Condition& condition) {
     return (condition.type == kinds::kUpdatePausedCondition && !stays_paused) ||
            (condition.type == kinds::kBaseWeightsChangedCondition && !stays_warned);

@@ -29,7 +29,7 @@ kinds::FrontendReply FrontendCounts::find(const kube::Pod& pod, const std::strin
           .first->second;
   frontend.last_asked_at = now;
   Question& question = frontend.questions[name];
-  if (std::exchange(question.epoch, epoch) != epoch) 
+  if (std::exchange(question.epoch, epoch) != epoch)
     question.counted = question.lowest = std::nullopt;
   if (question.answered_at + kReplyLifetime < now) question.counted.reset();
   if (!std::exchange(question.is_queued, true)) {

@@ -28,8 +28,9 @@ kinds::MissingCopy explain(const Failure& failure) {
   const kinds::ReasonTraits& traits = kinds::find_reason(to_string(failure.reason));
   Cause cause = traits.is_failure() ? Cause::kWorker : Cause::kLoading;
   if (traits.link == kinds::Link::kSource) cause = Cause::kSource;
-  return {cause, fmt::format("{}{}{}", to_string(failure.reason),
-                             failure.message.empty() ? "" : ": ", failure.message),
+  return {cause,
+          fmt::format("{}{}{}", to_string(failure.reason), failure.message.empty() ? "" : ": ",
+                      failure.message),
           failure.reason};
 }
 
@@ -61,7 +62,8 @@ std::string adapter_settings(const kube::Pod& pod) {
       bool counts = true;
       for (const std::string& word : *words) {
         if (word.starts_with("--"))
-          counts = word.contains("lora") || word.starts_with("--model") || word.contains("revision");
+          counts =
+              word.contains("lora") || word.starts_with("--model") || word.contains("revision");
         if (counts) settings.append(" ").append(word);
       }
     }
@@ -148,14 +150,19 @@ std::optional<kinds::AdapterFacts> ServedAdapters::find(const kinds::Pods& worke
   kinds::AdapterFacts facts{.has_models = !bases.empty()};
   for (const auto& [base, members] : bases) {
     const std::vector<ModelPtr> models = services_.caches.models.by_index(kAdaptersByBase, base);
+    const std::string_view graph = workers.front()->metadata.label(kinds::kGraphDeploymentLabel);
+    GraphMemory& memory = graphs_[fmt::format("{}/{}", base, graph)];
     std::vector<Finding> findings;
     for (const ModelPtr& model : models) {
       if (gets_no_loads(*model)) continue;
       Finding finding = inspect(*model, members);
-      if (!finding.adapter.holders.empty()) findings.push_back(std::move(finding));
+      if (finding.adapter.name.empty()) continue;
+      finding.adapter.has_lost_holders =
+          finding.adapter.holders.empty() && memory.models_by_uid.contains(model->metadata.uid) &&
+          (!finding.adapter.missing.empty() || !is_on_demand(*model));
+      if (!finding.adapter.holders.empty() || finding.adapter.has_lost_holders)
+        findings.push_back(std::move(finding));
     }
-    const std::string_view graph = workers.front()->metadata.label(kinds::kGraphDeploymentLabel);
-    GraphMemory& memory = graphs_[fmt::format("{}/{}", base, graph)];
     const std::set<std::string> marked_before = std::exchange(memory.marked_pods, {});
     for (const Worker& worker : members) {
       if (!kinds::is_next_to_stop(worker.pod)) continue;
@@ -216,7 +223,7 @@ ServedAdapters::Finding ServedAdapters::inspect(const kinds::DynamoModel& model,
   }
   if (adapter.is_placed && adapter.frontend_names.empty() && !adapter.holders.empty() &&
       is_held_by_other_graph(model, workers.front().pod))
-    adapter.holders.clear();
+    adapter = {};
   return finding;
 }
 
@@ -258,13 +265,14 @@ void ServedAdapters::rule_out(std::span<const Worker> workers, Finding& finding)
   }
   if (adapter.missing.empty()) return;
   for (const Worker& worker : workers) {
-    if (worker.contact.traits.loads_on_demand && !adapter.missing.contains(worker.pod.metadata.name))
+    if (worker.contact.traits.loads_on_demand &&
+        !adapter.missing.contains(worker.pod.metadata.name))
       adapter.holders.insert(worker.pod.metadata.name);
   }
 }
 
-// If the pods of one template can read none of several sources of one kind, they lack credentials or
-// a mount, or the store is down. That is no model's own fault, and going on would lose them all.
+// If the pods of one template can read none of several sources of one kind, they lack credentials
+// or a mount, or the store is down. That is no model's own fault, and going on would lose them all.
 class ServedAdapters::SourceReads {
  public:
   SourceReads(std::span<const Finding> findings, std::span<const Worker> workers) {
@@ -274,7 +282,8 @@ class ServedAdapters::SourceReads {
     }
     for (const Finding& finding : findings) {
       const std::string access = access_of(finding.model);
-      for (const std::string& pod : finding.adapter.holders) reads_[{sets_[pod], access}].works = true;
+      for (const std::string& pod : finding.adapter.holders)
+        reads_[{sets_[pod], access}].works = true;
       for (const auto& [pod, copy] : finding.adapter.missing) {
         if (!access.empty() &&
             (may_lack_access(copy.reason, access) || finding.loading_unseen.contains(pod)))
@@ -306,10 +315,11 @@ void ServedAdapters::add_findings(std::vector<Finding> findings, std::span<const
   auto before = std::exchange(memory.models_by_uid, {});
   SteadyTime progress_at = SteadyTime::min();
   for (const Finding& finding : findings) {
-    ModelMemory& known = memory.models_by_uid[finding.model.metadata.uid] =
-        before[finding.model.metadata.uid];
+    const std::string& uid = finding.model.metadata.uid;
+    const bool is_new = !before.contains(uid);
+    ModelMemory& known = memory.models_by_uid[uid] = before[uid];
     const std::size_t holders = std::exchange(known.holders, finding.adapter.holders.size());
-    if (holders != 0 && holders < known.holders) known.gained_holder_at = now;
+    if (!is_new && holders < known.holders) known.gained_holder_at = now;
     progress_at = std::max(progress_at, known.gained_holder_at);
   }
   const SourceReads reads(findings, workers);
@@ -317,14 +327,15 @@ void ServedAdapters::add_findings(std::vector<Finding> findings, std::span<const
     ModelMemory& known = memory.models_by_uid[finding.model.metadata.uid];
     auto& missing = finding.adapter.missing;
     const auto has_cause = [&](Cause cause) {
-      return std::ranges::count(missing | std::views::values, cause, &kinds::MissingCopy::cause) > 0;
+      return std::ranges::count(missing | std::views::values, cause, &kinds::MissingCopy::cause) >
+             0;
     };
     const bool fails = has_cause(Cause::kSource);
     const bool is_stuck = fails || !finding.loading_unseen.empty();
     known.stuck_since = is_stuck ? std::optional(known.stuck_since.value_or(now)) : std::nullopt;
     const bool is_overdue =
-        is_stuck && now >= std::max(*known.stuck_since, fails ? SteadyTime::min() : progress_at) +
-                               kSourceLimit;
+        is_stuck &&
+        now >= std::max(*known.stuck_since, fails ? SteadyTime::min() : progress_at) + kSourceLimit;
     for (auto& [pod, copy] : missing) {
       if (!reads.is_fault_of(pod, finding.model) || (copy.cause == Cause::kLoading && !is_overdue))
         continue;

@@ -62,6 +62,7 @@ class ServedAdapters {
     SteadyTime marked_at = SteadyTime::min();
   };
 
+  // The finding has no name if the model does not depend on these workers.
   [[nodiscard]] Finding inspect(const kinds::DynamoModel& model, std::span<const Worker> workers);
   [[nodiscard]] bool is_held_by_other_graph(const kinds::DynamoModel& model,
                                             const kube::Pod& own) const;

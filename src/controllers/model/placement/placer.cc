@@ -227,7 +227,8 @@ std::vector<EndpointView> Placer::assign(ModelWorld& world, const std::vector<st
     services_.pool.show(view, {world.name()});
     if (is_published(model)) {
       published_copies.push_back(view.adapter(world.name()));
-    } else if (cannot_store(view.adapter(world.name()))) {
+    } else if (cannot_store(view.adapter(world.name())) ||
+               (base.fleet.is_updating() && is_refused(view.adapter(world.name())))) {
       unable_to_store.insert(copy.pod_uid);
     }
   }

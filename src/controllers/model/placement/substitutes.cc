@@ -5,6 +5,7 @@
 #include <chrono>
 
 #include "kinds/model/assessment.h"
+#include "kinds/model/reasons.h"
 
 namespace dynamod::controllers::model {
 
@@ -35,6 +36,11 @@ Substitutes plan_substitutes(std::span<const AdapterView> assigned, const Text& 
 bool cannot_store(const AdapterView& copy) {
   return !copy.listed && copy.failed && copy.failed->failure.cause != lora::Cause::kSlots &&
          kinds::is_storage_fault(to_string(copy.failed->failure.reason));
+}
+
+bool is_refused(const AdapterView& copy) {
+  return !copy.listed && copy.failed &&
+         kinds::find_reason(to_string(copy.failed->failure.reason)).link == kinds::Link::kAdapter;
 }
 
 }  // namespace dynamod::controllers::model

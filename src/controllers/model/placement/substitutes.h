@@ -27,4 +27,8 @@ struct Substitutes {
 // gets at most two such substitutes.
 [[nodiscard]] bool cannot_store(const AdapterView& copy);
 
+// Returns whether the worker has refused the adapter. During an update, other workers have other
+// settings, so such a copy gets a substitute too.
+[[nodiscard]] bool is_refused(const AdapterView& copy);
+
 }  // namespace dynamod::controllers::model

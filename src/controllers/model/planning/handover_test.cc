@@ -103,6 +103,15 @@ TEST(PlanReleases, LetsAnAgentStopIfNoReplacementIsComing) {
   EXPECT_EQ(steps(2, "tNE", kReplacementWait), "..L");
 }
 
+TEST(PlanReleases, LetsAnAgentStopThatAnUpdateHasReleased) {
+  ModelWorld world = placed_world(1, "tE");
+  worker_of(world, 0).traits.reads_uids = true;
+  worker_of(world, 0).terminating_since = kNow - kReplacementWait;
+  EXPECT_EQ(planned_steps(world), ".L");
+  worker_of(world, 0).is_next_to_stop = true;
+  EXPECT_EQ(planned_steps(world), "UL");
+}
+
 TEST(PlanReleases, LeavesTheCopyOfATerminatingWorkerThatWouldUseTheBaseModel) {
   ModelWorld world = placed_world(1, "Ntt");
   worker_of(world, 1).falls_back_to_base = true;

@@ -154,7 +154,7 @@ WorkerView describe_worker(const kube::Pod& pod, PortOverride fixed) {
   worker.node = placement::rendezvous_key(pod.spec.node_name);
   worker.graph = pod.metadata.label(kinds::kGraphDeploymentLabel);
   worker.component = placement::rendezvous_key(pod.metadata.label(kinds::kSelectorLabel));
-  worker.source = placement::rendezvous_key(pod.metadata.annotation(kinds::kSourceAnnotation));
+  worker.source = placement::rendezvous_key(pod.metadata.label("pod-template-hash"));
   worker.is_next_to_stop = kinds::is_next_to_stop(pod);
   return worker;
 }

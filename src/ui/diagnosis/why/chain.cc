@@ -438,10 +438,10 @@ constexpr LinkCheck kChain[] = {
     graph_link,          frontend_link,         requests_link};
 // This chain checks a base model that pods start from.
 constexpr LinkCheck kWeightsChain[] = {
-    model_link,        operator_link,      deletion_link, spec_link,          check_paused_update,
-    check_pin,         check_chosen_files, check_weights, check_weights_disk, base_weights_link,
-    weights_pods_link, sickness_link,      gateway_link,  graph_link,         frontend_link,
-    requests_link};
+    model_link,          operator_link,     deletion_link,      spec_link,
+    check_paused_update, check_pin,         check_chosen_files, check_weights,
+    check_weights_disk,  base_weights_link, weights_pods_link,  sickness_link,
+    gateway_link,        graph_link,        frontend_link,      requests_link};
 
 void follow_chain(const Scene& scene, Report& report) {
   // Pods that the user may not read are not known to be down.

@@ -285,8 +285,18 @@ void find_routine_starts(const Pods& pods, WallTime now, std::set<NameInNamespac
   for (const auto& pod : pods) {
     if (kube::is_ready(*pod) && !kube::terminating(*pod)) served.insert(group_of(*pod));
   }
+  // Without a spare GPU, a new pod waits for that of an old one while the graph's update moves.
+  const auto graph_of = [](const kube::Pod& pod) {
+    return std::pair(std::string_view(pod.metadata.ns),
+                     pod.metadata.label(kinds::kGraphDeploymentLabel));
+  };
+  std::set<std::pair<std::string_view, std::string_view>> moving;
   for (const auto& pod : pods) {
-    if (is_starting_normally(*pod, now) && served.contains(group_of(*pod)))
+    if (!graph_of(*pod).second.empty() && is_changing(*pod, now)) moving.insert(graph_of(*pod));
+  }
+  for (const auto& pod : pods) {
+    const bool awaits_turn = is_unscheduled(*pod) && moving.contains(graph_of(*pod));
+    if ((awaits_turn || is_starting_normally(*pod, now)) && served.contains(group_of(*pod)))
       found.emplace(pod->metadata.ns, pod->metadata.name);
   }
 }

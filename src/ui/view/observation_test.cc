@@ -437,6 +437,28 @@ TEST_F(BuildView, APodThatStartsBesideAReadyOneNeedsNoAttentionUnlessItIsInTroub
   EXPECT_EQ(items_with([](Pod& pod) { pod.status.container_statuses[0].restart_count = 1; }), 1);
 }
 
+TEST_F(BuildView, APodThatWaitsForAGpuNeedsAttentionOnlyIfItsGraphStandsStill) {
+  using namespace std::chrono_literals;
+  add_worker("ready", "");
+  observation.time = WallTime() + 1h;
+  kube::Pod ready = *observation.workers->front();
+  ready.metadata.labels.emplace(kinds::kGraphDeploymentLabel, "g");
+  kube::Pod waiting = ready;
+  waiting.metadata.name = "waiting";
+  waiting.status = {.conditions = {{"PodScheduled", kFalse}}};
+  const auto is_named_beside = [&](WallTime grace_ends) {
+    kube::Pod stopping = ready;
+    stopping.metadata.name = "stopping";
+    stopping.metadata.deletion_timestamp = grace_ends;
+    observation.workers = Pods();
+    for (const kube::Pod& pod : {ready, waiting, stopping})
+      observation.workers->push_back(std::make_shared<kube::Pod>(pod));
+    return std::ranges::count(build().attention, "waiting", &Attention::name) > 0;
+  };
+  EXPECT_FALSE(is_named_beside(observation.time + 1min));
+  EXPECT_TRUE(is_named_beside(observation.time - 1min));
+}
+
 TEST_F(BuildView, HoldsTenThousandModelsOnTwoHundredWorkers) {
   for (int i = 0; i < 10'000; ++i) add_model(adapter(fmt::format("m{:04}", i), {"NoEffect"}));
   for (int worker = 0; worker < 200; ++worker) {

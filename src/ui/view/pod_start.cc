@@ -31,11 +31,22 @@ bool has_been_ready(const kube::Pod& pod) {
 bool is_starting_normally(const kube::Pod& pod, WallTime now) {
   const auto& created = pod.metadata.creation_timestamp;
   if (!created || now - *created >= kUsualStartMax || kube::terminating(pod)) return false;
-  const kube::PodCondition* scheduled = kube::find_condition(pod, "PodScheduled");
-  if (scheduled != nullptr && scheduled->status == kube::ConditionStatus::kFalse) return false;
-  return !has_been_ready(pod) &&
+  return !is_unscheduled(pod) && !has_been_ready(pod) &&
          std::ranges::none_of(pod.status.init_container_statuses, has_had_trouble) &&
          std::ranges::none_of(pod.status.container_statuses, has_had_trouble);
+}
+
+bool is_unscheduled(const kube::Pod& pod) {
+  const kube::PodCondition* scheduled = kube::find_condition(pod, "PodScheduled");
+  return scheduled != nullptr && scheduled->status == kube::ConditionStatus::kFalse;
+}
+
+bool is_changing(const kube::Pod& pod, WallTime now) {
+  constexpr Duration kUsualStep = std::chrono::seconds(30);
+  if (pod.metadata.deleting()) return now < *pod.metadata.deletion_timestamp;
+  if (!kube::is_ready(pod)) return is_starting_normally(pod, now);
+  const auto& since = kube::find_condition(pod, "Ready")->last_transition_time;
+  return since && now < *since + kUsualStep;
 }
 
 bool keeps_crashing(const kube::Pod& pod) {

@@ -14,6 +14,7 @@ from table import Asked, Clients, Scenario
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
 ERROR = Reply(End.REFUSED, 500)
+UNKNOWN = Reply(End.REFUSED, 404)
 CUT = Reply(End.CUT, 200)
 OVERLOADED = Reply(End.REFUSED, 429, "overloaded")
 INVALID_EVENT = '{"error": {"message": "Invalid request", "code": 400}}'
@@ -134,6 +135,15 @@ def test_only_the_moment_of_a_move_without_a_gateway_is_excused(entry, began, ru
     refused = Request(began, began + 0.1, Asked.REPLICAS, "m", Reply(End.REFUSED, 400))
     fleet = f"dynamo-1.6.1,{entry},own-download,kv,aggregated"
     assert broken_rules("scale-up", fleet, requests=[refused], starts={"worker": 100}) == rules
+
+
+@pytest.mark.parametrize(
+    ("event", "reply", "rules"),
+    [("restart", CUT, []), ("restart", UNKNOWN, [Rule.REQUEST]), ("edit-one-role", UNKNOWN, [Rule.REQUEST])],
+)
+def test_a_stopping_pod_does_not_excuse_a_name_that_an_update_has_lost(event, reply, rules):
+    fleet = "dynamo-1.6.1,no-gateway,own-download,kv,aggregated"
+    assert broken_rules(event, fleet, requests=[request(50, reply)], deletions={"worker": 50}) == set(rules)
 
 
 @pytest.mark.parametrize("entry", ["one-gateway", "previous-gateway", "previous-agents"])

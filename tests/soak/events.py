@@ -9,14 +9,16 @@ from contextlib import contextmanager, suppress
 import jobs
 from calls import ask
 from harness.up import lora
+from harness.workers import BROKEN_TEMPLATE
 from judge import NAMED_WITHIN_SECONDS, WATCH_DELAY_SECONDS
 from manifests import BASE, WORKERS, roles_of
 from record import Period
-from table import Asked
+from table import Asked, Room
 from versions import uri_of
 
 BLIP_SECONDS = 4
 SHORT_OUTAGE_SECONDS = 10
+PAUSE_SECONDS = 20
 LONG_OUTAGE_SECONDS = NAMED_WITHIN_SECONDS + 8
 # Replaces a directory with a copy of it on a file system without room. Engines read its files meanwhile, so the copy
 # is made first.
@@ -90,6 +92,40 @@ class Events:
         with self._replacing(*roles_of(self._fleet.shape)):
             for arguments in (_main(role)["args"] for role in self._roles):
                 (arguments.remove if flag in arguments else arguments.append)(flag)
+
+    def edit_that_cannot_serve(self):
+        """The new workers start, but the frontend rejects them, or they refuse every adapter. The user then reverts."""
+
+        def is_paused():
+            conditions = self._fleet.stored_graph()["status"]["conditions"]
+            return any((one["type"], one["status"]) == ("UpdatePaused", "True") for one in conditions)
+
+        shape, old = self._fleet.shape, {pod.name for pod in self._fleet.workers()}
+        flag = BROKEN_TEMPLATE if shape.is_dynamo else "--max-lora-rank=1"
+        with self._fault(f"the workers get {flag}"):
+            for role in self._roles:
+                _main(role)["args"].append(flag)
+            self._fleet.apply(self._fleet.graph)
+            self._fleet.wait("the update pauses", is_paused)
+            time.sleep(PAUSE_SECONDS)
+            lost = old - {pod.name for pod in self._fleet.workers() if pod.serves}
+            given_up = len(self._roles) if shape.room == Room.NO_SPARE_GPU else 0
+            self._record.expect(is_paused() and len(lost) <= given_up, "the paused update keeps the old workers")
+            for role in self._roles:
+                _main(role)["args"].remove(flag)
+            self._fleet.roll_out()
+
+    def restart(self):
+        """Frontends and gateways are replaced too."""
+
+        def has_ended():
+            restart = self._fleet.stored_graph()["status"].get("restart", {})
+            return (restart.get("observedID"), restart.get("phase")) == (name, "Completed")
+
+        name = str(self._rng.random())
+        with self._replacing():
+            self._fleet.graph["spec"]["restart"] = {"id": name}
+        self._fleet.wait("the restart ends", has_ended)
 
     def scale_up(self):
         self._scale(self._roles[0]["replicas"] + 1)

@@ -15,7 +15,7 @@ from weights import BASE, MIXED_WEIGHTS
 
 CALL = Rule.REQUEST, Rule.PUBLISHING
 KILLS = Event.KILL_ENGINE, Event.KILL_AGENT
-EDITS = Event.EDIT_ONE_ROLE, Event.EDIT_ALL_ROLES
+EDITS = Event.EDIT_ONE_ROLE, Event.EDIT_ALL_ROLES, Event.EDIT_THAT_CANNOT_SERVE, Event.RESTART
 NEW_WORKERS = *EDITS, Event.SCALE_UP, Event.SCALE_DOWN, Event.SCALE_TO_ZERO, Event.KILL_ENGINE
 API_OUTAGES = Event.API_DOWN, Event.KILL_OPERATOR
 SICKNESS = Event.WORKER_FAILS, Event.WORKER_HANGS
@@ -115,6 +115,11 @@ EXCUSES = [
         "The files of a load that the engine never answered stay in the cache for an hour.",
         lambda it: it.has(Rule.UNMET, NO_FILES_OF_CUT_LOADS),
     ),
+    Excuse(
+        "guarantees.md",
+        "While an update is paused, publishing an adapter that the new workers refuse can fail.",
+        lambda it: it.has(Rule.PUBLISHING, "RankTooHigh") and it.is_during(Event.EDIT_THAT_CANNOT_SERVE),
+    ),
     # These apply in front of Dynamo.
     Excuse(
         "guarantees.md",
@@ -205,7 +210,7 @@ EXCUSES = [
             and (
                 it.is_during(*KILLS, Event.SCALE_TO_ZERO, after=2)
                 or (it.has(PLAIN) and it.is_during(*SICKNESS))
-                or it.meets_deletion
+                or (it.meets_deletion and not it.has(EDITS, 404))  # An update loses no name.
             )
         ),
     ),

@@ -58,7 +58,7 @@ class Fleet(Up):
         if manifests.needs_nats(self.shape):
             self.nats = Process("nats", [NATS / "usr/sbin/nats-server", "--addr=127.0.0.1"], self.folder / "nats.log")
         (self.folder / "images.yaml").write_text(json.dumps({"images": self._images()}))
-        self.start("--image-map=images.yaml")
+        self.start("--image-map=images.yaml", f"--gpus={manifests.gpus_of(self.shape)}")
         self.wait_printed("Ctrl-C stops everything")
         config = yaml.safe_load(self.kubeconfig.read_text())
         cluster, authority = config["clusters"][0]["cluster"], self.folder / "ca.crt"
@@ -85,13 +85,16 @@ class Fleet(Up):
             )
             if len(self._pods) != wanted or not all(pod.serves for pod in self._pods):
                 return False
-            graph = self._api.get(f"/apis/nvidia.com/v1beta1/{_NAMESPACE}/dynamographdeployments/fleet")
+            graph = self.stored_graph()
             status = graph.get("status", {})
             return (
                 status.get("observedGeneration") == graph["metadata"]["generation"] and status["state"] == "successful"
             )
 
         assert self.wait("the graph is rolled out", is_rolled_out), self.kubectl("get", "pods")
+
+    def stored_graph(self):
+        return self._api.get(f"/apis/nvidia.com/v1beta1/{_NAMESPACE}/dynamographdeployments/fleet")
 
     def wait(self, what, condition, seconds=WAIT_SECONDS):
         deadline = time.monotonic() + seconds

@@ -1,6 +1,6 @@
 """The graph that a user would write for each shape."""
 
-from table import Base, Engine, Entry, Roles, Router
+from table import Base, Engine, Entry, Roles, Room, Router
 
 BASE = "org/tiny"
 SERVED_NAME = "chat"
@@ -19,6 +19,11 @@ def roles_of(shape):
 
 def gateways_of(shape):
     return {Entry.NO_GATEWAY: 0, Entry.TWO_WITH_KEYS: 2}.get(shape.entry, 1)
+
+
+def gpus_of(shape):
+    """Each worker takes one."""
+    return WORKERS * len(roles_of(shape)) if shape.room == Room.NO_SPARE_GPU else 64
 
 
 def hold_seconds(shape):
@@ -79,8 +84,13 @@ def _worker(shape, role, token_seconds):
         arguments += ["--disaggregation-mode", role]
     if shape.base == Base.SERVED_NAME:
         arguments += ["--served-model-name", SERVED_NAME]
-    component = _component(role, WORKERS, main | _QUICK_START | {"args": arguments})
-    component["podTemplate"]["metadata"] = {"annotations": {"dynamod.dev/adapter-gate": "true"}}
+    main |= {"args": arguments, "resources": {"limits": {"nvidia.com/gpu": "1"}}}
+    component = _component(role, WORKERS, main | _QUICK_START)
+    # Behind a gateway, an update must lose no adapter with the gate and without it.
+    annotations = {} if shape.entry == Entry.ONE_GATEWAY else {"dynamod.dev/adapter-gate": "true"}
+    if shape.room == Room.NO_SPARE_GPU:
+        annotations["nvidia.com/deployment-rolling-update-max-unavailable"] = "1"
+    component["podTemplate"]["metadata"] = {"annotations": annotations}
     return component | {"modelRef": {"name": BASE}}
 
 

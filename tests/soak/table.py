@@ -37,6 +37,11 @@ class Base(StrEnum):
     SERVED_NAME = "served-name"
 
 
+class Room(StrEnum):
+    SPARE_GPUS = "spare-gpus"
+    NO_SPARE_GPU = "no-spare-gpu"  # Each role may give up one worker during an update.
+
+
 class Asked(StrEnum):
     """Clients ask for all of these at once, during every step."""
 
@@ -55,6 +60,8 @@ class Event(StrEnum):
     UNLOAD = "unload"
     EDIT_ONE_ROLE = "edit-one-role"
     EDIT_ALL_ROLES = "edit-all-roles"
+    EDIT_THAT_CANNOT_SERVE = "edit-that-cannot-serve"
+    RESTART = "restart"
     SCALE_UP = "scale-up"
     SCALE_UP_UNDER_BACKLOG = "scale-up-under-backlog"
     MORE_ADAPTERS_THAN_SLOTS = "more-adapters-than-slots"
@@ -116,6 +123,9 @@ IMPOSSIBLE = {
     "There is no gateway to call or to restart.": [
         *itertools.product([Entry.NO_GATEWAY], [Asked.PUBLISHED, Event.PUBLISH, Event.RESTART_GATEWAY])
     ],
+    "A further worker needs a GPU.": [
+        *itertools.product([Room.NO_SPARE_GPU], [Event.SCALE_UP, Event.SCALE_UP_UNDER_BACKLOG, Event.SCALE_DOWN])
+    ],
     "A stock Dynamo worker has no agent.": [
         *itertools.product(DYNAMO, [Entry.NO_GATEWAY], [Base.OWN_DOWNLOAD, Base.SERVED_NAME], [Event.KILL_AGENT])
     ],
@@ -153,6 +163,7 @@ class Shape(NamedTuple):
     base: Base
     router: Router
     roles: Roles
+    room: Room = Room.SPARE_GPUS
 
     def __str__(self):
         return ",".join(self)
@@ -191,8 +202,8 @@ class Scenario(NamedTuple):
     def parse(cls, text):
         values, *steps = (part.split(",") for part in text.split("/"))
         kinds = Shape.__annotations__.values()
-        if len(values) != len(kinds) or any(len(step) > len(Step._fields) for step in steps):
-            raise ValueError(f"write {','.join(Shape._fields).upper()}/EVENT[,CLIENTS]/...")
+        if len(values) not in (len(kinds) - 1, len(kinds)) or any(len(step) > len(Step._fields) for step in steps):
+            raise ValueError(f"write {','.join(Shape._fields[:-1]).upper()}[,ROOM]/EVENT[,CLIENTS]/...")
         shape = Shape(*map(_value_of, values, kinds))
         steps = tuple(Step(*map(_value_of, step, ([*Event, *SoakEvent], Clients))) for step in steps)
         for reason, rows in IMPOSSIBLE.items():

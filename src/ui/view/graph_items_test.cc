@@ -112,7 +112,7 @@ TEST_F(GraphItemsTest, StaysCalmWhileAnUpdateLoadsAdapters) {
                                 .status = kube::ConditionStatus::kFalse,
                                 .message = "Rolling update in progress: g-w: w loads adapters"}};
   EXPECT_EQ(items(), "warning: The graph stays unready.");
-  auto model = std::make_shared<kinds::DynamoModel>(*observation_.models[0]);
+  const auto model = std::make_shared<kinds::DynamoModel>(*observation_.models[0]);
   model->status.endpoints[0].since = observation_.time - std::chrono::minutes(1);
   observation_.models = {model};
   EXPECT_EQ(items(), "");

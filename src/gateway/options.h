@@ -9,6 +9,7 @@
 
 #include "base/result.h"
 #include "base/text/url.h"
+#include "gateway/folders/folder.h"
 #include "gateway/publishing/sources.h"
 #include "gateway/workers/worker_pod.h"
 #include "http/body/memory_limits.h"
@@ -61,6 +62,7 @@ struct GatewayOptions {
   std::size_t request_bytes = http::kRequestBytes;
   telemetry::TraceSettings traces = {};
   PublishOptions publish = {};
+  std::vector<Folder> folders = {};
 };
 
 [[nodiscard]] inline http::MemoryLimits limits_of(const GatewayOptions& options) {

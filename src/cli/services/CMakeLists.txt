@@ -3,7 +3,7 @@ dynamod_layer(cli/services
     base cli/adapters cli/framework controllers/operator gateway gateway/tenants http install kube/client kube/runtime
     protocol/engines protocol/telemetry ui
   SOURCES
-    cluster_session.cc gateway_command.cc gateway_options.cc publish_flags.cc operator_command.cc operator_options.cc
+    cluster_session.cc gateway_command.cc gateway_options.cc folder_flag.cc publish_flags.cc operator_command.cc operator_options.cc
     service_commands.cc
   TESTS operator_options_test.cc
   TEST_USES testing)

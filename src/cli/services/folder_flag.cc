@@ -1,0 +1,45 @@
+#include "cli/services/folder_flag.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <filesystem>
+#include <string>
+#include <system_error>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/result.h"
+#include "cli/framework/flags.h"
+
+namespace dynamod::cli {
+
+namespace {
+
+std::string with_absolute_path(std::string text) {
+  const std::size_t start = text.find('=') + 1;
+  if (start == 0 || start == text.size() || text[start] == '/' || text.contains("://")) return text;
+  std::error_code ignored;
+  return text.insert(start, std::filesystem::current_path(ignored).string() + "/");
+}
+
+}  // namespace
+
+void add_folder_flag(Command& command, std::vector<gateway::Folder>& folders) {
+  const auto add_folder = [&folders](const std::string& text) -> Result<> {
+    if (folders.size() == gateway::kFoldersMax)
+      return fail(Error::Kind::kInvalid,
+                  fmt::format("give at most {} values", gateway::kFoldersMax));
+    TRY(gateway::Folder folder, gateway::parse_folder(with_absolute_path(text)));
+    if (std::ranges::count(folders, folder.name_prefix, &gateway::Folder::name_prefix) > 0)
+      return fail(Error::Kind::kInvalid, "give each name prefix only once");
+    folders.push_back(std::move(folder));
+    return {};
+  };
+  add_flag(command, "adapters-from", add_folder,
+           "serve the adapters in a folder by name, as NAME_PREFIX=URI or NAME_PREFIX=DIRECTORY; "
+           "may be repeated")
+      .repeats = Repeats::kEachFlag;
+}
+
+}  // namespace dynamod::cli

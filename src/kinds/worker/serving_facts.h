@@ -67,7 +67,20 @@ struct FrontendReply {
   worker::CountedWorkers lowest = {};  // These are the lowest counts of the epoch.
 };
 
-// Neither function waits. Each returns what is known, and the caller asks again later.
+// What the DynamoModels of one base model need from its workers, before those stop and after they
+// have woken. Each member is empty, or names one DynamoModel of which it is true.
+struct ModelNeeds {
+  // It was created or edited, and no worker has acted on that yet. This wakes idle workers.
+  std::string edited = {};
+  // Workers are loading or updating it. A failed model that only awaits a retry does not count.
+  std::string loading = {};
+  // It serves a version that its source may no longer have.
+  std::string only_in_cache = {};
+  enum class Kept : std::uint8_t { kPublished, kSuspended, kLastGood };
+  Kept kept = Kept::kPublished;  // This says why.
+};
+
+// No function waits. Each returns what is known, and the caller asks again later.
 struct ServingFacts {
   // Takes all pods of one graph's workers. Returns nothing until each ready one has been asked.
   std::function<std::optional<AdapterFacts>(const Pods& workers)> adapters = [](const Pods&) {
@@ -79,6 +92,9 @@ struct ServingFacts {
       frontend = [](const kube::Pod&, const std::string&, std::size_t) {
         return FrontendReply{.kind = FrontendReply::Kind::kCannotBeAsked};
       };
+  // Returns nothing until the models have been listed.
+  std::function<std::optional<ModelNeeds>(const std::string& ns, const std::string& base)> needs =
+      [](const std::string&, const std::string&) { return ModelNeeds(); };
 };
 
 }  // namespace dynamod::kinds

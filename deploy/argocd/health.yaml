@@ -15,7 +15,7 @@ data:
       Loading = true, Reloading = true, Unloading = true, Resolving = true, Waiting = true, WorkerStarting = true,
       PodNotReady = true, NotReady = true, NoReadyEndpoints = true, NoEndpoints = true, NoServicesFound = true,
       NoGateway = true, GatewayRequired = true,
-      Verified = true, Downloading = true, Verifying = true,
+      Verified = true, Downloading = true, Verifying = true, Idle = true, Waking = true,
     }
 
     if obj.metadata.deletionTimestamp and status.weights then

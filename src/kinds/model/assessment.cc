@@ -136,7 +136,11 @@ Health assess_ready(const DynamoModel& model, const DynamoModelStatus& status, A
   }
   const kube::Condition* canary =
       condition_with(status, kCanaryReadyCondition, kube::ConditionStatus::kFalse);
-  if (canary == nullptr) return Health::kReady;
+  if (canary == nullptr) {
+    if (!is_idle_or_waking(found.ready->reason)) return Health::kReady;
+    take_cause(*found.ready, found);
+    return Health::kIdle;
+  }
   take_cause(*canary, found);
   const bool is_loading =
       found.outlook() == Outlook::kProgress || found.reason == Reason::kNoReadyEndpoints;
@@ -198,13 +202,18 @@ bool is_outage(std::string_view word) {
   return word == Reason::kLoadsFailing || word == Reason::kRequestsFailing;
 }
 
+bool is_idle_or_waking(std::string_view word) {
+  return word == Reason::kIdle || word == Reason::kWaking;
+}
+
 bool is_storage_fault(std::string_view word) {
   return word == Reason::kCapacityExceeded || word == Reason::kVolumeFailed ||
          word == Reason::kFollowerFailed;
 }
 
 std::string_view to_string(Health health) {
-  constexpr std::array kNames = {"Failed", "Degraded", "Progressing", "Suspended", "Ready"};
+  constexpr std::array kNames = {"Failed", "Degraded", "Progressing",
+                                 "Suspended", "Idle", "Ready"};
   return kNames.at(std::to_underlying(health));
 }
 

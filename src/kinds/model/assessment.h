@@ -13,8 +13,9 @@ namespace dynamod::kinds {
 // The operator lets a deleted model go after 5 minutes, unloaded or not.
 inline constexpr Duration kDeletionOverdue = std::chrono::minutes(6);
 
-// Worst first. kDegraded serves requests, but something is wrong.
-enum class Health : std::uint8_t { kFailed, kDegraded, kProgressing, kSuspended, kReady };
+// Worst first. kDegraded serves requests, but something is wrong. kIdle is as good as kReady: the
+// workers are stopped or waking, and a request waits for them. The reason says which.
+enum class Health : std::uint8_t { kFailed, kDegraded, kProgressing, kSuspended, kIdle, kReady };
 
 // "Degraded"
 [[nodiscard]] std::string_view to_string(Health health);
@@ -51,6 +52,9 @@ struct Assessment {
 
 // Whether this reason of Ready or Degraded says that no worker can serve the accepted version.
 [[nodiscard]] bool is_outage(std::string_view word);
+
+// Whether this reason of a condition says that the base model's workers are idle or waking.
+[[nodiscard]] bool is_idle_or_waking(std::string_view word);
 
 // Whether this reason of an endpoint is about that worker's storage, so that others may load it.
 [[nodiscard]] bool is_storage_fault(std::string_view word);

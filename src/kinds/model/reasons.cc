@@ -24,6 +24,7 @@ struct ReasonTable {
       {to_string(Reason::kLoaded), kGood, kNone, "a worker has loaded the adapter"},
       {to_string(Reason::kVerified), kGood, kNone, "its workers have verified its files"},
       {to_string(Reason::kCoveredByPeer), kGood, kNone, "another worker serves the adapter"},
+      {to_string(Reason::kIdle), kGood, kNone, "its workers are idle, and a request starts them"},
 
       {to_string(Reason::kPodNotReady), kAwaitsPods, kPods, "a worker's pod is not ready"},
       {to_string(Reason::kNotReady), kAwaitsPods, kNone,
@@ -42,6 +43,7 @@ struct ReasonTable {
 
       {to_string(Reason::kPending), kProgress, kNone, "it is waiting for the operator"},
       {to_string(Reason::kDeleting), kProgress, kNone, "it is being unloaded and deleted"},
+      {to_string(Reason::kWaking), kProgress, kNone, "its workers are waking"},
       {to_string(Reason::kWorkerStarting), kProgress, kWorkerApi, "a worker is still starting"},
       {to_string(Reason::kResolving), kProgress, kSource, "an agent is checking the source"},
       {to_string(Reason::kDownloading), kProgress, kSource, "workers are downloading its files"},

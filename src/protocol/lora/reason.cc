@@ -69,6 +69,8 @@ constexpr auto kReasonWords = std::to_array<std::pair<Reason, std::string_view>>
     {Reason::kCanaryUnsupported, "CanaryUnsupported"},
     {Reason::kFrontendMisconfigured, "FrontendMisconfigured"},
     {Reason::kScaledToZero, "ScaledToZero"},
+    {Reason::kIdle, "Idle"},
+    {Reason::kWaking, "Waking"},
     {Reason::kReady, "Ready"},
     {Reason::kPending, "Pending"},
     {Reason::kDeleting, "Deleting"},

@@ -77,6 +77,8 @@ enum class Reason : std::uint8_t {
   kCanaryUnsupported,
   kFrontendMisconfigured,
   kScaledToZero,
+  kIdle,
+  kWaking,
   // Only kinds::assess() returns these; no status has them.
   kReady,
   kPending,

@@ -26,6 +26,7 @@ struct Pin {
   std::string known_digest = {};
   std::optional<Duration> listing_limit = {};  // applies to a resolve; see worker::ResolveHints
   bool wants_digest = false;                   // a resolve then reads all files
+  bool only_lists = false;                     // A resolve then reads no file, and checks none.
 };
 
 // Returns the source's own revision, such as the hub's commit, or else a hash of the files' names,

@@ -132,6 +132,7 @@ Async<Resolved> Store::resolve_job(Job job, Pin pin) {
                     : access_.look(job);
   CO_TRY(Snapshot snapshot, co_await std::move(listing));
   Resolved resolved{revision_of(job.parsed.scheme, snapshot)};
+  if (pin.only_lists) co_return resolved;
   const bool is_checked = has_integrity_terms(job.terms) || pin.wants_digest;
   if (resolved.revision.empty() || pin.wants_digest ||
       (is_checked && !can_skip_weights(snapshot))) {

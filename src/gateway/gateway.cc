@@ -46,6 +46,8 @@ Gateway::Gateway(const GatewayServices& services, const GatewayOptions& options)
   if (options.frontend) upkeep_.emplace(context_, shared_, services.workers);
   if (!options.publish.sources.empty())
     shared_.publisher = &publisher_.emplace(context_, shared_, services.client, services.workers);
+  if (!options.folders.empty())
+    shared_.folders = &folders_.emplace(context_, shared_, services.client, services.workers);
   discovery_.on_contact([this] { shared_.is_synced = discovery_.synced().has_value(); });
   observability_.add_ready_check("gateway", [this] { return readiness(); });
 }
@@ -56,6 +58,7 @@ void Gateway::start() {
   tasks_.spawn("review the workers", review_workers());
   queues_.start();
   if (publisher_) publisher_->start();
+  if (folders_) folders_->start();
   if (!upkeep_) return;
   tasks_.spawn("keep the accepted copies", upkeep_->keep_accepted_copies());
   tasks_.spawn("share the windows", upkeep_->share_windows());
@@ -65,6 +68,7 @@ Task<> Gateway::stop() {
   co_await tasks_.stop();
   co_await queues_.stop();
   if (publisher_) co_await publisher_->stop();
+  if (folders_) co_await folders_->stop();
   co_await discovery_.stop();
 }
 

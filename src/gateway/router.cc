@@ -173,6 +173,11 @@ std::vector<ModelPtr> Router::published(std::string_view publisher) const {
   return catalogue_.published(publisher);
 }
 
+std::vector<ModelPtr> Router::from_folders() const {
+  const std::scoped_lock lock(mutex_);
+  return catalogue_.from_folders();
+}
+
 Startup Router::startup() const {
   if (counts().usable_workers == 0) return Startup::kLoading;
   const std::scoped_lock lock(mutex_);

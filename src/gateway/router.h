@@ -32,6 +32,8 @@ struct Target {
 
   [[nodiscard]] bool is_accepted() const { return !model || model->is_accepted; }
 
+  [[nodiscard]] bool is_placeholder() const { return model && model->is_placeholder(); }
+
   [[nodiscard]] bool is_canary() const { return choice != VersionChoice::kStable; }
 
   // Returns the digest of the adapter's files: the pinned one, or else what a worker has reported.
@@ -89,6 +91,7 @@ class Router {
   [[nodiscard]] std::vector<ModelPtr> page(std::string_view after, std::size_t count) const;
   // Returns the models that `publisher` has published, or with "" all published models.
   [[nodiscard]] std::vector<ModelPtr> published(std::string_view publisher) const;
+  [[nodiscard]] std::vector<ModelPtr> from_folders() const;
   [[nodiscard]] Counts counts() const;
   // Returns kLoading while no worker is usable or an awaited model is loading. After that it
   // returns kFailed if an awaited model has failed, and otherwise kDone.

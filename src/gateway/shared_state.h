@@ -15,6 +15,7 @@
 
 namespace dynamod::gateway {
 
+class FolderModels;
 class Publisher;
 
 struct SharedState {
@@ -27,7 +28,8 @@ struct SharedState {
   ClientKeys keys = {};
   AgentToken agent_token = {};
   StallGuard stalls = {};
-  Publisher* publisher = nullptr;  // null without --publish-from
+  Publisher* publisher = nullptr;   // null without --publish-from
+  FolderModels* folders = nullptr;  // null without --adapters-from
   // Until this is set, the router is incomplete, so no model may be reported as unknown.
   std::atomic<bool> is_synced = false;
   std::atomic<bool> is_draining = false;

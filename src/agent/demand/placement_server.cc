@@ -158,18 +158,23 @@ Async<http::Response> PlacementServer::resolve(http::Request request) {
   if (uri.empty()) co_return error_of(422, "source.uri is required and must be a string");
   Result<adapter::Pin> pin = read_pin(*body);
   if (!pin) co_return error_of(422, pin.error().message);
-  pin->wants_digest = request.path() == placement::kDigestPath;
+  const bool is_from_gateway = request.path() == placement::kDigestPath;
+  pin->only_lists = is_from_gateway && true_in(*body, "listOnly");
+  pin->wants_digest = is_from_gateway && !pin->only_lists;
   // The checks need the engine's base model.
   if (services_.adapters.readiness() != Readiness::kReady) {
     co_return response_of(services_.adapters.unavailable("load_lora", std::nullopt));
   }
-  if (resolving_ >= kResolvesMax) {
+  // Clients' wrong names must not keep the operator waiting.
+  std::size_t& open = pin->only_lists ? listing_ : resolving_;
+  if (open >= kResolvesMax) {
     co_return error_of(429, fmt::format("{} sources are being resolved: try again", kResolvesMax));
   }
-  const CountGuard running(resolving_);
+  const CountGuard running(open);
+  const bool may_fetch = !pin->only_lists;
   const Result<adapter::Resolved> resolved =
       co_await services_.storage.resolve(std::move(uri), *std::move(pin));
-  services_.adapters.holds().note_change();  // it may have fetched the adapter
+  if (may_fetch) services_.adapters.holds().note_change();  // it may have fetched the adapter
   if (!resolved) {
     const Error& error = resolved.error();
     co_return response_of(

@@ -40,6 +40,7 @@ class PlacementServer final : public http::Handler {
 
   Services services_;
   std::size_t resolving_ = 0;
+  std::size_t listing_ = 0;
   placement::DemandBoard demands_;
 };
 

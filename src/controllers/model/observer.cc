@@ -12,6 +12,7 @@
 #include "controllers/model/state/name_owner.h"
 #include "controllers/model/state/witness.h"
 #include "kinds/model/dynamo_model_validation.h"
+#include "kinds/model/folder_model.h"
 #include "protocol/lora/discovery_slug.h"
 #include "protocol/lora/lora_id.h"
 
@@ -91,6 +92,7 @@ void Observer::observe_names(const PlacedBase& base, const std::vector<std::stri
     if (!owner && (world.applied ? world.applied->holds(name) : model.metadata.deleting()))
       world.owned_names.push_back(name);
   }
+  world.yields_name = world.conflict_owner && kinds::is_folder_model(model.metadata);
   // Only Dynamo's workers confuse different names. Until a worker has said what it is, a model that
   // holds its name keeps it, and one that does not waits.
   const bool may_lose =

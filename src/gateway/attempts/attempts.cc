@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 
 #include "base/count_guard.h"
+#include "gateway/folders/folder_models.h"
+#include "gateway/folders/folder_target.h"
 #include "gateway/requests/targets.h"
 #include "protocol/placement/refusal.h"
 
@@ -222,7 +224,12 @@ Task<std::optional<Answer>> Attempts::on_shortage(Shortage shortage) {
   if (cause_.empty() && !exchange_.response_tag.empty()) {
     cause_ = "the worker that stores the response is not ready for it";
   }
-  if (!exchange_.target.is_accepted()) {
+  if (exchange_.target.is_placeholder()) {
+    LookupResult lookup = services_.shared.folders->look_up(
+        exchange_.target, exchange_.tenant.get(), exchange_.request.peer, services_.clock.now());
+    if (lookup.error) co_return error_or(*lookup.error);
+    cause_ = std::move(lookup.cause);
+  } else if (!exchange_.target.is_accepted()) {
     cause_ = "the operator has not accepted it yet, which needs a worker of its base model";
   }
   if (shortage == Shortage::kRetries) {
@@ -241,9 +248,13 @@ bool Attempts::stays_stranded(Shortage shortage) {
   return stranded_since_ && now - since >= kStrandedAfter;
 }
 
+std::size_t& Attempts::held_count() const {
+  return exchange_.target.is_placeholder() ? services_.held_placeholders : services_.held;
+}
+
 bool Attempts::has_room_to_hold() const {
   const bool is_small = exchange_.tenant && exchange_.record.earlier_requests() < kSmallTenantMax;
-  return services_.held < kHeldRequestsMax + (is_small ? kHeldReserve : 0);
+  return held_count() < kHeldRequestsMax + (is_small ? kHeldReserve : 0);
 }
 
 // Waits in a GatewayQueue. That time does not count towards the hold limit.
@@ -284,14 +295,16 @@ Task<std::optional<Answer>> Attempts::pause(bool has_failed) {
         hold_ended(exchange_.target.name(), services_.shared.options.hold_limit, cause_));
   }
   if (!has_room_to_hold()) co_return error_or(too_many_held());
-  const CountGuard held(services_.held);
+  const CountGuard held(held_count());
   const BasePtr base = exchange_.target.base;
   const CountGuard held_for_base(base->demand().held);
   if (base->usable() == 0) base->demand().lacked_workers_at = services_.clock.now();
   const Duration longest = std::min(left, services_.rng.jitter(pause_, kHoldJitter));
   // After a failed attempt the pause is a backoff, which no change shortens.
-  const Duration shortest = has_failed ? longest : std::min(longest, kHoldPauseMin);
-  co_await services_.clock.sleep_for(shortest);
+  Duration shortest = has_failed ? longest : std::min(longest, kHoldPauseMin);
+  // A wake-up during that sleep is lost, and a model's acceptance causes only one.
+  if (!exchange_.target.is_accepted()) shortest = Duration::zero();
+  if (shortest > Duration::zero()) co_await services_.clock.sleep_for(shortest);
   if (longest > shortest)
     co_await services_.shared.router.held().wait(services_, exchange_.target.name(),
                                                  longest - shortest);
@@ -306,9 +319,14 @@ std::optional<Answer> Attempts::refresh_target() {
   Target& target = exchange_.target;
   std::expected<Target, ApiError> current =
       find_again(services_.shared.router, exchange_.tenant.get(), target);
+  // A model from a folder may not exist yet, or may have been deleted to make room.
+  if (!current && target.model && target.model->is_from_folder &&
+      target.choice != VersionChoice::kForcedCanary) {
+    current = find_or_placeholder(services_.shared, exchange_.tenant.get(), target.name());
+  }
   if (!current) return Answer{respond(exchange_.api(), current.error())};
   // Failures say nothing about another version.
-  if (target.model && target.model->version != current->model->version) {
+  if (target.model && current->model && target.model->version != current->model->version) {
     if (exchange_.has_sent_head()) return error_or(version_replaced(target.name()));
     policy_.note_new_version();
     error_.reset();

@@ -50,6 +50,7 @@ class Attempts {
 
  private:
   [[nodiscard]] bool may_attempt() const;
+  [[nodiscard]] std::size_t& held_count() const;
   [[nodiscard]] bool has_room_to_hold() const;
   // Returns true once Shortage::kStranded has lasted too long to be a copy's replacement in place.
   [[nodiscard]] bool stays_stranded(Shortage shortage);

@@ -26,6 +26,8 @@ struct DispatchServices : Context {
   UpstreamClient& upstream;
   RequestMetrics& request_metrics;
   std::size_t held = 0;  // requests that wait between two attempts
+  // Requests with a placeholder have room of their own, so that wrong names cannot take the others'.
+  std::size_t held_placeholders = 0;
 };
 
 // The outcome of sending a request once.

@@ -57,8 +57,8 @@ bool differs_by_owner(std::string_view a, std::string_view b) {
 }  // namespace
 
 bool Catalogue::ByName::operator()(const ModelPtr& a, const ModelPtr& b) const {
-  return std::tie(a->name, b->is_accepted, a->created, a->object) <
-         std::tie(b->name, a->is_accepted, b->created, b->object);
+  return std::tie(a->name, a->is_from_folder, b->is_accepted, a->created, a->object) <
+         std::tie(b->name, b->is_from_folder, a->is_accepted, b->created, b->object);
 }
 
 bool Catalogue::BySuffix::operator()(const Model* a, const Model* b) const {
@@ -84,12 +84,14 @@ void Catalogue::replace(const ModelPtr& before, ModelPtr now) {
       own->second.erase(*known);
       if (own->second.empty()) by_publisher_.erase(own);
     }
+    from_folders_.erase(*known);
     by_name_.erase(known);
   }
   if (!now) return;
   const auto [added, is_new] = by_name_.insert(std::move(now));
   DYN_ASSERT(is_new);
   if ((*added)->is_accepted) by_suffix_.insert(added->get());
+  if ((*added)->is_from_folder) from_folders_.insert(*added);
   if (!(*added)->publisher.empty()) by_publisher_[(*added)->publisher.str()].insert(*added);
 }
 

@@ -17,9 +17,9 @@ namespace dynamod::gateway {
 
 using ModelPtr = std::shared_ptr<const Model>;
 
-// Several models may have one name, on different base models. An accepted one wins, then the
-// oldest, then the one with the smaller object name, so all gateways agree. Lookups and
-// changes are logarithmic in the number of models.
+// Several models may have one name, on different base models. One from a folder loses. Otherwise an
+// accepted one wins, then the oldest, then the one with the smaller object name, so all gateways
+// agree. Lookups and changes are logarithmic in the number of models.
 class Catalogue {
  public:
   // Replaces `before` with `now`, either of which may be null. While the spec of an OnDemand model
@@ -38,6 +38,10 @@ class Catalogue {
 
   // Returns the models that `publisher` has published, or with "" all published models.
   [[nodiscard]] std::vector<ModelPtr> published(std::string_view publisher) const;
+
+  [[nodiscard]] std::vector<ModelPtr> from_folders() const {
+    return {from_folders_.begin(), from_folders_.end()};
+  }
 
   [[nodiscard]] std::size_t accepted() const { return by_suffix_.size(); }
 
@@ -61,6 +65,7 @@ class Catalogue {
   std::set<ModelPtr, ByName> by_name_;
   std::set<const Model*, BySuffix> by_suffix_;  // the accepted ones of by_name_
   std::map<std::string, std::set<ModelPtr>, std::less<>> by_publisher_;
+  std::set<ModelPtr, ByName> from_folders_;
 };
 
 // Returns the candidate that is most like `name`, ignoring case, or nothing if none is close.

@@ -7,8 +7,10 @@
 #include "base/text/hash.h"
 #include "base/text/timestamp.h"
 #include "base/text/url.h"
+#include "gateway/folders/lookup_errors.h"
 #include "gateway/tenants/model_access.h"
 #include "kinds/model/dynamo_model.h"
+#include "kinds/model/folder_model.h"
 #include "kinds/model/reasons.h"
 #include "kinds/model/serving.h"
 #include "kinds/model/snapshots.h"
@@ -125,6 +127,20 @@ boost::intrusive_ptr<const Canary> canary_of(const Model& stable, const kinds::S
   return placement::accepts_canary_copy(canary->model.version) ? canary : nullptr;
 }
 
+void read_folder_state(const json::object& object, Model& model) {
+  const json::object& annotations = object_in(object_in(object, "metadata"), "annotations");
+  model.used_at = parse_time(text_in(annotations, kinds::kUsedAtAnnotation)).value_or(WallTime());
+  for (const json::value& item : array_in(object_in(object, "status"), "conditions")) {
+    const json::object* condition = item.if_object();
+    if (condition == nullptr) continue;
+    const std::string_view reason = text_in(*condition, "reason");
+    if (reason == kinds::Reason::kSourceNotFound) model.is_source_missing = true;
+    if (model.is_accepted || model.failure != reason) continue;
+    model.failure_message = without_location(std::string(text_in(*condition, "message")),
+                                             text_at(object, "spec.source.uri"), model.name);
+  }
+}
+
 }  // namespace
 
 std::optional<Model> read_model(const json::object& object, TextPool& texts) {
@@ -174,6 +190,8 @@ std::optional<Model> read_model(const json::object& object, TextPool& texts) {
     model.startup = startup_of(model);
   if (text_in(annotations, kinds::kRestoringAnnotation) == "true")
     model.startup = Startup::kLoading;
+  model.is_from_folder = text_in(object_in(metadata, "labels"), kinds::kFromFolderLabel) == "true";
+  if (model.is_from_folder) read_folder_state(object, model);
   model.canary = canary_of(model, serving, texts);
   return model;
 }

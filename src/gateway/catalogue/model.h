@@ -31,8 +31,11 @@ struct Model {
   Text base = {};
   Text object = {};     // metadata.name
   Text labels = {};     // labels_text() produces this form.
-  Text publisher = {};  // "" unless a gateway has created it
+  Text publisher = {};  // "" unless a trainer has published it
   WallTime created = {};
+  WallTime used_at = {};           // The stored last use is read only for a model from a folder.
+  bool is_from_folder = false;     // See gateway/folders/folder.h.
+  bool is_source_missing = false;  // It is read only for a model from a folder.
   bool is_accepted = false;   // if not, it is known only to explain why it is not served
   bool is_on_demand = false;  // Agents may load the accepted version for a request.
   bool has_ready_endpoint = false;
@@ -49,9 +52,13 @@ struct Model {
   Text uri = {};
   Text terms = {};    // the value of placement::kTermsHeader; "" if there are none
   Text failure = {};  // the reason why no worker has loaded it, if waiting will not help
+  Text failure_message = {};  // It is read only for a model from a folder.
   // It is null unless the operator has accepted a canary. An intrusive_ptr takes half the space of
   // a shared_ptr.
   boost::intrusive_ptr<const Canary> canary = {};
+
+  // Returns whether it stands for a name under a folder that has no DynamoModel yet.
+  [[nodiscard]] bool is_placeholder() const { return is_from_folder && version.uid.empty(); }
 
   [[nodiscard]] Demand demand() const {
     return {.key = rendezvous_key, .copies_max = uri.empty() ? 0 : copies_max};

@@ -139,14 +139,14 @@ std::expected<TrainerCall, ApiError> read_call(const PublishOptions& options, Ac
   return call;
 }
 
-std::string published_object(std::string_view name) {
+std::string published_object(std::string_view name, std::string_view scope) {
   constexpr std::size_t kReadableMax = 40;
   constexpr std::size_t kHashDigits = 12;
   std::string readable = lora::discovery_slug(name).substr(0, kReadableMax);
   std::ranges::replace(readable, '_', '-');
   readable.erase(0, readable.find_first_not_of('-'));
   if (!readable.empty() && !readable.ends_with('-')) readable += '-';
-  return readable + sha256_hex(name).substr(0, kHashDigits);
+  return readable + sha256_hex(std::string(name).append(scope)).substr(0, kHashDigits);
 }
 
 }  // namespace dynamod::gateway

@@ -81,7 +81,8 @@ using CallResult = std::expected<json::object, ApiError>;
                                                              std::string_view body);
 
 // Returns the name of the DynamoModel for a published adapter. All gateways derive the same one, so
-// the API server decides between two publishers that race for a name.
-[[nodiscard]] std::string published_object(std::string_view name);
+// the API server decides between two publishers that race for a name. Each `scope` gives
+// another object.
+[[nodiscard]] std::string published_object(std::string_view name, std::string_view scope = {});
 
 }  // namespace dynamod::gateway

@@ -10,6 +10,7 @@
 #include "base/text/timestamp.h"
 #include "base/with_timeout.h"
 #include "kinds/model/dynamo_model.h"
+#include "kinds/model/folder_model.h"
 
 namespace dynamod::gateway {
 
@@ -17,6 +18,8 @@ namespace {
 
 constexpr int kPeriodsInExpiry = 4;
 constexpr Duration kUsePause = std::chrono::seconds(1);
+// It leaves most of the API client's rate to first requests.
+constexpr Duration kFolderUsePause = std::chrono::milliseconds(100);
 
 }  // namespace
 
@@ -25,8 +28,10 @@ Async<> Expiry::review_use(ModelPtr known) {
   CO_TRY(const kinds::DynamoModel model, co_await client_.get<kinds::DynamoModel>(key));
   const Result<WallTime> recorded = parse_time(model.metadata.annotation(kinds::kUsedAtAnnotation));
   stored_[known->name] = recorded.value_or(context_.clock.wall());
-  if (!recorded || model.metadata.annotation(kinds::kPublisherAnnotation).empty())
-    co_return Result<>();
+  const bool may_expire = models_ == Models::kFromFolders
+                              ? kinds::is_folder_model(model.metadata)
+                              : !model.metadata.annotation(kinds::kPublisherAnnotation).empty();
+  if (!recorded || !may_expire) co_return Result<>();
   const WallTime now = context_.clock.wall();
   const WallTime used =
       std::chrono::floor<std::chrono::seconds>(shared_.activity.last_use(known->name, now));
@@ -38,23 +43,40 @@ Async<> Expiry::review_use(ModelPtr known) {
     stored_[known->name] = used;
     co_return Result<>();
   }
-  const Duration expiry = shared_.options.publish.expiry;
-  if (now - *recorded <= expiry + (expiry / kPeriodsInExpiry)) co_return Result<>();
+  if (now - *recorded <= expiry_ + (expiry_ / kPeriodsInExpiry)) co_return Result<>();
   const client::RemoveOptions options{.resource_version = model.metadata.resource_version};
   CO_CHECK(co_await client_.remove<kinds::DynamoModel>(key, options));
-  context_.log.info("A published model has expired, and is deleted",
-                    {{"model", known->name}, {"publisher", known->publisher.str()}});
+  if (models_ == Models::kFromFolders) {
+    context_.log.info("The model of a folder is deleted",
+                      {{"model", known->name}, {"cause", "it has expired"}});
+  } else {
+    context_.log.info("A published model has expired, and is deleted",
+                      {{"model", known->name}, {"publisher", known->publisher.str()}});
+  }
   co_return Result<>();
 }
 
+// There may be a thousand models from folders, so they are read only if the catalogue shows that a
+// write is due.
+bool Expiry::is_due(const Model& model, Duration lead) {
+  const WallTime now = context_.clock.wall();
+  const WallTime used = shared_.activity.last_use(model.name, now);
+  if (models_ == Models::kPublished) return used - stored_[model.name] > lead;
+  const WallTime stored = std::max(stored_[model.name], model.used_at);
+  const Duration period = expiry_ / kPeriodsInExpiry;
+  return used - stored > period || now - stored > expiry_ + period;
+}
+
 Async<> Expiry::review(Duration lead) {
-  for (const ModelPtr& model : shared_.router.published("")) {
-    const WallTime used = shared_.activity.last_use(model->name, context_.clock.wall());
-    if (used - stored_[model->name] <= lead) continue;
+  const bool is_for_folders = models_ == Models::kFromFolders;
+  const Router& router = shared_.router;
+  for (const ModelPtr& model : is_for_folders ? router.from_folders() : router.published("")) {
+    if (!is_due(*model, lead)) continue;
+    if (is_for_folders) co_await context_.clock.sleep_for(kFolderUsePause);
     Result<> done = co_await review_use(model);
     if (!done && done.error().kind == Error::Kind::kConflict) done = co_await review_use(model);
     if (!done && done.error().kind != Error::Kind::kNotFound) {
-      context_.log.warning("Failed to review the use of a published model",
+      context_.log.warning("Failed to review the use of a model",
                            {{"model", model->name}, {"error", done.error().message}});
       co_await context_.clock.sleep_for(kUsePause);
     }
@@ -63,7 +85,7 @@ Async<> Expiry::review(Duration lead) {
 }
 
 Async<> Expiry::run() {
-  const Duration period = shared_.options.publish.expiry / kPeriodsInExpiry;
+  const Duration period = expiry_ / kPeriodsInExpiry;
   for (;;) {
     for (const SteadyTime end = context_.clock.now() + period; context_.clock.now() < end;) {
       co_await context_.clock.sleep_for(std::min(period, kUsePause));
@@ -76,7 +98,7 @@ Async<> Expiry::run() {
 
 Task<> Expiry::flush() {
   constexpr Duration kFlushLimit = std::chrono::seconds(3);
-  if (shared_.options.publish.expiry == Duration::zero()) co_return;
+  if (expiry_ == Duration::zero()) co_return;
   (void)co_await with_timeout(context_.clock, kFlushLimit, "storing the last uses",
                               review(kUsePause));
 }

@@ -294,7 +294,9 @@ Task<Publication::Step> Publication::check_progress(const BaseWorkers* base, boo
     co_return std::unexpected(
         call_unavailable("dynamod's operator does not respond; check that it runs"));
   const std::optional<Target> owner = shared_.router.find(call_.name);
-  if (owner && owner->is_accepted() && !served()) co_return std::unexpected(name_taken(call_.name));
+  const bool is_free = !owner || (owner->model && owner->model->is_from_folder);
+  if (!is_free && owner->is_accepted() && !served())
+    co_return std::unexpected(name_taken(call_.name));
 
   if (copies_to_await(model.spec) == 0) co_return std::unexpected(keeps_no_copies(model));
   if (model.status.observed_generation >= written_.metadata.generation)

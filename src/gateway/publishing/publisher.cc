@@ -35,7 +35,7 @@ Publisher::Publisher(const Context& context, SharedState& shared, client::KubeCl
       shared_(shared),
       client_(client),
       transport_(agents),
-      expiry_(context_, shared, client),
+      expiry_(context_, shared, client, Expiry::Models::kPublished, shared.options.publish.expiry),
       agents_(context, shared, agents),
       tasks_(context.executor) {}
 
@@ -94,7 +94,8 @@ Task<CallResult> Publisher::load(const TrainerCall* call, Usage* usage) {
   const std::optional<Target> owner = shared_.router.find(call->name);
   const bool is_own = owner && owner->model && owner->model->publisher == call->publisher() &&
                       owner->model->object == published_object(call->name);
-  if (owner && !is_own) co_return std::unexpected(name_taken(call->name));
+  const bool is_free = !owner || (owner->model && owner->model->is_from_folder);
+  if (!is_free && !is_own) co_return std::unexpected(name_taken(call->name));
   BasePtr base = is_own && call->base.empty() ? owner->base : nullptr;
   if (!base) {
     CO_TRY(base, choose_base(*call));

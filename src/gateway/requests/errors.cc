@@ -5,6 +5,7 @@
 
 #include "base/seconds.h"
 #include "base/text/utf8.h"
+#include "gateway/folders/lookup_errors.h"
 #include "kinds/model/reasons.h"
 #include "protocol/engines/engine_traits.h"
 #include "protocol/lora/load_failure.h"
@@ -158,6 +159,8 @@ ApiError unknown_model(std::string_view name, const std::optional<std::string>& 
 }
 
 ApiError unusable_model(const Model& model) {
+  if (model.is_from_folder && !model.failure.empty())
+    return unusable_folder(model.name, model.failure, model.failure_message);
   const std::string see = fmt::format("See `{} {}`.",
                                       model.failure.view() == kinds::Reason::kCheckpointRefused
                                           ? "dynamod why"

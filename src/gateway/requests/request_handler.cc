@@ -4,6 +4,7 @@
 
 #include "base/count_guard.h"
 #include "gateway/attempts/agent_dispatcher.h"
+#include "gateway/folders/folder_target.h"
 #include "gateway/frontend/frontend_body.h"
 #include "gateway/frontend/frontend_dispatcher.h"
 #include "gateway/publishing/trainer_routes.h"
@@ -229,7 +230,9 @@ std::expected<void, ApiError> RequestHandler::on_body(Exchange& exchange, http::
   const inference::Session session = inference::find_session(exchange.request.headers, facts);
   CHECK_OK(choose_target(exchange, facts, session));
   if (!exchange.tenant) {
-    const std::string& owner = exchange.target.name();
+    // Names that may not exist have one share together.
+    const std::string_view owner =
+        exchange.target.is_placeholder() ? std::string_view("(folders)") : exchange.target.name();
     if (!exchange.memory.assign_to(owner)) return std::unexpected(shed_for_memory());
     (void)body.reservation.assign_to(owner);
   }
@@ -264,7 +267,7 @@ std::expected<void, ApiError> RequestHandler::choose_target(
     Exchange& exchange, const inference::RequestFacts& facts,
     const inference::Session& session) const {
   const std::string_view name = facts.model ? std::string_view(facts.model->name) : "";
-  auto target = find_allowed(shared_.router, exchange.tenant.get(), name);
+  auto target = find_or_placeholder(shared_, exchange.tenant.get(), name);
   // The name is recorded even if the model cannot be served, so that its errors are attributed to
   // it.
   exchange.record.name_model(name, target ? &*target : nullptr);

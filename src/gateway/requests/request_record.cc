@@ -305,27 +305,35 @@ void RequestRecord::end_attempt(std::string_view failure) {
 }
 
 void RequestRecord::name_model(std::string_view name, const Target* target) {
-  is_adapter_ = target != nullptr && target->model;
-  if (is_adapter_) {
-    using Versions = AdapterUsage::Versions;
-    const Model& model = *target->model;
-    adapter_ = shared_.usage.begin(model.name, model.canary ? Versions::kTwo : Versions::kOne);
-  }
   labels_.model = name;
   is_hidden_ = target == nullptr && shared_.router.find(name);
   if (target == nullptr) return;
-  shared_.activity.begin(activity_, *target, context_.clock.now(), context_.clock.wall());
-  is_unaccepted_ = !target->is_accepted();
   base_ = target->base;
   ++base_->demand().requests;
   ++base_->demand().in_flight;
+  count_for_model(*target);
+}
+
+// A client can make up any number of placeholders, so nothing is kept under their names.
+void RequestRecord::count_for_model(const Target& target) {
+  has_placeholder_ = target.is_placeholder();
+  if (has_placeholder_) return;
+  is_adapter_ = target.model != nullptr;
+  if (is_adapter_) {
+    using Versions = AdapterUsage::Versions;
+    const Model& model = *target.model;
+    adapter_ = shared_.usage.begin(model.name, model.canary ? Versions::kTwo : Versions::kOne);
+  }
+  shared_.activity.begin(activity_, target, context_.clock.now(), context_.clock.wall());
+  is_unaccepted_ = !target.is_accepted();
   if (charge_) return;
-  const std::string& tenant = is_adapter_ ? target->model->name : base_->name();
+  const std::string& tenant = is_adapter_ ? target.model->name : target.base->name();
   charge_.emplace(shared_.keys.accounts().of_model(tenant), TenantLimits(), started_);
   labels_.tenant = tenant;
 }
 
 void RequestRecord::set_version(const Target& target) {
+  if (has_placeholder_) count_for_model(target);
   if (target.model) serving_ = target.is_canary() ? Serving::kCanary : Serving::kStable;
 }
 

@@ -63,7 +63,8 @@ class RequestRecord {
   void name_tenant(const Tenant& tenant);
   // Counts the request for a key's tenant. Returns an error if that is over a limit.
   [[nodiscard]] std::optional<inference::ApiError> admit_tenant(const Tenant& tenant);
-  // `target` is null for an unknown name. Without keys, the model is the tenant.
+  // `target` is null for an unknown name. Without keys, the model is the tenant. A placeholder
+  // counts only for its base model, until set_version() gets the real target.
   void name_model(std::string_view name, const Target* target);
   // The body has been read and checked.
   void end_upload(bool is_stream);
@@ -140,6 +141,7 @@ class RequestRecord {
 
   enum class Serving : std::uint8_t { kNone, kStable, kCanary };
 
+  void count_for_model(const Target& target);
   // Null if no version was chosen, or if the adapter is not tracked.
   [[nodiscard]] VersionUsage* version_usage() const;
   [[nodiscard]] inference::Usage take_usage();
@@ -170,6 +172,7 @@ class RequestRecord {
   Outcome outcome_ = Outcome::kCancelled;
   bool is_adapter_ = false;
   bool is_unaccepted_ = false;
+  bool has_placeholder_ = false;
   bool is_hidden_ = false;  // The key may not use the model, so the 404 is not the model's fault.
   placement::Stage stage_ = placement::Stage::kHeld;
   bool has_begun_well_ = false;

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "gateway/folders/folder_target.h"
 #include "gateway/frontend/frontend_fleet.h"
 #include "gateway/requests/targets.h"
 #include "protocol/lora/source_terms.h"
@@ -53,6 +54,8 @@ bool may_lag(const SharedState& shared, const Exchange& exchange, std::string_vi
   if (name.empty() || (shared.publisher == nullptr && required.empty())) return false;
   const Tenant* tenant = exchange.tenant.get();
   const std::optional<Target> target = shared.router.find(name);
+  // The attempt loop waits for a name under a folder.
+  if ((!target || !may_use(tenant, *target)) && find_adapter(shared, name)) return false;
   if (!target || !may_use(tenant, *target))
     return !required.empty() || could_be_published_for(tenant, name);
   if (!target->is_accepted()) return !required.empty() || !target->model->publisher.empty();

@@ -49,8 +49,9 @@ std::expected<Target, ApiError> find_served(const Router& router, const Tenant* 
 std::expected<void, ApiError> check_usable(const Target& target, const GatewayOptions& options,
                                            SteadyTime now) {
   if (target.is_accepted()) return {};
-  if (target.model->failure.empty() && (options.awaits_models || is_starting(*target.base, now)))
-    return {};
+  const bool is_awaited = options.awaits_models || target.model->is_from_folder ||
+                          find_folder(options.folders, target.name()) != nullptr;
+  if (target.model->failure.empty() && (is_awaited || is_starting(*target.base, now))) return {};
   return std::unexpected(unusable_model(*target.model));
 }
 
@@ -91,7 +92,7 @@ std::expected<Target, ApiError> find_again(const Router& router, const Tenant* t
   }
   if (!current || !current->model || !may_use(tenant, *current))
     return std::unexpected(unknown_model(target.name(), std::nullopt));
-  if (!current->is_accepted() && target.is_accepted())
+  if (!current->is_accepted() && target.is_accepted() && !target.model->is_from_folder)
     return std::unexpected(unusable_model(*current->model));
   const Canary* canary = current->model->canary.get();
   if (target.choice == VersionChoice::kForcedCanary) {

@@ -25,7 +25,8 @@ namespace dynamod::gateway {
                                                           const Tenant* tenant,
                                                           std::string_view name);
 // Succeeds if the target is accepted or worth waiting for. An adapter that has not failed is worth
-// waiting for while its base model's first worker starts, and always with --await-models.
+// waiting for while its base model's first worker starts, and always with --await-models or
+// under a folder's prefix.
 [[nodiscard]] std::expected<void, ApiError> check_usable(const Target& target,
                                                          const GatewayOptions& options,
                                                          SteadyTime now);

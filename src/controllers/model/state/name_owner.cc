@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <tuple>
 
+#include "kinds/model/folder_model.h"
+
 namespace dynamod::controllers::model {
 
 namespace {
@@ -19,7 +21,8 @@ auto rank_of(const kinds::DynamoModel& model, const std::string& key, KeyOf key_
               : has_key && metadata.deleting() && metadata.has_finalizer(kinds::kFinalizer);
   Claim claim = has_key && !metadata.deleting() ? Claim::kWants : Claim::kNone;
   if (holds) claim = Claim::kHolds;
-  return std::tuple(claim, metadata.creation_timestamp, metadata.name);
+  const bool yields = claim == Claim::kNone || kinds::is_folder_model(metadata);
+  return std::tuple(yields, claim, metadata.creation_timestamp, metadata.name);
 }
 
 }  // namespace

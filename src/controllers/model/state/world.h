@@ -85,6 +85,8 @@ struct ModelWorld {
       conflict_owner;                    // the object that owns the wanted name instead of this one
   // That object's name for its adapter, if the conflict is over the lora_id and not the name.
   std::optional<std::string> conflict_name;
+  // It is from a folder, and conflict_owner has exactly its name. A gateway will delete one of them.
+  bool yields_name = false;
   std::vector<std::string> owned_names;  // of applied.names: those this object still owns
   std::optional<DiscoveryFailure> discovery_failure;
   std::size_t services = 0;

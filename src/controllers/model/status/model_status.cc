@@ -207,6 +207,12 @@ ModelReport report_model(const ModelWorld& world, const ModelPlan& plan, PlanTim
   const WallTime second = std::chrono::floor<std::chrono::seconds>(now.wall);
   ModelReport report;
   report.announced = before;
+  // A declared model that replaces a folder's adapter is no fault, so nothing is reported.
+  if (world.yields_name && plan.goal.mode != Mode::kDeleting) {
+    report.status = stored;
+    report.premature = true;
+    return report;
+  }
   kinds::DynamoModelStatus& status = report.status = status_fields(world, plan, second);
   const Readiness ready = readiness(world, plan, status);
   put_conditions(world, plan, ready, second, status);

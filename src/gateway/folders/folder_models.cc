@@ -1,0 +1,301 @@
+#include "gateway/folders/folder_models.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include <boost/asio/post.hpp>
+#include <fmt/format.h>
+
+#include "base/document/json_fields.h"
+#include "base/text/timestamp.h"
+#include "base/with_timeout.h"
+#include "gateway/folders/lookup_errors.h"
+#include "gateway/publishing/call.h"
+#include "gateway/publishing/failures.h"
+#include "gateway/publishing/keepers.h"
+#include "gateway/requests/targets.h"
+#include "kinds/model/dynamo_model.h"
+#include "kinds/model/folder_model.h"
+#include "kinds/model/reasons.h"
+#include "protocol/lora/source_terms.h"
+#include "protocol/lora/worker_text.h"
+#include "protocol/placement/capabilities.h"
+
+namespace dynamod::gateway {
+
+namespace {
+
+// A store that has not answered by then counts as down.
+constexpr Duration kListingLimit = std::chrono::seconds(8);
+constexpr Duration kListingCallLimit = kListingLimit + std::chrono::seconds(2);
+constexpr Duration kFolderWriteLimit = std::chrono::seconds(10);
+constexpr Duration kFolderReviewPeriod = std::chrono::seconds(2);
+// It leaves half of the API client's rate to first requests.
+constexpr Duration kDeletionPause = std::chrono::milliseconds(40);
+// The operator has then looked again, so a directory that was only being replaced is not given up.
+constexpr Duration kMissingLimit = kFolderInterval + std::chrono::seconds(10);
+
+std::vector<Keeper> listing_workers(const BaseWorkers& base) {
+  std::vector<Keeper> workers;
+  base.for_each_worker(nullptr, [&](const WorkerPtr& worker, BaseWorkers::WorkerState state) {
+    if (state.is_usable && worker->can_publish) workers.push_back({worker, true, false});
+  });
+  return workers;
+}
+
+http::Request listing_request(const FolderAdapter& adapter) {
+  const json::object body{{"source", json::object{{"uri", adapter.uri}}},
+                          {"terms", lora::encode_source_terms({.within = {adapter.within}})},
+                          {"listOnly", true},
+                          {"listingLimitMs", kListingLimit / std::chrono::milliseconds(1)}};
+  return {.method = "POST",
+          .target = std::string(placement::kDigestPath),
+          .headers = {{"Content-Type", "application/json"}},
+          .body = http::text_body(encode_json(body))};
+}
+
+kinds::DynamoModel model_of_adapter(const FolderAdapter& adapter, const std::string& name_space,
+                                    WallTime now) {
+  kinds::DynamoModel model;
+  model.metadata.ns = name_space;
+  model.metadata.name = adapter.object();
+  model.metadata.labels.emplace(kinds::kFromFolderLabel, "true");
+  model.metadata.annotations.emplace(kinds::kUsedAtAnnotation, format_time(now));
+  model.spec = {
+      .model_name = adapter.name,
+      .base_model_name = adapter.base->name(),
+      .model_type = kinds::ModelType::kLora,
+      .source = kinds::ModelSource{.uri = adapter.uri,
+                                   .interval = fmt::format("{}s", kFolderInterval.count()),
+                                   .within = {adapter.within}},
+      .placement = kinds::Placement{.policy = kinds::PlacementPolicy::kOnDemand}};
+  return model;
+}
+
+bool is_loaded_anywhere(const Router& router, const Model& model) {
+  bool is_loaded = false;
+  if (const BasePtr base = router.find_base(model.base.view())) {
+    base->for_each_worker(&model, [&](const WorkerPtr&, BaseWorkers::WorkerState state) {
+      is_loaded = is_loaded || state.is_holder;
+    });
+  }
+  return is_loaded;
+}
+
+// Returns the model that has been unused for longest, or null if all have requests. Other gateways
+// store their uses late, so a model that a worker has loaded goes only if all others are loaded
+// too.
+ModelPtr longest_unused(const SharedState& shared, const std::vector<ModelPtr>& models) {
+  std::multimap<WallTime, ModelPtr> by_use;
+  for (const ModelPtr& model : models) {
+    const WallTime used = shared.activity.last_use(model->name, WallTime::max());
+    if (used != WallTime::max()) by_use.emplace(std::max(used, model->used_at), model);
+  }
+  for (const auto& [used, model] : by_use) {
+    if (!is_loaded_anywhere(shared.router, *model)) return model;
+  }
+  return by_use.empty() ? nullptr : by_use.begin()->second;
+}
+
+}  // namespace
+
+FolderModels::FolderModels(const Context& context, SharedState& shared, client::KubeClient& client,
+                           http::Transport& agents)
+    : context_(context),
+      shared_(shared),
+      client_(client),
+      upstream_(context.clock, agents, shared),
+      expiry_(context_, shared, client, Expiry::Models::kFromFolders, kFolderExpiry),
+      tasks_(context.executor) {}
+
+void FolderModels::start() {
+  tasks_.spawn("start lookups", start_lookups());
+  tasks_.spawn("expire the models of folders", expiry_.run());
+  tasks_.spawn("review the models of folders", review());
+}
+
+LookupResult FolderModels::look_up(const Target& placeholder, const Tenant* tenant,
+                                   const std::string& connection, SteadyTime now) {
+  if (placeholder.base->usable() == 0) return {.cause = "no worker is ready to look for it"};
+  const Lookup lookup{tenant != nullptr ? tenant->name : "", placeholder.name(), connection};
+  std::optional<LookupResult> result;
+  {
+    const std::scoped_lock lock(mutex_);
+    result = lookups_.ask(lookup, now);
+  }
+  if (!result) {
+    net::post(context_.executor, [changed = lookups_changed_] { changed->notify_all(); });
+    return {.cause = "its folder has not been read yet"};
+  }
+  if (result->error && result->error->status == 404) {
+    // This error suggests a similar name.
+    const auto known = find_allowed(shared_.router, tenant, lookup.name);
+    return known ? LookupResult() : LookupResult{known.error()};
+  }
+  return *std::move(result);
+}
+
+Async<> FolderModels::start_lookups() {
+  const auto next = [this] {
+    const std::scoped_lock lock(mutex_);
+    return lookups_.start_next(context_.clock.now());
+  };
+  for (;;) {
+    while (std::optional<Lookup> lookup = next())
+      tasks_.spawn("look up a name", run_lookup(*std::move(lookup)));
+    co_await lookups_changed_->wait();
+  }
+}
+
+Async<> FolderModels::run_lookup(Lookup lookup) {
+  const std::optional<FolderAdapter> adapter = find_adapter(shared_, lookup.name);
+  std::optional<LookupResult> result = LookupResult();
+  if (adapter && adapter->base) result = co_await list_directory(*adapter);
+  const char* outcome = "found";
+  if (result) outcome = result->error && result->error->status == 404 ? "missing" : "failed";
+  context_.metrics
+      .counter("dynamod_gateway_folder_lookups_total",
+               "Names that were looked up under --adapters-from.", {{"result", outcome}})
+      .add();
+  if (!result) result = co_await create(*adapter);
+  const bool has_error = result->error.has_value();
+  {
+    const std::scoped_lock lock(mutex_);
+    lookups_.finish(lookup, *std::move(result), context_.clock.now());
+  }
+  if (has_error) shared_.router.held().wake(lookup.name);
+  lookups_changed_->notify_all();
+  co_return Result<>();
+}
+
+Task<std::optional<LookupResult>> FolderModels::list_directory(FolderAdapter adapter) {
+  const std::vector<Keeper> workers = listing_workers(*adapter.base);
+  if (workers.empty() && adapter.base->usable() > 0) {
+    co_return LookupResult{folder_misconfigured(
+        adapter.name, "the workers' agents are older than release 0.3.0. Upgrade them")};
+  }
+  for (const WorkerPtr& worker : likely_keepers(workers, adapter.name)) {
+    auto calling = upstream_.call_worker(worker, listing_request(adapter));
+    const Result<Answer> answer =
+        co_await with_timeout(context_.clock, kListingCallLimit, "", std::move(calling));
+    if (answer && answer->response.status == 200) co_return std::nullopt;
+    const Result<json::value> body = decode_json(answer ? answer->start : "");
+    if (!body || !body->is_object()) continue;
+    const kinds::ReasonTraits& reason = kinds::find_reason(text_in(body->get_object(), "reason"));
+    if (!reason.is_failure()) continue;
+    const std::string message = lora::worker_text(text_in(body->get_object(), "message"));
+    if (reason.word != kinds::Reason::kSourceNotFound) {
+      context_.log.warning(
+          "Failed to read an adapter of a folder",
+          {{"model", adapter.name}, {"reason", std::string(reason.word)}, {"error", message}});
+    }
+    co_return LookupResult{unusable_folder(adapter.name, reason.word,
+                                           without_location(message, adapter.uri, adapter.name))};
+  }
+  co_return LookupResult{.cause = "no worker has answered whether its folder has it"};
+}
+
+Task<LookupResult> FolderModels::create(FolderAdapter adapter) {
+  const LookupResult pending{.cause = "its DynamoModel has not appeared yet"};
+  if (shared_.router.find(adapter.name)) co_return pending;
+  // The model counts from now on, so that simultaneous lookups each make room of their own.
+  created_at_[adapter.name] = context_.clock.now();
+  Result<> done = co_await make_room();
+  if (done) {
+    auto creating = client_.create(
+        model_of_adapter(adapter, shared_.options.name_space, context_.clock.wall()));
+    const Result<kinds::DynamoModel> stored =
+        co_await with_timeout(context_.clock, kFolderWriteLimit, "the API", std::move(creating));
+    if (!stored) done = std::unexpected(stored.error());
+  }
+  // Another gateway was faster, or the name's last model is still being deleted.
+  if (done || done.error().kind == Error::Kind::kAlreadyExists) co_return pending;
+  created_at_.erase(adapter.name);
+  context_.log.warning("Failed to create the model of a folder",
+                       {{"model", adapter.name}, {"error", done.error().message}});
+  if (done.error().kind == Error::Kind::kTooLarge)
+    co_return LookupResult{.cause = done.error().message};
+  if (is_worth_repeating(done.error()))
+    co_return LookupResult{.cause = "Kubernetes' API has failed"};
+  co_return LookupResult{folder_misconfigured(
+      adapter.name, "the cluster has refused its DynamoModel. The gateway's log has the cause")};
+}
+
+Async<> FolderModels::make_room() {
+  const SteadyTime now = context_.clock.now();
+  std::erase_if(created_at_, [&](const auto& entry) {
+    return now - entry.second > 2 * kFolderWriteLimit || shared_.router.find(entry.first);
+  });
+  std::vector<ModelPtr> models = shared_.router.from_folders();
+  std::erase_if(models,
+                [this](const ModelPtr& one) { return deleted_.contains(one->version.uid); });
+  if (models.size() + created_at_.size() <= kFolderModelsMax) co_return Result<>();
+  const ModelPtr unused = longest_unused(shared_, models);
+  if (unused) co_return co_await remove(unused, "another model needs its room");
+  co_return fail(Error::Kind::kTooLarge,
+                 fmt::format("all {} models from folders are in use", kFolderModelsMax));
+}
+
+Async<> FolderModels::review() {
+  for (;;) {
+    co_await context_.clock.sleep_for(kFolderReviewPeriod);
+    const std::vector<ModelPtr> models = shared_.router.from_folders();
+    std::set<std::string> uids;
+    std::map<std::string, SteadyTime> missing_since;
+    for (const ModelPtr& model : models) {
+      const std::string& uid = *uids.insert(model->version.uid).first;
+      if (!model->is_source_missing) continue;
+      missing_since[uid] = missing_since_.try_emplace(uid, context_.clock.now()).first->second;
+    }
+    missing_since_ = std::move(missing_since);
+    std::erase_if(deleted_, [&](const std::string& uid) { return !uids.contains(uid); });
+    for (const ModelPtr& model : models) {
+      const std::string why(obsolescence(*model));
+      if (why.empty() || deleted_.contains(model->version.uid)) continue;
+      const Result<> removed = co_await remove(model, why);
+      if (!removed) break;
+      co_await context_.clock.sleep_for(kDeletionPause);
+    }
+    // Gateways that create models at the same moment can exceed the limit together.
+    (void)co_await make_room();
+  }
+}
+
+std::string_view FolderModels::obsolescence(const Model& model) const {
+  const ModelPtr served = shared_.router.find(model.name).value_or(Target()).model;
+  if (served && !served->is_from_folder) return "a declared model has its name";
+  const auto missing = missing_since_.find(model.version.uid);
+  if (missing != missing_since_.end() &&
+      (!model.is_accepted || context_.clock.now() - missing->second >= kMissingLimit)) {
+    return "its directory is gone";
+  }
+  // While the flag is being changed, old and new gateways take turns no faster than this.
+  if (context_.clock.wall() - model.created < kFolderInterval) return "";
+  const std::optional<FolderAdapter> adapter = find_adapter(shared_, model.name);
+  const bool has_moved = adapter && adapter->base && model.base == adapter->base->name() &&
+                         model.object != adapter->object();
+  return has_moved ? "its folder has another URI now" : "";
+}
+
+Async<> FolderModels::remove(ModelPtr model, std::string why) {
+  const kube::ObjectKey key{shared_.options.name_space, model->object.str()};
+  const client::RemoveOptions options{.uid = model->version.uid};
+  deleted_.insert(options.uid);
+  auto removing = client_.remove<kinds::DynamoModel>(key, options);
+  const auto removed =
+      co_await with_timeout(context_.clock, kFolderWriteLimit, "the API", std::move(removing));
+  if (removed) {
+    context_.log.info("The model of a folder is deleted", {{"model", model->name}, {"cause", why}});
+    co_return Result<>();
+  }
+  const Error::Kind kind = removed.error().kind;
+  if (kind == Error::Kind::kNotFound || kind == Error::Kind::kConflict) co_return Result<>();
+  deleted_.erase(options.uid);
+  context_.log.warning("Failed to delete the model of a folder",
+                       {{"model", model->name}, {"error", removed.error().message}});
+  co_return std::unexpected(removed.error());
+}
+
+}  // namespace dynamod::gateway

@@ -1,0 +1,88 @@
+// Decides when a name under a folder is looked up in its store, and remembers the results for a
+// moment. Pure: the caller passes the time, and guards the object with a lock.
+//
+// Only the store can tell a wrong name from a right one, so each tenant has a budget of misses and
+// a share of the running lookups. A connection that has just had a miss may use only half of that
+// budget. So a flood does not lock out the other clients of its tenant, or of a gateway without
+// keys, unless it opens a connection for each name.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "base/lru_map.h"
+#include "base/system/clock.h"
+#include "protocol/inference/api_error.h"
+
+namespace dynamod::gateway {
+
+inline constexpr std::size_t kRunningLookupsMax = 32;
+inline constexpr std::size_t kTenantRunningLookupsMax = 8;
+inline constexpr std::size_t kTenantWaitingLookupsMax = 1024;
+// A tenant may have 200 misses at once, and 20 a second after that.
+inline constexpr int kMissBurst = 200;
+inline constexpr Duration kMissCost = std::chrono::milliseconds(50);
+// An adapter that is copied after a miss is found this much later.
+inline constexpr Duration kMissMemory = std::chrono::seconds(2);
+// A lookup without an error is repeated after this time, if a request still lacks its model.
+inline constexpr Duration kLookupPause = std::chrono::milliseconds(500);
+
+struct Lookup {
+  std::string tenant = {};  // "" on a gateway without keys
+  std::string name = {};
+  std::string connection = {};  // the client's address and port
+};
+
+struct LookupResult {
+  // It ends the requests. Without it they keep waiting for the model.
+  std::optional<inference::ApiError> error = std::nullopt;
+  std::string cause = {};  // It says what they wait for.
+};
+
+class LookupQueue {
+ public:
+  // Returns the remembered result, or a 429 if the tenant is at a limit. Otherwise it queues the
+  // lookup, unless that is already queued or running, and returns nothing.
+  [[nodiscard]] std::optional<LookupResult> ask(const Lookup& lookup, SteadyTime now);
+
+  // Returns the next lookup that may start, from the tenant with the fewest running ones. Queued
+  // lookups whose budget has run out meanwhile get the 429 as their result.
+  [[nodiscard]] std::optional<Lookup> start_next(SteadyTime now);
+
+  // Call it once for each lookup that has started. Any error but a 503 counts as a miss.
+  void finish(const Lookup& lookup, LookupResult result, SteadyTime now);
+
+ private:
+  using Key = std::pair<std::string, std::string>;  // the tenant and the name
+
+  struct Account {
+    std::deque<Lookup> waiting;
+    std::size_t running = 0;
+    SteadyTime paid_at = {};  // The budget is full again at this time.
+  };
+
+  struct Remembered {
+    LookupResult result;
+    SteadyTime until;
+  };
+
+  // Losing an entry early costs only another lookup.
+  static constexpr std::size_t kRememberedMax = 4096;
+
+  [[nodiscard]] bool has_budget(const Account& account, const Lookup& lookup, SteadyTime now) const;
+  void remember(const Lookup& lookup, LookupResult result, SteadyTime now);
+
+  std::map<std::string, Account> accounts_;
+  std::set<Key> open_;  // These lookups are queued or running.
+  std::size_t running_ = 0;
+  LruMap<Key, Remembered> results_{kRememberedMax};
+  LruMap<std::string, SteadyTime> missed_at_{kRememberedMax};  // The key is a connection.
+};
+
+}  // namespace dynamod::gateway

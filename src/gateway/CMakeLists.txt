@@ -3,7 +3,7 @@ dynamod_layer(gateway
     base gateway/routing gateway/tenants http kinds kinds/worker kube kube/client kube/runtime protocol/engines
     protocol/inference protocol/lora protocol/placement protocol/telemetry protocol/worker
   SOURCES
-    agent_token.cc discovery.cc gateway.cc reloaded_files.cc router.cc
+    agent_token.cc discovery.cc gateway.cc idle_watch.cc reloaded_files.cc router.cc
     catalogue/catalogue.cc catalogue/model.cc catalogue/version_choice.cc
     workers/assignment.cc workers/base_workers.cc workers/followers.cc workers/sick_report.cc
     workers/worker_engines.cc workers/worker_pod.cc
@@ -20,10 +20,11 @@ dynamod_layer(gateway
     frontend/frontend_answer.cc frontend/frontend_body.cc frontend/frontend_fleet.cc frontend/frontend_upkeep.cc
     queue/gateway_queue.cc queue/queue_upkeep.cc queue/standby_window.cc
   TESTS
-    agent_token_test.cc gateway_test.cc catalogue/catalogue_test.cc catalogue/version_choice_test.cc
+    agent_token_test.cc gateway_test.cc idle_watch_test.cc catalogue/catalogue_test.cc catalogue/version_choice_test.cc
     requests/adapter_usage_test.cc requests/awaited_models_test.cc requests/canary_test.cc requests/clients_test.cc
     requests/overload_test.cc requests/headers_test.cc requests/request_handler_test.cc requests/version_usage_test.cc
     requests/scale_from_zero_test.cc requests/stored_responses_test.cc requests/tenants_test.cc requests/usage_test.cc
+    folders/folder_models_test.cc folders/folder_test.cc
     publishing/call_test.cc publishing/publisher_test.cc records/activity_log_test.cc records/request_trace_test.cc
     attempts/agent_answer_test.cc attempts/agent_dispatcher_test.cc attempts/held_requests_test.cc attempts/sick_workers_test.cc
     attempts/stages_test.cc attempts/detours_test.cc attempts/turns_test.cc

@@ -65,6 +65,7 @@ Discovery::Discovery(const runtime::InformerServices& services, http::Transport&
   models_.on_change([this](const runtime::ErasedObject& before, const runtime::ErasedObject& now) {
     model_changed(before, now);
   });
+  if (options.watches_idling) idling_.emplace(services, router, options.name_space);
   pods_.add_index(kByBaseHash, [](const kube::Pod& pod) {
     return std::vector{std::string(pod.metadata.label(kinds::kBaseModelHashLabel))};
   });
@@ -82,11 +83,13 @@ Discovery::Discovery(const runtime::InformerServices& services, http::Transport&
 void Discovery::start() {
   models_.start();
   pods_.start();
+  if (idling_) idling_->informer().start();
 }
 
 Task<> Discovery::stop() {
   co_await models_.stop();
   co_await pods_.stop();
+  if (idling_) co_await idling_->informer().stop();
   co_await followers_.stop();
 }
 
@@ -94,10 +97,13 @@ void Discovery::on_contact(const std::function<void()>& handler) {
   const auto forward = [handler](const runtime::Contact& /*contact*/) { handler(); };
   models_.on_contact(forward);
   pods_.on_contact(forward);
+  if (idling_) idling_->informer().on_contact(forward);
 }
 
 Result<> Discovery::synced() const {
   CHECK_OK(first_list("DynamoModels", models_.contact()));
+  if (idling_ && !idling_->has_answer())
+    return fail(Error::Kind::kUnavailable, "DynamoComponentDeployments have not been listed yet");
   return first_list("pods", pods_.contact());
 }
 

@@ -2,6 +2,9 @@
 // While the API server is unreachable, the router keeps what it has.
 #pragma once
 
+#include <optional>
+
+#include "gateway/idle_watch.h"
 #include "gateway/options.h"
 #include "gateway/router.h"
 #include "gateway/workers/followers.h"
@@ -39,6 +42,7 @@ class Discovery {
   Followers followers_;
   runtime::InformerCore models_;
   runtime::Informer<kube::Pod> pods_;
+  std::optional<IdleWatch> idling_;
 };
 
 }  // namespace dynamod::gateway

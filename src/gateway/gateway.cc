@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/metric_text.h"
+#include "protocol/worker/gateway_demand.h"
 
 namespace dynamod::gateway {
 
@@ -26,6 +27,16 @@ std::string demand_metrics_text(const Router& router) {
     held.add(label, base->demand().held.load());
   }
   return requests.text() + in_flight.text() + held.text();
+}
+
+worker::GatewayDemand demand_of(const Router& router) {
+  worker::GatewayDemand all;
+  for (const BasePtr& base : router.bases()) {
+    const BaseDemand& demand = base->demand();
+    all[base->name()] = {.begun = static_cast<std::int64_t>(demand.requests),
+                         .open = static_cast<std::int64_t>(demand.in_flight + demand.publications)};
+  }
+  return all;
 }
 
 }  // namespace
@@ -88,6 +99,8 @@ Async<http::Response> Gateway::handle(http::Request request) {
     co_return http::text_response(
         200, telemetry::encode_activity(activity(ActivityLog::Scope::kAll)), "application/json");
   }
+  if (request.path() == worker::kDemandPath && request.method == "GET")
+    co_return http::json_response(200, worker::encode_demand(demand_of(shared_.router)));
   const bool is_scrape = request.path() == "/metrics";
   if (is_scrape) update_gauges();
   CO_TRY(http::Response response, co_await observability_.handle(std::move(request)));

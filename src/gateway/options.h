@@ -40,6 +40,7 @@ struct GatewayOptions {
   std::size_t body_memory_bytes = kBodyMemoryDefault;
   bool access_log = false;
   bool awaits_models = false;  // see Router::startup()
+  bool watches_idling = false;  // See IdleWatch.
   // Limits the wait for the start of an answer, and for each further piece. Agents end the requests
   // of a stalled engine much earlier.
   Duration answer_limit = std::chrono::minutes(30);

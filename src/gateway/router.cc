@@ -1,5 +1,6 @@
 #include "gateway/router.h"
 
+#include <algorithm>
 #include <ranges>
 #include <utility>
 
@@ -103,6 +104,12 @@ Result<> Router::apply(const Worker& worker, const placement::HoldingsUpdate& up
   return {};
 }
 
+void Router::presume_aliases(BaseWorkers& base, std::vector<std::string> names) {
+  const std::scoped_lock lock(mutex_);
+  base.presume_served_names(std::move(names));
+  index_aliases();
+}
+
 std::optional<Target> Router::find(std::string_view name) const {
   const std::scoped_lock lock(mutex_);
   if (name.empty()) {
@@ -179,6 +186,9 @@ std::vector<ModelPtr> Router::from_folders() const {
 }
 
 Startup Router::startup() const {
+  if (std::ranges::any_of(bases(),
+                          [](const BasePtr& one) { return one->demand().awaits_waking(); }))
+    return Startup::kDone;
   if (counts().usable_workers == 0) return Startup::kLoading;
   const std::scoped_lock lock(mutex_);
   if (startups_.contains(Startup::kLoading)) return Startup::kLoading;

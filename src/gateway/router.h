@@ -74,6 +74,9 @@ class Router {
   [[nodiscard]] Result<> apply(const Worker& worker, const placement::HoldingsUpdate& update,
                                SteadyTime now);
 
+  // See BaseWorkers::presume_served_names().
+  void presume_aliases(BaseWorkers& base, std::vector<std::string> names);
+
   // Returns nothing for an unknown name. An accepted adapter wins over a base model of the same
   // name, and any adapter over an alias. "" means the base model if only one is listed. The caller
   // must check whether the target is accepted.
@@ -94,7 +97,8 @@ class Router {
   [[nodiscard]] std::vector<ModelPtr> from_folders() const;
   [[nodiscard]] Counts counts() const;
   // Returns kLoading while no worker is usable or an awaited model is loading. After that it
-  // returns kFailed if an awaited model has failed, and otherwise kDone.
+  // returns kFailed if an awaited model has failed, and otherwise kDone. Workers that are idle or
+  // waking have loaded before, so they give kDone too.
   [[nodiscard]] Startup startup() const;
 
   [[nodiscard]] HeldRequests& held() { return held_; }

@@ -9,6 +9,7 @@
 #include "protocol/engines/dynamo_runtime.h"
 #include "protocol/placement/window_shares.h"
 #include "protocol/worker/frontend_api.h"
+#include "protocol/worker/gateway_demand.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace dynamod;
@@ -21,6 +22,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     DYN_ASSERT(worker::lists_adapter(*served, *served->begin()));
   for (const auto& entry : worker::parse_counted_workers(text).value_or(worker::CountedWorkers()))
     DYN_ASSERT(entry.second.prefill >= 0 && entry.second.others >= 0);
+  if (const auto demand = worker::parse_demand(text))
+    DYN_ASSERT(worker::parse_demand(worker::encode_demand(*demand)) == demand);
 
   const auto others = placement::parse_other_demands(text);
   DYN_ASSERT(placement::parse_other_demands(placement::encode_other_demands(others)) == others);

@@ -137,6 +137,10 @@ void add_gateway_flags(Command& command, GatewayFlags& flags) {
       command, "--no-fair-queue", options.no_fair_queue,
       "queue requests for Dynamo's frontend only under overload, instead of always by tenant")
       .from(environment_name("no-fair-queue"));
+  add_option(command, "--watch-idling", options.watches_idling,
+             "let requests wait for workers that the operator wakes; a graph with "
+             "dynamod.dev/idle-after sets it")
+      .from(environment_name("watch-idling"));
   add_flag(command, "threads", flags.threads,
            "threads that serve requests; 0: one for each core, at most 16 without a CPU limit")
       .between(0U, kGatewayThreadsMax);

@@ -1,5 +1,5 @@
 dynamod_layer(controllers/graph
-  USES base kinds kinds/worker kube kube/client kube/runtime protocol/engines protocol/lora protocol/placement protocol/weights protocol/worker
+  USES base http kinds kinds/worker kube kube/client kube/runtime protocol/engines protocol/lora protocol/placement protocol/weights protocol/worker
   SOURCES
     adapter_controller.cc caches.cc component_controller.cc graph_controller.cc graph_operator.cc names.cc
     admission/admission_plan.cc admission/dry_run.cc admission/field_names.cc admission/pod_rules.cc
@@ -16,12 +16,13 @@ dynamod_layer(controllers/graph
     generations/compatibility.cc generations/edit_review.cc generations/generation_plan.cc generations/observed_workers.cc
     generations/pacing.cc generations/suffix.cc injection/data_mounts.cc
     generations/frontend_evidence.cc generations/handover.cc generations/update_plan.cc generations/updated_role.cc
-    status/update_report.cc
+    idle/demand_watch.cc idle/idle_plan.cc idle/idle_step.cc status/update_report.cc
     multinode/group_pod.cc multinode/group_templates.cc multinode/launch_plan.cc multinode/parallelism.cc
     gateway/gateway_applier.cc gateway/gateway_args.cc gateway/dynamo_gateway.cc gateway/gateway_plan.cc gateway/render_gateway.cc
     render/disruption_budget.cc render/dynamo_settings.cc status/outdated_pods.cc
     apply/extensions.cc picker/endpoint_picker.cc workload/leader_worker_set.cc workload/workload.cc
     weights/base_weights_change.cc weights/weights_choice.cc weights/weights_engine.cc weights/weights_pod.cc weights/weights_rollout.cc
+    idle/idle_review.cc
   TESTS
     injection/injection_test.cc gateway/gateway_applier_test.cc gateway/render_gateway_test.cc
     graph_operator_test.cc operator_fixture.cc apply/documents_test.cc apply/restart_test.cc apply/upkeep_test.cc
@@ -31,5 +32,7 @@ dynamod_layer(controllers/graph
     admission/pod_rules_test.cc injection/platform_test.cc injection/planned_stop_test.cc
     multinode/group_templates_test.cc multinode/real_shell_test.cc
     workload/workload_test.cc render/dynamo_settings_test.cc day_two_test.cc weights/weights_test.cc weights/base_weights_change_test.cc
+    idle/idle_review_test.cc
+    idle/demand_watch_test.cc idle/idle_step_test.cc
   TEST_USES local/apiserver testing
   TEST_LIBRARIES rapidcheck)

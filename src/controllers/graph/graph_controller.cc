@@ -86,6 +86,7 @@ Async<runtime::Requeue> GraphController::reconcile(kube::ObjectKey key) {
   const GraphPtr graph = services_.caches.graphs.find(key);
   if (!graph) {
     statuses_.forget(key);
+    demand_.forget(key);
     co_return runtime::Requeue{};
   }
   // What was made for it goes by its owner references; nothing of it is made again.
@@ -111,12 +112,16 @@ Async<runtime::Requeue> GraphController::bring_about(GraphPtr graph) {
   const GraphPast past = look_back(*graph, components_of(services_.caches, *graph));
   const RestartPlan restart = plan_restart(*graph, progress_of(*graph, past));
   GraphContext context = context_of(services_.caches, *graph, past, restart);
-  const ObservedGraph observed = observe_graph(services_.caches, *graph, past, context);
+  ObservedGraph observed = observe_graph(services_.caches, *graph, past, context);
+  const Pods gateway_pods = services_.caches.children.pods.by_index(
+      kByComponent, gateway_key(graph->metadata.key()).text());
+  const IdlePlan idling = plan_idling(*graph, observed, gateway_pods, serving_facts_, demand_);
   const GenerationPlan plan =
       plan_generation(*graph, observed, serving_facts_, services_.clock.wall());
   context.generation = plan.generation;
   RenderedGraph rendered = render_graph(*graph, context);
   follow_plan(plan, observed, rendered);
+  follow_idle_plan(idling, rendered);
   if (!rendered.gateway) {
     GraphOutcome refused{.invalid = rendered.gateway.error().message};
     co_return co_await report(graph, std::move(refused));
@@ -125,9 +130,13 @@ Async<runtime::Requeue> GraphController::bring_about(GraphPtr graph) {
 
   GraphOutcome outcome{.restart = restart.status,
                        .awaits_frontends = plan.delay == GenerationPlan::Delay::kFrontends,
-                       .update = plan.report};
+                       .update = plan.report,
+                       .idle = idling.condition()};
   Tally tally;
   CO_CHECK(co_await apply_all(graph, std::move(rendered), &outcome, &tally));
+  if (!tally.error) record_idling(*graph, idling);
+  for (ComponentState& component : outcome.components)
+    component.idle_state = idling.state_of(component.name);
   if (gateway) {
     CO_TRY(outcome.gateway, co_await gateways_.ensure(graph, *std::move(gateway), &tally));
   } else {
@@ -141,6 +150,8 @@ Async<runtime::Requeue> GraphController::bring_about(GraphPtr graph) {
   CO_TRY(const auto again, co_await report(graph, std::move(outcome)));
   if (tally.error) co_return std::unexpected(*std::move(tally.error));
   if (tally.waiting || plan.is_under_way()) co_return runtime::Requeue{kWaitPeriod};
+  if (const std::optional<Duration> soon = idling.recheck_after)
+    co_return runtime::Requeue{std::min(*soon, again.after.value_or(*soon))};
   const bool is_warned =
       kube::find_condition(graph->status.conditions, kinds::kBaseWeightsChangedCondition) != nullptr;
   co_return is_warned && !again.after ? runtime::Requeue{kWarningCheckPeriod} : again;
@@ -257,6 +268,18 @@ Async<runtime::Requeue> GraphController::report(GraphPtr graph, GraphOutcome out
   if (!outcome.foreign.empty())
     record(*graph, runtime::EventType::kWarning, "OwnershipConflict", outcome.foreign);
   co_return runtime::Requeue{};
+}
+
+void GraphController::record_idling(const DynamoGraphDeployment& graph, const IdlePlan& plan) {
+  using enum kinds::IdleState;
+  for (const IdlePlan::Base& base : plan.bases) {
+    const kinds::IdleState state = base.step.state;
+    if (state == base.before || state == kAwake || (state == kStarting && base.before != kIdle))
+      continue;
+    record(graph, state == kWakeFailed ? runtime::EventType::kWarning : runtime::EventType::kNormal,
+           std::string(to_string(base.step.reason)), base.sentence());
+    services_.log.info(base.sentence(), {{"graph", graph.metadata.key().text()}});
+  }
 }
 
 void GraphController::record(const DynamoGraphDeployment& graph, runtime::EventType type,

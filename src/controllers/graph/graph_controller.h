@@ -7,6 +7,7 @@
 #include "controllers/graph/apply/past.h"
 #include "controllers/graph/gateway/gateway_applier.h"
 #include "controllers/graph/generations/observed_workers.h"
+#include "controllers/graph/idle/idle_plan.h"
 #include "controllers/graph/status/report_graph.h"
 #include "controllers/graph/status/status_writer.h"
 #include "controllers/graph/status/tally.h"
@@ -26,9 +27,10 @@ struct ReconcilerServices : Context {
 class GraphController final : public runtime::Reconciler {
  public:
   GraphController(ReconcilerServices services, std::string gateway_image,
-                  kinds::ServingFacts serving_facts)
+                  kinds::ServingFacts serving_facts, DemandWatch& demand)
       : services_(services),
         serving_facts_(std::move(serving_facts)),
+        demand_(demand),
         gateways_(services.caches, services.applier,
                   PullSecrets(services.client, services.clock, services.log),
                   {.agent_image = std::move(gateway_image)}),
@@ -43,11 +45,13 @@ class GraphController final : public runtime::Reconciler {
   Async<> toggle_marks(Pods pods);
   Async<> remove_surplus(GraphPtr graph, const GraphPast* past, const GraphOutcome* outcome);
   Async<runtime::Requeue> report(GraphPtr graph, GraphOutcome outcome);
+  void record_idling(const kinds::DynamoGraphDeployment& graph, const IdlePlan& plan);
   void record(const kinds::DynamoGraphDeployment& graph, runtime::EventType type,
               std::string reason, std::string note);
 
   ReconcilerServices services_;
   kinds::ServingFacts serving_facts_;
+  DemandWatch& demand_;
   GatewayApplier gateways_;
   StatusWriter<kinds::DynamoGraphDeployment> statuses_;
 };

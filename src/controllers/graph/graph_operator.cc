@@ -32,8 +32,10 @@ GraphOperator::GraphOperator(Services services, GraphOperatorOptions options)
     : services_(services),
       caches_(informer_services(services), options.name_space),
       applier_({services.executor, services.faults, services.client, caches_}),
+      demand_(services.context(), services.gateways,
+              [this](const kube::ObjectKey& graph) { graphs_.queue().add(graph); }),
       graph_reconciler_({services.context(), services.client, services.events, caches_, applier_},
-                        options.agent_image, std::move(options.serving_facts)),
+                        options.agent_image, std::move(options.serving_facts), demand_),
       component_reconciler_(
           {services.context(), services.client, services.events, caches_, applier_},
           {.infrastructure = std::move(options.infrastructure),
@@ -188,6 +190,7 @@ Task<> GraphOperator::stop() {
   co_await graphs_.stop();
   co_await components_.stop();
   co_await adapters_.stop();
+  co_await demand_.stop();
   co_await applier_.stop();
   co_await caches_.graphs.stop();
   co_await caches_.components.stop();

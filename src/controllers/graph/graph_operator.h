@@ -31,6 +31,7 @@ class GraphOperator {
     Faults& faults;
     client::KubeClient& client;
     runtime::EventRecorder& events;
+    http::Transport& gateways;
   };
 
   GraphOperator(Services services, GraphOperatorOptions options);
@@ -62,6 +63,7 @@ class GraphOperator {
   Services services_;
   Caches caches_;
   Applier applier_;
+  DemandWatch demand_;
   GraphController graph_reconciler_;
   ComponentController component_reconciler_;
   AdapterController adapter_reconciler_;

@@ -65,9 +65,12 @@ class OperatorLife {
         client_(writes, loop, access()),
         events_({{loop.executor(), loop, loop.rng(), log, metrics_}, client_},
                 {.controller = "dynamod.dev/operator", .instance = "test"}),
-        operator_(
-            {{loop.executor(), loop, loop.rng(), log, metrics_}, no_faults_, client_, events_},
-            std::move(options)) {
+        operator_({{loop.executor(), loop, loop.rng(), log, metrics_},
+                   no_faults_,
+                   client_,
+                   events_,
+                   *net_},
+                  std::move(options)) {
     gate_.open_for_good();
     events_.start();
     operator_.start();

@@ -78,7 +78,8 @@ OperatorControllers::OperatorControllers(Services services, const OperatorOption
       tasks_(services.executor) {
   if (options.controllers == ControllerSet::kModel) return;
   graphs_ = std::make_unique<GraphOperator>(
-      GraphOperator::Services{services.context(), services.faults, services.client, events_},
+      GraphOperator::Services{services.context(), services.faults, services.client, events_,
+                              services.worker_connections},
       graph_options(options, models_));
 }
 

@@ -24,6 +24,8 @@ constexpr double kHoldJitter = 0.2;
 constexpr Duration kMemoryPause = std::chrono::milliseconds(100);
 // A worker that replaces its copy in place may report none for a moment.
 constexpr Duration kStrandedAfter = std::chrono::milliseconds(500);
+// A request for stopped workers waits this long for the operator, which may be restarting.
+constexpr Duration kWakeOrderLimit = std::chrono::minutes(2);
 // A request tries at most this many workers before it pauses.
 constexpr std::size_t kWorkersTriedMax = 8;
 // The best workers come first, so asking more of them would only multiply the flood.
@@ -52,7 +54,8 @@ Attempts::Attempts(DispatchServices& services, Exchange& exchange, Dispatcher& d
     : services_(services),
       exchange_(exchange),
       dispatcher_(dispatcher),
-      deadline_(services.clock.now() + services.shared.options.hold_limit),
+      began_at_(services.clock.now()),
+      deadline_(began_at_ + services.shared.options.hold_limit),
       pause_(kHoldPauseMin) {}
 
 Task<Answer> Attempts::run() {
@@ -140,6 +143,31 @@ void Attempts::extend_hold(const AttemptOrShortage& attempt, SteadyTime began) {
   }
   deadline_ =
       attempt->answer ? deadline_ + (now - began) : now + services_.shared.options.hold_limit;
+}
+
+// A whole hold is left when waking ends, for the adapter's load.
+void Attempts::extend_hold_for_waking() {
+  const BaseDemand& demand = exchange_.target.base->demand();
+  if (!demand.awaits_waking()) return;
+  const GatewayOptions& options = services_.shared.options;
+  const SteadyTime now = services_.clock.now();
+  if (demand.idle_state == kinds::IdleState::kIdle && now - began_at_ >= kWakeOrderLimit) return;
+  const Duration hold = std::max(options.hold_limit, 2 * kHoldPauseMax);
+  deadline_ = std::max(deadline_, std::min(now + hold, began_at_ + options.answer_limit));
+}
+
+ApiError Attempts::hold_error() const {
+  const Target& target = exchange_.target;
+  const kinds::IdleState state = target.base->demand().idle_state;
+  if (state == kinds::IdleState::kAwake || target.base->usable() > 0)
+    return hold_ended(target.name(), services_.shared.options.hold_limit, cause_);
+  return hold_ended(target.name(),
+                    std::chrono::floor<std::chrono::seconds>(services_.clock.now() - began_at_),
+                    state == kinds::IdleState::kIdle
+                        ? "its workers are idle, and the operator has not started them"
+                    : state == kinds::IdleState::kWakeFailed
+                        ? "its workers were idle and fail to start, which `dynamod why` explains"
+                        : "its workers were idle, and are still starting or waiting for a GPU");
 }
 
 // Reports a failure to the policy and the fleet, and keeps the best error so far for the client.
@@ -289,11 +317,9 @@ Task<std::optional<Answer>> Attempts::wait_for_memory() {
 // Holds the request until the router wakes it. It also wakes by itself, with a backoff, because
 // time alone can make a breaker allow a trial or a slot become idle.
 Task<std::optional<Answer>> Attempts::pause(bool has_failed) {
+  extend_hold_for_waking();
   const Duration left = hold_end() - services_.clock.now();
-  if (left <= Duration::zero()) {
-    co_return error_or(
-        hold_ended(exchange_.target.name(), services_.shared.options.hold_limit, cause_));
-  }
+  if (left <= Duration::zero()) co_return error_or(hold_error());
   if (!has_room_to_hold()) co_return error_or(too_many_held());
   const CountGuard held(held_count());
   const BasePtr base = exchange_.target.base;
@@ -327,7 +353,8 @@ std::optional<Answer> Attempts::refresh_target() {
   if (!current) return Answer{respond(exchange_.api(), current.error())};
   // Failures say nothing about another version.
   if (target.model && current->model && target.model->version != current->model->version) {
-    if (exchange_.has_sent_head()) return error_or(version_replaced(target.name()));
+    if (exchange_.keep_alive && exchange_.keep_alive->is_committed_to_version())
+      return error_or(version_replaced(target.name()));
     policy_.note_new_version();
     error_.reset();
     unjudged_.clear();

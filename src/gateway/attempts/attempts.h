@@ -19,7 +19,8 @@ inline constexpr std::size_t kHeldRequestsMax = placement::kQueuedRequestsMax;
 // the router, up to the hold limit. If a worker has already answered with an error, the client gets
 // that instead, unless RetryPolicy::waits_despite_error() is true. Time behind other requests or in
 // an engine does not count towards the limit, and a dropped connection restarts it. If the agents
-// have no memory for a request, it is sent again until the answer limit.
+// have no memory for a request, it is sent again until the answer limit. It also waits that long
+// while the operator wakes idle workers.
 //
 // A request is not held if waiting cannot help. That is the case if its model is scaled to zero
 // (503), if it has failed and cannot be loaded on demand (502), if no engine isolates its tenant
@@ -31,11 +32,11 @@ inline constexpr std::size_t kHeldRequestsMax = placement::kQueuedRequestsMax;
 // a 429 after that, and also if that queue or the room for held requests is full.
 //
 // The model is looked up again after each round, so the request follows a new version. If KeepAlive
-// has sent a head, a new version ends the request instead. That head also turns a canary into a
-// forced one. An unforced canary gets half of the hold limit, and falls back to the stable version
-// if no worker can take it. It does not fall back at a RetryPolicy::Limit, after a refusal for
-// overload, or if the saved error is from a kBroken attempt and none of its loads has failed or
-// outlasted the hold.
+// has sent a head for the old one, a new version ends the request instead. That head also turns a
+// canary into a forced one. An unforced canary gets half of the hold limit, and falls back to the
+// stable version if no worker can take it. It does not fall back at a RetryPolicy::Limit, after a
+// refusal for overload, or if the saved error is from a kBroken attempt and none of its loads has
+// failed or outlasted the hold.
 //
 // The client sees no byte of an upstream's answer before the loop ends, so a retry never repeats
 // output.
@@ -65,6 +66,8 @@ class Attempts {
   [[nodiscard]] Answer accept(Attempt attempt);
   void extend_hold(const AttemptOrShortage& attempt, SteadyTime began);
   void note_failure(Attempt attempt);
+  void extend_hold_for_waking();
+  [[nodiscard]] ApiError hold_error() const;
   [[nodiscard]] bool is_refused_for_overload() const;
   void forget_overload();
   [[nodiscard]] Answer give_up();
@@ -82,6 +85,7 @@ class Attempts {
   Exchange& exchange_;
   Dispatcher& dispatcher_;
   RetryPolicy policy_;
+  SteadyTime began_at_;
   SteadyTime deadline_;
   Duration pause_;
   std::optional<SteadyTime> stranded_since_;

@@ -99,7 +99,8 @@ Task<std::expected<std::string, ApiError>> AgentQuestions::digest(const TrainerC
       if (is_silent || is_final) passed_over.push_back(reading.worker);
     }
     if (verdict && passed_over.size() >= kFailedReadersMax) break;
-    if (has_failure) hold_end = clock.now() + kQuestionPause + shared_.options.hold_limit;
+    if (has_failure || base->demand().awaits_waking())
+      hold_end = clock.now() + kQuestionPause + shared_.options.hold_limit;
     if (readings.empty()) passed_over.clear();
     if (!is_final) co_await await_worker(base, std::exchange(is_first, false));
   }
@@ -175,12 +176,15 @@ Async<> AgentQuestions::read(std::shared_ptr<Round> round, WorkerPtr worker, Dur
 }
 
 Task<CallResult> AgentQuestions::settings(BasePtr base) {
-  const SteadyTime end = context_.clock.now() + shared_.options.hold_limit;
+  const SteadyTime latest = context_.clock.now() + shared_.options.answer_limit;
+  SteadyTime end = context_.clock.now() + shared_.options.hold_limit;
   bool is_first = true;
   std::string cause;
   while (!shared_.is_cutting && context_.clock.now() < end && !lacks_support(*base)) {
+    if (base->demand().awaits_waking())
+      end = std::min(latest, context_.clock.now() + shared_.options.hold_limit);
     // Each pass ranks the workers differently.
-    const std::string pass = std::to_string((end - context_.clock.now()) / kQuestionPause);
+    const std::string pass = std::to_string((latest - context_.clock.now()) / kQuestionPause);
     for (const WorkerPtr& worker : likely_keepers(base->keepers(nullptr), pass)) {
       http::Request request{.target = std::string(placement::kEngineSettingsPath)};
       const Result<Answer> answer = co_await upstream_.call_worker(worker, std::move(request));

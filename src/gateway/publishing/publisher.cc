@@ -101,6 +101,7 @@ Task<CallResult> Publisher::load(const TrainerCall* call, Usage* usage) {
     CO_TRY(base, choose_base(*call));
   }
   if (!is_own) CO_CHECK(check_room(*call, *usage));
+  const CountGuard keeps_workers(base->demand().publications);
   // Only stop() cancels what follows, so the entry needs no guard.
   const auto entry = usage->loading.insert(call->name);
   Publication publication(context_, shared_, client_, *call, end);

@@ -20,7 +20,9 @@ struct Exchange;
 // A timer sends the comments, so the attempt loop continues meanwhile and may still change workers.
 // If the answer has not begun, the first comment needs a response head, which commits the gateway
 // to status 200 and to one version. A later failure reaches the client as an error event.
-// So unless --stream-keep-alive is given, the timer sends no head while the request is held.
+// So unless --stream-keep-alive is given, the timer sends no head while the request is held. The
+// exception is a request that waits for idle workers. Its head leaves the version open, because the
+// source may have changed while they were stopped.
 class KeepAlive {
  public:
   // Returns null unless the request asks for an event stream and its server can send a head early.
@@ -43,6 +45,8 @@ class KeepAlive {
 
   [[nodiscard]] bool has_sent_head() const { return has_sent_head_; }
 
+  [[nodiscard]] bool is_committed_to_version() const { return is_committed_to_version_; }
+
   // Returns the error to report if the answer contradicts the head that was sent, and otherwise
   // nothing. `body` is the start of the answer's body.
   [[nodiscard]] std::optional<inference::ApiError> mismatch(const Answer& answer,
@@ -59,6 +63,7 @@ class KeepAlive {
   Exchange& exchange_;
   Duration interval_;
   bool has_sent_head_ = false;
+  bool is_committed_to_version_ = false;
   bool has_answer_ = false;
   std::string digest_;  // The head that was sent names this digest; it may be "".
   WorkerPtr doubted_;   // null while the record's stage is reliable

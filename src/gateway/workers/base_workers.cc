@@ -117,6 +117,11 @@ WorkerPtr BaseWorkers::find_response_tag(std::string_view tag) const {
   return id ? decode_.workers[*id] : nullptr;
 }
 
+void BaseWorkers::presume_served_names(std::vector<std::string> names) {
+  const std::scoped_lock lock(mutex_);
+  if (served_names_.empty()) served_names_ = std::move(names);
+}
+
 std::vector<std::string> BaseWorkers::served_names() const {
   const std::scoped_lock lock(mutex_);
   return served_names_;

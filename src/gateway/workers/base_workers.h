@@ -18,6 +18,7 @@
 #include "gateway/routing/retry_budget.h"
 #include "gateway/workers/assignment.h"
 #include "gateway/workers/worker_engines.h"
+#include "kinds/worker/idle_state.h"
 
 namespace dynamod::gateway {
 
@@ -76,6 +77,14 @@ struct BaseDemand {
   std::atomic<std::uint64_t> held = 0;  // Counts those in flight that wait in the gateway.
   // The last time that a request waited while there was no usable worker.
   std::atomic<SteadyTime> lacked_workers_at = SteadyTime::min();
+  std::atomic<std::uint64_t> publications = 0;  // Counts the trainers' loads that are under way.
+  std::atomic<kinds::IdleState> idle_state = kinds::IdleState::kAwake;
+
+  // Returns whether the operator has stopped the workers or is starting them, and they may come.
+  [[nodiscard]] bool awaits_waking() const {
+    const kinds::IdleState state = idle_state;
+    return state != kinds::IdleState::kAwake && state != kinds::IdleState::kWakeFailed;
+  }
 };
 
 class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
@@ -105,6 +114,8 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
   // All the engines' names for the base model, and their smallest context length or 0. Both outlast
   // the last worker that reported them.
   [[nodiscard]] std::vector<std::string> served_names() const;
+  // These stand in for served_names() until a worker has reported its own.
+  void presume_served_names(std::vector<std::string> names);
 
   [[nodiscard]] std::uint32_t max_model_len() const { return max_model_len_; }
 

@@ -14,6 +14,7 @@
 #include "controllers/graph/gateway/gateway_args.h"
 #include "controllers/graph/gateway/render_gateway.h"
 #include "controllers/graph/generations/edit_review.h"
+#include "controllers/graph/idle/idle_review.h"
 #include "controllers/graph/picker/endpoint_picker.h"
 #include "controllers/graph/render/engine.h"
 #include "controllers/graph/render/render_component.h"
@@ -220,6 +221,7 @@ void review_workers(const kube::AdmissionRequest& request, const std::vector<Par
       verdict.warnings.push_back(
           fmt::format("metadata.annotations[{}]: {}", kGatewayArgs, warning));
   }
+  if (auto warning = idle_setting_warning(graph)) verdict.warnings.push_back(*std::move(warning));
   std::vector<EditFinding> findings = request.old_object.is_object()
                                           ? review_edit(read_graph(request.old_object), graph)
                                           : review_new_graph(graph);
@@ -228,6 +230,8 @@ void review_workers(const kube::AdmissionRequest& request, const std::vector<Par
     if (auto gap = adapter_gap(graph, components[i])) findings.push_back({i, *std::move(gap)});
     if (std::string replaced = shared_memory_warning(components[i]); !replaced.empty())
       findings.push_back({i, std::move(replaced)});
+    if (auto download = idle_download_warning(graph, components[i]))
+      findings.push_back({i, *std::move(download)});
   }
   for (auto& [component, message, is_refusal] : findings) {
     const std::string& path = parts.at(component).path;

@@ -63,7 +63,8 @@ Async<GatewayState> GatewayApplier::ensure(GraphPtr graph, GatewayPlan plan, Tal
 
   const ChildPtr deployment = caches_.children.find_owned(kDeployments, plan.key, graph->metadata);
   if (deployment && !deployment->metadata.deleting()) {
-    std::vector<Wanted> access = gateway_account(plan.key, plan.args.publishes());
+    std::vector<Wanted> access =
+        gateway_account(plan.key, {plan.args.creates_models(), plan.watches_idling});
     for (Wanted& object : access) object.add_labels(plan.labels);
     CO_TRY(const auto account,
            co_await applier_.apply(std::move(access), reference_to_deployment(*deployment)));

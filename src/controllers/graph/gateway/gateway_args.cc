@@ -21,6 +21,7 @@ constexpr std::int64_t kGatewayPortMax = 65'535;
 constexpr std::int64_t kBodyMemoryMibMax = 1 << 20;
 
 constexpr std::string_view kGatewayFlagNames[] = {"--access-log",
+                                                  "--adapters-from",
                                                   "--agent-token-file",
                                                   "--answer-limit",
                                                   "--api-keys-file",
@@ -56,7 +57,8 @@ constexpr std::string_view kGatewayFlagNames[] = {"--access-log",
                                                   "--tls-cert-file",
                                                   "--tls-key-file",
                                                   "--trainer-port",
-                                                  "--trainer-tenant"};
+                                                  "--trainer-tenant",
+                                                  "--watch-idling"};
 
 std::string_view flag_name(std::string_view flag) {
   return flag.substr(0, flag.find('='));

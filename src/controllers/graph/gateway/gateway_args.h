@@ -29,7 +29,10 @@ struct GatewayArgs {
   // Whether a flag has the same name as `flag`, which may have a value.
   [[nodiscard]] bool has(std::string_view flag) const;
 
-  [[nodiscard]] bool publishes() const { return has("--publish-from"); }
+  // A gateway creates DynamoModels for trainers, and for the adapters in a folder.
+  [[nodiscard]] bool creates_models() const {
+    return has("--publish-from") || has("--adapters-from");
+  }
 };
 
 // `text` is words separated by white space, or a JSON list of them. Error kInvalid names the flag

@@ -21,6 +21,7 @@
 #include "kinds/gateway_pod.h"
 #include "kinds/graph/pod_template.h"
 #include "kinds/settings/keys.h"
+#include "kinds/worker/idle_state.h"
 #include "kube/validation.h"
 
 namespace dynamod::controllers::graph {
@@ -233,6 +234,8 @@ Result<std::optional<GatewayPlan>> plan_gateway(const kinds::DynamoGraphDeployme
   CHECK_OK(check_gateway_name(plan.key.name, members));
   CHECK_OK(read_gateway_settings(graph.metadata, plan));
   CHECK_OK(read_gateway_workers(graph, members, plan));
+  plan.watches_idling = graph.metadata.annotations.contains(kinds::kIdleAfterAnnotation);
+  if (plan.watches_idling) plan.variables.emplace("DYNAMOD_WATCH_IDLING", "true");
   const json::array* env = graph.spec.env.if_array();
   TRY(plan.trace_variables, trace_variables(graph.metadata.annotation(kTracesEndpoint),
                                             env != nullptr ? *env : json::array()));

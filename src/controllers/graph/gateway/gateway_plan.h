@@ -18,10 +18,11 @@ struct GatewayPlan {
   std::string graph = {};
   std::vector<std::string> base_models = {};  // sorted
   std::string frontend_url = {};              // "" unless the workers are Dynamo's
-  // Only Dynamo's workers need these. Unlike a flag, an older gateway ignores a variable.
+  // Unlike a flag, an older gateway ignores a variable.
   kube::Labels variables = {};
   bool has_generations = false;      // Its workers have a minted suffix.
   bool has_versioned_names = false;  // Dynamo's workers use versioned names.
+  bool watches_idling = false;       // The graph has kIdleAfterAnnotation.
   json::array trace_variables = {};
   std::optional<std::int32_t> replicas = {};  // empty leaves them to an autoscaler
   std::string tls_secret = {};

@@ -242,6 +242,8 @@ PodSource gateway_source(const GatewayPlan& plan) {
   if (plan.has_versioned_names) source["versionedNames"] = true;
   // One of release 0.3.0 would load an adapter on workers of different generations.
   if (plan.has_generations) source["generations"] = true;
+  // One of release 0.4.0 would neither report its requests nor wait for waking workers.
+  if (plan.watches_idling) source["idling"] = true;
   // Release 0.2.0 passed none of these on.
   const std::string former = fingerprint(source);
   source["inherited"] =

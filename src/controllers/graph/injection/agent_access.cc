@@ -58,7 +58,8 @@ void share_setting(json::object& agent, const json::object& engine,
   share_variable(agent, prefixed(name), engine, value->origin.name);
 }
 
-// Where huggingface_hub keeps its cache in the engine's container; "" if that is not known.
+}  // namespace
+
 std::string hub_cache_path(const json::object& engine, const engines::CommandLine& line) {
   if (const auto* directory = line.options.find(engines::Option::kDownloadDir))
     return directory->word.is_known ? directory->word.text : "";
@@ -82,8 +83,6 @@ std::string hub_cache_path(const json::object& engine, const engines::CommandLin
   }
   return "";
 }
-
-}  // namespace
 
 // HF_HUB_OFFLINE is not shared: an offline engine is no reason to refuse hf:// adapters.
 void share_hub_access(json::object& agent, const json::object& engine,
@@ -154,18 +153,24 @@ void share_variable_sources(json::object& agent, const json::object& engine) {
   }
 }
 
-const json::object* shareable_mount(const json::object& engine, std::string_view path) {
+const json::object* mount_holding(const json::object& container, std::string_view path) {
   if (!path.starts_with('/')) return nullptr;
   const std::string normal = std::filesystem::path(path).lexically_normal().string();
   const json::object* found = nullptr;
   std::string_view directory;
-  for (const json::value& mount : array_in(engine, "volumeMounts")) {
+  for (const json::value& mount : array_in(container, "volumeMounts")) {
     const std::string_view candidate = text_in(fields_of(mount), "mountPath");
     if (candidate.size() <= directory.size() || !is_within(normal, candidate)) continue;
     found = mount.if_object();
     directory = candidate;
   }
+  return found;
+}
+
+const json::object* shareable_mount(const json::object& engine, std::string_view path) {
+  const json::object* found = mount_holding(engine, path);
   if (found == nullptr || !text_in(*found, "subPathExpr").empty()) return nullptr;
+  const std::string_view directory = text_in(*found, "mountPath");
   const auto is_hidden = [directory](std::string_view own) { return is_within(own, directory); };
   return std::ranges::any_of(kAgentPaths, is_hidden) ? nullptr : found;
 }

@@ -23,12 +23,19 @@ void share_variable(json::object& agent, std::string_view agent_name, const json
 // Copies the engine's `envFrom` under the prefix of protocol/engines/engine_environment.h.
 void share_variable_sources(json::object& agent, const json::object& engine);
 
+// Returns the innermost volume mount that holds `path`, or null.
+[[nodiscard]] const json::object* mount_holding(const json::object& container,
+                                                std::string_view path);
 // The engine's volume mount that holds `path`. Null if there is none, or if the agent cannot have
 // it: it would hide the agent's own files, or its subPathExpr needs the engine's variables.
 [[nodiscard]] const json::object* shareable_mount(const json::object& engine,
                                                   std::string_view path);
 // Mounts that volume read-only at the same path. Returns false if there is none.
 bool share_path(json::object& agent, const json::object& engine, std::string_view path);
+
+// Where huggingface_hub keeps its cache in the engine's container; "" if that is not known.
+[[nodiscard]] std::string hub_cache_path(const json::object& engine,
+                                         const engines::CommandLine& line);
 
 // Shares the hub's address and token.
 void share_hub_access(json::object& agent, const json::object& engine,

@@ -86,10 +86,13 @@ std::vector<Wanted> discovery_account(const std::string& ns, const std::string& 
 }
 
 // The operator has these permissions wherever it manages graphs, so it can grant them.
-std::vector<Wanted> gateway_account(const kube::ObjectKey& key, bool publishes) {
+std::vector<Wanted> gateway_account(const kube::ObjectKey& key, GatewayDuties duties) {
   AccountRule models{kinds::kGroup, "dynamomodels", {"list", "watch"}};
-  if (publishes) models.verbs = {"get", "list", "watch", "create", "patch", "delete"};
-  return account(key, {std::move(models), {"", "pods", {"list", "watch"}}});
+  if (duties.creates_models) models.verbs = {"get", "list", "watch", "create", "patch", "delete"};
+  std::vector<AccountRule> rules{std::move(models), {"", "pods", {"list", "watch"}}};
+  if (duties.watches_idling)
+    rules.push_back({kinds::kGroup, "dynamocomponentdeployments", {"list", "watch"}});
+  return account(key, rules);
 }
 
 std::vector<Wanted> planner_account(const std::string& ns,

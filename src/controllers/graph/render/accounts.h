@@ -22,8 +22,14 @@ namespace dynamod::controllers::graph {
 [[nodiscard]] std::vector<Wanted> picker_account(const std::string& ns,
                                                  const std::vector<kube::OwnerReference>& graphs);
 
-// The account of a gateway, named `key`. Only one that publishes may write.
-[[nodiscard]] std::vector<Wanted> gateway_account(const kube::ObjectKey& key, bool publishes);
+// Says what a gateway does besides watching models and pods.
+struct GatewayDuties {
+  bool creates_models = false;
+  bool watches_idling = false;
+};
+
+// The account of a gateway, named `key`.
+[[nodiscard]] std::vector<Wanted> gateway_account(const kube::ObjectKey& key, GatewayDuties duties);
 
 // What the accounts may do. The operator itself needs these rights to give them away.
 struct AccountRule {

@@ -50,7 +50,8 @@ std::vector<Wanted> all_objects(const kinds::DynamoGraphDeployment& graph,
   if (const auto plan = rendered.gateway.value_or(std::nullopt)) {
     std::ranges::move(render_gateway(*plan, {.agent_image = "dynamod:0.1.0"}),
                       std::back_inserter(objects));
-    std::ranges::move(gateway_account(plan->key, plan->args.publishes()), std::back_inserter(objects));
+    std::ranges::move(gateway_account(plan->key, {plan->args.creates_models(), plan->watches_idling}),
+                      std::back_inserter(objects));
   }
   return objects;
 }

@@ -10,6 +10,7 @@
 #include "base/document/json_fields.h"
 #include "controllers/graph/apply/documents.h"
 #include "controllers/graph/gateway/dynamo_gateway.h"
+#include "controllers/graph/idle/idle_review.h"
 #include "controllers/graph/picker/endpoint_picker.h"
 #include "controllers/graph/render/accounts.h"
 #include "controllers/graph/render/disruption_budget.h"
@@ -167,6 +168,10 @@ RenderedComponent render_one(const Component& written, const Shared& shared,
   if (auto warning = review_runtime(spec)) result.additions.push_back(*std::move(warning));
   if (auto warning = review_dynamo_worker(graph, spec))
     result.additions.push_back(*std::move(warning));
+  for (const auto& warning : {idle_setting_warning(graph), idle_download_warning(graph, spec)}) {
+    if (warning && kinds::is_worker_type(spec.type))
+      result.additions.push_back({"CheckIdling", *warning, true});
+  }
   if (const auto ignored = text_in(leftovers, "dynamoNamespace"); !ignored.empty())
     result.additions.push_back(
         {"FieldIgnored",

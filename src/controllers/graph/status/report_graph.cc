@@ -41,6 +41,16 @@ std::string unready_text(const ComponentState& component, std::string_view wait 
   return text;
 }
 
+// Stopped workers and those that wake are as they should be, unless their objects cannot be written.
+bool is_resting(const ComponentState& component) {
+  if (!component.deployment || (component.idle_state != kinds::IdleState::kIdle &&
+                                component.idle_state != kinds::IdleState::kWaking))
+    return false;
+  const auto* available =
+      kube::find_condition(component.deployment->status.conditions, kAvailableCondition);
+  return available == nullptr || available->reason != kReconcilingReason;
+}
+
 struct GraphVerdict {
   GraphState state;
   std::string reason;
@@ -54,6 +64,7 @@ GraphVerdict judge(const GraphOutcome& outcome, bool is_rolling) {
     return {GraphState::kFailed, "failed_to_reconcile_the_resources", outcome.error};
   std::vector<std::string> unready;
   for (const ComponentState& component : outcome.components) {
+    if (is_resting(component)) continue;
     const bool waits = outcome.update && outcome.update->waits.contains(component.name);
     std::string text = unready_text(component, waits ? outcome.update->waits.at(component.name)
                                                : is_rolling ? "waiting for its new pods"
@@ -136,6 +147,13 @@ kinds::GraphDeploymentStatus report_graph(const kinds::DynamoGraphDeployment& gr
   }
 
   if (outcome.update) report_update(*outcome.update, generation, now, status);
+  if (outcome.idle) {
+    set(kinds::kIdleCondition, outcome.idle->status, outcome.idle->reason, outcome.idle->message);
+  } else if (outcome.update) {
+    std::erase_if(status.conditions, [](const kube::Condition& condition) {
+      return condition.type == kinds::kIdleCondition;
+    });
+  }
   if (!outcome.components.empty()) status.components.clear();
   for (const ComponentState& component : outcome.components) {
     if (component.deployment && component.deployment->status.component)

@@ -7,6 +7,7 @@
 
 #include "controllers/graph/caches.h"
 #include "controllers/graph/status/update_report.h"
+#include "kinds/worker/idle_state.h"
 
 namespace dynamod::controllers::graph {
 
@@ -15,6 +16,7 @@ struct ComponentState {
   std::string object = {};       // of the component deployment
   ComponentPtr deployment = {};  // null while there is none
   bool current = false;          // it is as it was rendered now
+  kinds::IdleState idle_state = kinds::IdleState::kAwake;
 };
 
 inline constexpr std::string_view kGatewayReadyCondition = "GatewayReady";
@@ -34,6 +36,7 @@ struct GraphOutcome {
   bool awaits_adoption = false;  // it has component deployments that Dynamo's operator made
   bool awaits_frontends = false;  // See GenerationPlan.
   std::optional<UpdateReport> update = {};  // It is empty if the workers were not examined.
+  std::optional<kube::Condition> idle = {};  // Without it and `update`, the old condition stays.
 };
 
 // All pods of the component are of its newest spec, and serve.

@@ -1,0 +1,77 @@
+"""Workers stop after the idle time, and a request or an edit starts them again."""
+
+import json
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from conftest import DYNAMOD, EXAMPLES, eventually
+from harness.copying_fleet import BASE, CopyingFleet
+from harness.workers import call
+
+
+class Fleet(CopyingFleet):
+    # Every start takes longer than the hold limit.
+    annotations = CopyingFleet.annotations | {
+        "dynamod.dev/idle-after": "5s",
+        "dynamod.dev/gateway-args": "--drain-delay=0s --hold-limit=2s",
+    }
+
+    def _graph(self):
+        graph = super()._graph()
+        main = graph["spec"]["components"][0]["podTemplate"]["spec"]["containers"][0]
+        main["command"] = ["sh", "-c", 'sleep 3; exec "$0" "$@"', str(DYNAMOD)]
+        return graph
+
+    def condition(self, kind, *words):
+        conditions = self.get(*(words or ("dgd", "fleet")))["status"]["conditions"]
+        return next(((one["status"], one["reason"]) for one in conditions if one["type"] == kind), None)
+
+    def wait_idle(self):
+        eventually(lambda: self.condition("Idle") == ("True", "Idle") and not self.pods("worker"), "the stop")
+
+    def set_worker(self, path, value):
+        change = [{"op": "replace", "path": f"/spec/components/0/{path}", "value": value}]
+        self.kubectl("patch", "dgd", "fleet", "--type=json", "-p", json.dumps(change))
+
+
+@pytest.fixture
+def fleet(tmp_path):
+    with Fleet(tmp_path, EXAMPLES / "adapters/hello", workers=1) as started:
+        started.declare("kept", "All")
+        started.declare("cold", "OnDemand")
+        yield started
+
+
+def test_a_request_wakes_the_workers_at_the_count_that_the_spec_has_then(fleet):
+    fleet.wait_idle()
+    fleet.set_worker("replicas", 2)
+    before = fleet.get("dgd", "fleet")["metadata"]["generation"]
+    assert call("GET", f"http://{fleet.gateway}:8000/health")[0] == 200
+    listed = json.loads(call("GET", f"http://{fleet.gateway}:8000/v1/models")[1])["data"]
+    assert {one["id"] for one in listed} == {BASE, "kept", "cold"}
+    assert fleet.post("unknown").status == 404
+    time.sleep(1)
+    assert fleet.condition("Idle") == ("True", "Idle")
+    assert fleet.condition("Ready", "dm", "kept") == ("True", "Idle")
+
+    with ThreadPoolExecutor() as pool:
+        answers = [pool.submit(fleet.post, name) for name in (BASE, "kept", "cold")]
+        while not all(answer.done() for answer in answers):
+            assert fleet.condition("Ready")[0] == "True"
+    assert [answer.result().status for answer in answers] == [200] * 3
+    assert len(fleet.pods("worker")) == 2
+    graph = fleet.get("dgd", "fleet")
+    assert (graph["metadata"]["generation"], graph["spec"]["components"][0]["replicas"]) == (before, 2)
+
+
+def test_a_new_model_wakes_them_and_the_users_zero_is_not_woken(fleet):
+    fleet.wait_idle()
+    fleet.declare("late", "All")
+    assert fleet.post("late").status == 200
+
+    fleet.set_worker("replicas", 0)
+    eventually(lambda: fleet.condition("Idle") == ("False", "ScaledToZero") and not fleet.pods("worker"), "zero")
+    assert fleet.post("cold").status == 503
+    assert not fleet.pods("worker")

@@ -58,6 +58,8 @@ std::string advice_for(const Error& error, const AskRequest& request) {
 
 Async<ui::Answer> print_answer(http::Transport& transport, Clock& clock, ui::ModelRoutes routes,
                                AskRequest request) {
+  if (!routes.idle_base.empty())
+    plugin::Session::note("Waiting for the idle workers of " + routes.idle_base + " to wake.");
   AnswerPrinter printer;
   const ui::AnswerSink print = [&printer](const std::string& text) { return printer.print(text); };
   auto asked = co_await ui::ask(transport, clock, std::move(routes), request.question, print);

@@ -17,6 +17,7 @@
 #include "kube/validation.h"
 #include "protocol/engines/engine_traits.h"
 #include "ui/engine_names.h"
+#include "ui/plugin/base_models.h"
 #include "ui/plugin/model_lookup.h"
 
 namespace dynamod::ui {
@@ -344,6 +345,11 @@ Async<ModelRoutes> find_routes(client::KubeClient& client, std::string ns, std::
   const NamedModel model = name_served_model(word, *models, pods);
   CO_TRY(ModelRoutes routes, routes_in_namespace(model, pods, ns));
   routes.is_base_instead = model.adapter == nullptr && model.name != word;
+  const auto is_serving = [](const kube::Pod* pod) { return serves(*pod); };
+  if (std::ranges::none_of(workers_of_base(model.base, pods), is_serving)) {
+    const std::set<std::string> idle = co_await idle_base_models(client, ns);
+    if (idle.contains(model.base)) routes.idle_base = model.base;
+  }
   co_return routes;
 }
 

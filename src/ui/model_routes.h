@@ -45,6 +45,7 @@ struct ModelRoutes {
   std::vector<Peer> peers = {};  // never empty; to be tried in order
   std::string hint = {};         // what to add if no peer knows the model
   bool is_base_instead = false;  // The user has named an object that is no adapter.
+  std::string idle_base = {};    // It names the base model if its workers have to wake first.
 };
 
 enum class Schemes : std::uint8_t { kHttp, kHttpOrHttps };  // A port-forward does not speak TLS.

@@ -135,6 +135,8 @@ ObjectState of_model(const json::object& object) {
                            ? "loaded on demand"
                            : fmt::format("{} of {} endpoints ready", status.ready_endpoints,
                                          status.total_endpoints);
+    if (kinds::is_idle_or_waking(found.ready->reason))
+      text = kinds::find_reason(found.ready->reason).cause;
     const std::vector<std::string> warnings = kinds::warnings_of(model);
     for (const std::string& warning : warnings) text += "; warning: " + warning;
     return {.text = std::move(text), .has_warning = !warnings.empty()};

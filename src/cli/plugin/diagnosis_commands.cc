@@ -51,6 +51,14 @@ Task<> ask_pods(Session& session, view::ObserverOptions options, Facts* facts) {
     const view::Model* row =
         facts->model ? view->find_model(facts->ns, facts->model->metadata.name) : nullptr;
     if (row != nullptr) facts->digest = row->digest;
+    const view::Base* base =
+        view->find_base(facts->ns, facts->model ? facts->model->spec.base_model_name : facts->name);
+    if (base != nullptr) facts->base = *base;
+  } else {
+    facts->bases = view->bases;
+    for (const view::Worker& worker : view->workers) {
+      if (worker.is_waking) facts->waking_workers.insert({worker.ns, worker.name});
+    }
   }
 }
 

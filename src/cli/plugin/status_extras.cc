@@ -44,7 +44,8 @@ Task<std::vector<ui::ClientAddress>> read_client_addresses(Session& session,
   const auto found = co_await ui::find_client_addresses(session.client(), bases);
   std::vector<ui::ClientAddress> addresses(bases.size());
   for (std::size_t i = 0; i < bases.size(); ++i) {
-    if (found[i] && view->bases[i].workers > 0) addresses[i] = *found[i];
+    const view::Base& base = view->bases[i];
+    if (found[i] && (base.workers > 0 || base.is_idle_or_waking())) addresses[i] = *found[i];
   }
   co_return addresses;
 }

@@ -18,6 +18,7 @@ Duration patience_for(std::string_view reason, const Patience& patience) {
   if (is(Reason::kInvalidAdapter, Reason::kUpdateFailed))
     return std::min(patience.for_late_files, patience.for_retry);
   if (is(Reason::kGatewayRequired)) return {};  // No command that sets a canary adds a gateway.
+  if (is(Reason::kIdle)) return {};  // An unready model has it for a failure that nothing retries.
   switch (find_reason(reason).outlook) {
     case Outlook::kGood:
     case Outlook::kProgress:

@@ -148,6 +148,7 @@ json::object api_json(const view::Base& base) {
                       {"slots", base.slots},
                       {"unusedAdapters", base.unused_adapters}};
   put_time(object, "watchedSince", base.watched_since);
+  put_text(object, "idleState", to_string(base.idle_state));
   if (base.load) object["load"] = load_json(*base.load);
   return object;
 }

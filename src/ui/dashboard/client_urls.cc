@@ -27,7 +27,8 @@ json::object client_url_json(const std::string& ns, const std::string& base,
 Async<json::array> read_client_urls(client::KubeClient& client, std::vector<view::Base> bases) {
   std::vector<kube::ObjectKey> served;
   for (const view::Base& base : bases) {
-    if (base.workers > 0 && served.size() < kClientUrlsMax) served.push_back({base.ns, base.name});
+    if ((base.workers > 0 || base.is_idle_or_waking()) && served.size() < kClientUrlsMax)
+      served.push_back({base.ns, base.name});
   }
   const auto addresses = co_await ui::find_client_addresses(client, served);
   json::array urls;

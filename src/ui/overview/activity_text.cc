@@ -143,12 +143,14 @@ StyledText load_text(const view::View& view, const TextOptions& options) {
   std::vector<ui::TableRow> table{
       {"BASE MODEL", "WORKERS", "RUNNING", "WAITING", "WAIT AVG", "KV CACHE"}};
   std::string sentences;
+  std::string idle_sentences;
   for (const auto& [base, load] : loads) {
     const std::string name = qualified_name(*base, options);
     table.push_back({name, fmt::format("{}/{}", base->ready_workers, base->workers),
                      std::to_string(load.running), std::to_string(load.waiting),
                      seconds_text(load.wait_seconds),
                      load.kv_cache ? fmt::format("{:.0f}%", 100 * *load.kv_cache) : "-"});
+    if (base->is_idle_or_waking()) idle_sentences += wrapped(base->idle_text, options);
     if (load.shortage == view::Shortage::kNone) continue;
     const std::string start = loads.size() > 1 ? ui::terminal_line(name) + ": " : "";
     sentences += wrapped(start + std::string(shortage_text(load)), options);
@@ -161,7 +163,9 @@ StyledText load_text(const view::View& view, const TextOptions& options) {
     sentences += "  run: " + item.command + "\n";
   }
   StyledText text{"\n" + ui::aligned_table(std::move(table)) + rest, {{1, LineStyle::kHeading}}};
-  if (sentences.empty()) text.add(fmt::format("{}\n", shortage_text(view::Load())));
+  if (sentences.empty() && idle_sentences.empty())
+    text.add(fmt::format("{}\n", shortage_text(view::Load())));
+  text.add(idle_sentences);
   text.add(sentences, LineStyle::kWarning);
   return text;
 }

@@ -113,6 +113,7 @@ int interest_rank(const view::Copy* copy) {
 }  // namespace
 
 AddOutcome AddJudge::judge(const view::View& view, const view::Model& model, SteadyTime now) {
+  if (model.health == view::Health::kIdle) return AddOutcome::kReady;
   // The engines' start is not the model's, and other workers of its base model may be ready.
   if (model.weights && model.weights->reason.empty()) return AddOutcome::kWaiting;
   if (model.weights ? model.weights->reason == kinds::Reason::kVerified
@@ -161,7 +162,7 @@ std::string ProgressSteps::since_last(const view::Model& model) {
   }
   const std::vector<const view::Copy*> copies = kept_copies(model);
   if (copies.empty()) {
-    const bool is_step = model.health != view::Health::kReady && is_new("", model.summary);
+    const bool is_step = !model.is_ready_or_idle() && is_new("", model.summary);
     return is_step ? model.summary + "\n" : "";
   }
   if (copies.size() > kWorkersLoggedMax) {

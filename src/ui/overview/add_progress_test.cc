@@ -33,6 +33,7 @@ TEST(AddJudge, WaitsOnlyWhileWaitingCanHelp) {
   for (const auto& [reason, alone, while_pods_start] : {std::tuple{"SourceNotFound", 0, 0},
                                                         {"NameConflict", 0, 0},
                                                         {"NoStatus", 0, 0},
+                                                        {"Idle", 0, 0},
                                                         {"SourceUnavailable", 35, 35},
                                                         {"NoEndpoints", 5, -1},
                                                         {"NotEnoughWorkers", 5, -1},
@@ -41,6 +42,15 @@ TEST(AddJudge, WaitsOnlyWhileWaitingCanHelp) {
     EXPECT_EQ(seconds_until_failure({}, reason), alone) << reason;
     EXPECT_EQ(seconds_until_failure(starting, reason), while_pods_start) << reason;
   }
+}
+
+TEST(AddJudge, AcceptsAnIdleModelAndWaitsForOneThatWakesItsWorkers) {
+  AddJudge judge;
+  const view::Model edited{.health = view::Health::kProgressing, .reason = "Waking"};
+  EXPECT_EQ(judge.judge({}, edited, SteadyTime()), AddOutcome::kWaiting);
+  EXPECT_EQ(judge.judge({}, edited, SteadyTime() + 1h), AddOutcome::kWaiting);
+  const view::Model unchanged{.health = view::Health::kIdle, .reason = "Idle"};
+  EXPECT_EQ(judge.judge({}, unchanged, SteadyTime()), AddOutcome::kReady);
 }
 
 TEST(AddJudge, FailsWhenTheRetryFailsToo) {

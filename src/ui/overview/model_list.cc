@@ -26,6 +26,8 @@ namespace {
 constexpr std::size_t kWarnedShownMax = 5;
 
 std::string listed_base_status(const ListedBase& listed) {
+  if (listed.base->idle_state != kinds::IdleState::kAwake)
+    return std::string(to_string(listed.base->idle_state));
   if (listed.base->ready_workers == 0) return "No worker is ready";
   if (listed.url.empty()) return "Unreachable";
   return listed.base->symptom ? "Degraded" : "Ready";
@@ -35,6 +37,7 @@ std::string listed_adapter_status(const ListedAdapter& adapter) {
   const auto& canary = adapter.model->canary;
   return state_with_warnings(*adapter.model) +
          (canary && canary->is_ready ? fmt::format(", canary at {} %", canary->weight) : "") +
+         (adapter.model->is_from_folder ? ", from a folder" : "") +
          (adapter.has_newer_files ? ", newer files on disk" : "");
 }
 
@@ -43,9 +46,11 @@ std::string listed_base_text(const ListedBase& listed, const TextOptions& option
                                  {listed.name, "base", listed_base_status(listed)}};
   for (const ListedAdapter& adapter : listed.adapters)
     rows.push_back({adapter.name, "adapter", listed_adapter_status(adapter)});
-  return fmt::format("{}URL{}: {}\n", ui::fitted_table(std::move(rows), options.columns, {"TYPE"}),
+  return fmt::format("{}URL{}: {}\n{}",
+                     ui::fitted_table(std::move(rows), options.columns, {"TYPE"}),
                      options.ns.empty() ? " in " + listed.base->ns : "",
-                     listed.url.empty() ? "none was found" : listed.url);
+                     listed.url.empty() ? "none was found" : listed.url,
+                     listed.base->is_idle_or_waking() ? listed.base->idle_text + "\n" : "");
 }
 
 std::string listed_warnings_text(const std::vector<ListedBase>& bases, const TextOptions& options) {
@@ -91,12 +96,16 @@ std::string other_attention_text(const view::View& view, const TextOptions& opti
 }
 
 json::object listed_base_document(const ListedBase& listed) {
-  const bool serves = listed.base->ready_workers > 0 && !listed.url.empty();
+  const bool is_idle = listed.base->is_idle_or_waking();
+  const bool serves = (listed.base->ready_workers > 0 || is_idle) && !listed.url.empty();
   std::string health = listed.base->symptom ? "Degraded" : "Ready";
   std::string reason = health;
   if (!serves) {
     health = "Failed";
     reason = listed.base->ready_workers == 0 ? "NoReadyEndpoints" : "Unreachable";
+  } else if (is_idle) {
+    health = to_string(view::Health::kIdle);
+    reason = to_string(listed.base->idle_state);
   }
   json::object document{
       {"name", listed.name}, {"url", listed.url.empty() ? json::value() : json::value(listed.url)},
@@ -105,6 +114,7 @@ json::object listed_base_document(const ListedBase& listed) {
       {"health", health},    {"reason", reason},
       {"serves", serves},    {"digest", nullptr}};
   document["newerFiles"] = false;
+  document["fromFolder"] = false;
   document["warnings"] = json::array();
   return document;
 }
@@ -120,6 +130,7 @@ json::object listed_adapter_document(const ListedBase& listed, const ListedAdapt
   document["serves"] = model.serves;
   if (!model.digest.empty()) document["digest"] = model.digest;
   document["newerFiles"] = adapter.has_newer_files;
+  document["fromFolder"] = model.is_from_folder;
   document["warnings"] = json::value_from(model.warnings);
   return document;
 }

@@ -67,6 +67,31 @@ To serve the newer files:
   EXPECT_THAT(newer, ::testing::ElementsAre(false, false, true));
 }
 
+TEST(ListModels, AnIdleBaseModelAndItsAdaptersServe) {
+  view::View view = view_to_list();
+  view.bases.front() = {.ns = "n",
+                        .name = "org/base",
+                        .idle_state = kinds::IdleState::kIdle,
+                        .idle_text = "A request starts them."};
+  view::Model& model = view.models.front();
+  model.warnings.clear();
+  model.health = view::Health::kIdle;
+  model.reason = "Idle";
+  model.is_from_folder = true;
+  const auto bases = list_models(view, {{"http://e/v1", "chat"}});
+  EXPECT_EQ(list_text(view, bases, {.ns = "n"}), R"(NAME      TYPE      STATUS
+chat      base      Idle
+support   adapter   Idle, from a folder
+URL: http://e/v1
+A request starts them.
+)");
+  const json::object document = list_document(bases);
+  for (const json::value& listed : document.at("models").as_array()) {
+    EXPECT_EQ(listed.at("health"), "Idle");
+    EXPECT_EQ(listed.at("serves"), true);
+  }
+}
+
 TEST(ListText, FitsEightyColumnsAndLimitsTheWarnings) {
   view::View view = view_to_list();
   view.models.front().model_name = std::string(55, 'a');
@@ -83,10 +108,11 @@ TEST(ListDocument, HasEveryFieldForEveryName) {
   EXPECT_EQ(encode_json(document),
             R"({"models":[{"name":"org/base","url":null,"type":"base","namespace":"n",)"
             R"("object":null,"baseModel":"org/base","health":"Failed","reason":"Unreachable",)"
-            R"("serves":false,"digest":null,"newerFiles":false,"warnings":[]},)"
+            R"("serves":false,"digest":null,"newerFiles":false,"fromFolder":false,)"
+            R"("warnings":[]},)"
             R"({"name":"support","url":null,"type":"adapter","namespace":"n","object":"object",)"
             R"("baseModel":"org/base","health":"Ready","reason":"Ready","serves":true,)"
-            R"("digest":"sha256:ab","newerFiles":false,)"
+            R"("digest":"sha256:ab","newerFiles":false,"fromFolder":false,)"
             R"("warnings":["the engine ignores alpha_pattern"]}]})");
 }
 

@@ -115,6 +115,7 @@ json::value document_of(const telemetry::Comparison& comparison) {
 }
 
 json::object document_of(const view::Base& base) {
+  const std::string_view idle_state = to_string(base.idle_state);
   return {{"namespace", base.ns},
           {"name", base.name},
           {"workers", base.workers},
@@ -123,6 +124,7 @@ json::object document_of(const view::Base& base) {
           {"readyAdapters", base.ready_adapters},
           {"slotsUsed", base.slots_used},
           {"slots", slot_limit(base.slots)},
+          {"idleState", idle_state.empty() ? json::value() : json::value(idle_state)},
           {"load", base.load ? document_of(*base.load) : json::value()}};
 }
 
@@ -216,6 +218,7 @@ json::object document_of(const view::Model& model) {
       {"watchedSince", time_or_null(model.watched_since)},
       {"symptom", model.symptom ? json::value(model.symptom->summary) : json::value()},
       {"canary", model.canary ? json::value(document_of(*model.canary)) : json::value()}};
+  document["fromFolder"] = model.is_from_folder;
   document["warnings"] = json::value_from(model.warnings);
   document["copies"] = std::move(copies);
   document["weights"] = model.weights ? document_of(*model.weights) : json::value();

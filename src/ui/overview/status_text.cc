@@ -39,22 +39,26 @@ std::string slots_text(std::uint64_t used, std::uint64_t limit) {
 }
 
 StatusRow base_status_row(const view::Base& base) {
+  const std::string state(to_string(base.idle_state));
   const bool is_ready = base.workers > 0 && base.ready_workers == base.workers &&
                         base.ready_adapters == base.adapters;
   return {base.ns,
-          is_ready ? 1 : 0,
-          is_ready ? "Ready" : "NotReady",
-          {base.name, fmt::format("{}/{}", base.ready_workers, base.workers),
+          is_ready || base.is_idle_or_waking() ? 1 : 0,
+          state.empty() ? (is_ready ? "Ready" : "NotReady") : state,
+          {base.name,
+           fmt::format("{}/{}{}", base.ready_workers, base.workers,
+                       state.empty() ? "" : " (" + state + ")"),
            fmt::format("{}/{}", base.serving_adapters, base.adapters),
            slots_text(base.slots_used, base.slots)}};
 }
 
 StatusRow worker_status_row(const view::Worker& worker) {
   std::string status = worker.is_ready ? "Ready" : "NotReady";
+  if (worker.is_waking) status = "Waking";
   if (!worker.weights_reason.empty())
     status = (worker.weights_failed ? "Failed: " : "Starting: ") + worker.weights_reason;
   if (worker.is_terminating) status = "Terminating";
-  if (!worker.sickness.empty()) status = "Sick: " + worker.sickness;
+  if (!worker.sickness.empty() && !worker.is_waking) status = "Sick: " + worker.sickness;
   return {worker.ns,
           status == "Ready" ? 1 : 0,
           status,
@@ -398,6 +402,7 @@ std::string nothing_text(const TextOptions& options) {
 
 std::string state_cell(const view::Model& model) {
   const std::string health(to_string(model.health));
+  if (model.health == view::Health::kIdle) return model.reason;  // It is Idle or Waking.
   return model.reason == health ? health : health + ": " + model.reason;
 }
 

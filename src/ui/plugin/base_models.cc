@@ -4,7 +4,9 @@
 #include <set>
 
 #include "base/document/json_fields.h"
+#include "kinds/graph/graph_component_deployment.h"
 #include "kinds/model/dynamo_model.h"
+#include "kinds/worker/idle_state.h"
 #include "kube/pod.h"
 #include "ui/workload_types.h"
 
@@ -38,13 +40,27 @@ Task<std::set<std::string>> declared_base_models(client::KubeClient& client, std
   co_return sink->names;
 }
 
+Task<std::set<std::string>> idle_base_models(client::KubeClient& client, std::string ns) {
+  std::set<std::string> names;
+  const client::ListQuery all{.ns = std::move(ns)};
+  const auto components = co_await client.list<kinds::DynamoComponentDeployment>(all);
+  if (!components) co_return names;
+  for (const kinds::DynamoComponentDeployment& component : *components) {
+    const kinds::IdleState state = kinds::idle_state_of(component.metadata);
+    if (component.spec.model_ref && state != kinds::IdleState::kAwake &&
+        state != kinds::IdleState::kWakeFailed)
+      names.insert(component.spec.model_ref->name);
+  }
+  co_return names;
+}
+
 Async<std::vector<std::string>> find_base_models(client::KubeClient& client, std::string ns) {
   const client::ListQuery workers{.ns = ns,
                                   .label_selector = std::string(kinds::kBaseModelHashLabel)};
   auto pods = co_await client.list<kube::Pod>(workers);
   if (!pods && pods.error().kind == Error::Kind::kForbidden) pods.emplace();
   if (!pods) co_return std::unexpected(pods.error());
-  std::set<std::string> names;
+  std::set<std::string> names = co_await idle_base_models(client, ns);
   for (const kube::Pod& pod : *pods)
     names.emplace(pod.metadata.annotation(kinds::kBaseModelAnnotation));
   names.erase("");

@@ -9,9 +9,9 @@
 
 namespace dynamod::ui {
 
-// Returns the sorted base models that the namespace's worker pods name. If there are none, or the
-// user may not list pods, returns those that its DynamoModels name. If there are none either,
-// returns the declared ones.
+// Returns the sorted base models that the namespace's worker pods name, and the idle ones. If there
+// are none, or the user may not list pods, returns those that its DynamoModels name. If there are
+// none either, returns the declared ones.
 [[nodiscard]] Async<std::vector<std::string>> find_base_models(client::KubeClient& client,
                                                                std::string ns);
 
@@ -19,5 +19,10 @@ namespace dynamod::ui {
 // cannot be listed are left out.
 [[nodiscard]] Task<std::set<std::string>> declared_base_models(client::KubeClient& client,
                                                                std::string ns);
+
+// Returns those whose workers are idle or waking. It is empty if the user may not list component
+// deployments.
+[[nodiscard]] Task<std::set<std::string>> idle_base_models(client::KubeClient& client,
+                                                           std::string ns);
 
 }  // namespace dynamod::ui

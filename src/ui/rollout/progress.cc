@@ -74,6 +74,8 @@ Progress source_progress(const kinds::DynamoModel& model) {
     return {Stage::kWaiting, "gateways still serve the previous source"};
   if (!model.spec.source) return {Stage::kDone, "ready"};
   const std::string source = version_text(model, *model.spec.source);
+  if (kinds::is_idle_or_waking(found.ready->reason))
+    return {Stage::kDone, source + " is served once its idle workers have woken"};
   if (model.status.total_endpoints == 0) return {Stage::kDone, source + " is served on demand"};
   return {Stage::kDone, fmt::format("{} is served by {} of {} workers", source,
                                     model.status.ready_endpoints, model.status.total_endpoints)};

@@ -38,6 +38,12 @@ TEST(SourceProgress, IsDoneOnlyWhenTheCurrentSpecIsServed) {
       ready_model(), source_progress,
       {{[](auto&) {}, kDone, "s3://loras/v2 is served by 1 of 1 workers"},
        {[](auto& m) { m.status.total_endpoints = 0; }, kDone, "served on demand"},
+       {[](auto& m) { set_condition(m, "Ready", true, "Idle"); }, kDone, "idle workers have woken"},
+       {[](auto& m) {
+          set_condition(m, "Ready", false, "Waking");
+          m.status.total_endpoints = 0;
+        },
+        kWaiting, "Waking"},
        {[](auto& m) { m.status.accepted.reset(); }, kDone, "served by"},
        {[](auto& m) { set_condition(m, "Ready", false, "ScaledToZero"); }, kDone, "message"},
        {[](auto& m) { ++m.metadata.generation; }, kWaiting, "not seen"},

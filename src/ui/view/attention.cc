@@ -15,6 +15,7 @@
 #include "kinds/model/reasons.h"
 #include "kinds/worker/worker_port.h"
 #include "ui/view/graph_items.h"
+#include "ui/view/idle_bases.h"
 #include "ui/view/model_health.h"
 #include "ui/view/pod_start.h"
 #include "ui/view/setting_items.h"
@@ -94,7 +95,8 @@ void add_models(const View& view, const CommandStyle& style, std::vector<Attenti
   }
   for (const Base& base : view.bases) {
     const auto models = waiting.find({base.ns, base.name});
-    if (models != waiting.end() && !models->second.empty())
+    if (models != waiting.end() && !models->second.empty() &&
+        base.idle_state == kinds::IdleState::kAwake)
       items.push_back(base_item(base, models->second, style));
   }
 }
@@ -322,7 +324,8 @@ void add_pods(const View& view, const Observation& observation, const Readings& 
     items.push_back(*std::move(item));
   }
   for (const Worker& worker : view.workers) {
-    if (worker.is_terminating || is_reported_with_weights(view, worker)) continue;
+    if (worker.is_terminating || worker.is_waking || is_reported_with_weights(view, worker))
+      continue;
     // A Dynamo worker may be healthy for a moment, before it has registered all its endpoints.
     if (worker.sickness == "down" && starting.contains({worker.ns, worker.name})) continue;
     if (!worker.sickness.empty()) {
@@ -381,6 +384,7 @@ std::vector<Attention> attention_of(const View& view, const Observation& observa
                                     const Readings& readings, std::vector<Attention> slot_items) {
   std::vector<Attention> items = std::move(slot_items);
   add_models(view, observation.commands, items);
+  add_failed_wakes(view, observation.commands, items);
   add_weights_items(view, observation, items);
   add_symptom_items(view, observation.commands, items);
   add_answer_warnings(view, observation.commands, items);

@@ -50,6 +50,7 @@ std::string_view to_string(Shortage shortage) {
 }
 
 std::string_view shortage_text(const Load& load) {
+  if (load.is_idle_or_waking) return "The workers are idle or waking, and requests wait for them.";
   if (load.shortage == Shortage::kBatchSlots && load.more_slots != MoreSlots::kUnknown) {
     if (load.more_slots == MoreSlots::kAtLimit)
       return "Batch slots are short, and the workers are at or near the most that dynamod advises: "

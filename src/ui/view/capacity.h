@@ -38,6 +38,7 @@ struct Load {
   std::optional<double> kv_cache = {};  // 0 to 1: the mean share that running requests use
   Shortage shortage = Shortage::kNone;
   MoreSlots more_slots = MoreSlots::kUnknown;
+  bool is_idle_or_waking = false;  // The lack of workers is no shortage then.
 
   friend bool operator==(const Load&, const Load&) = default;
 };

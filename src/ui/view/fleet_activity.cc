@@ -231,6 +231,10 @@ void add_activity(const Readings& readings, View& view) {
   for (Base& base : view.bases) {
     const BaseSums& sum = sums.bases[{base.ns, base.name}];
     if (sum.watched_since) base.load = load_of(sum.recent, sum.workers);
+    if (base.load && base.is_idle_or_waking()) {
+      base.load->shortage = Shortage::kNone;
+      base.load->is_idle_or_waking = true;
+    }
     base.symptom = find_symptom(activity_of(sums, {base.ns, base.name}, base.name).recent,
                                 sum.engines(sum.sick.size(), base.workers));
   }

@@ -34,6 +34,8 @@ std::string summary_of(const kinds::DynamoModel& model, const kinds::Assessment&
     return count == 0 ? sentence_of(to_string(kinds::Reason::kOnDemand))
                       : fmt::format("It is ready on {} worker{}.", count, count == 1 ? "" : "s");
   }
+  if (found.health == Health::kIdle) return sentence_of(found.reason);
+  if (found.reason == kinds::Reason::kIdle) return "It had a failure before its workers idled.";
   if (found.health == Health::kSuspended && model.spec.suspend) {
     if (!found.serves) return "It is suspended and no worker has it, so its requests fail.";
     if (found.is_ready()) return "It serves, and is suspended.";

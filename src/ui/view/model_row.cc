@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "kinds/model/folder_model.h"
 #include "kinds/model/reasons.h"
 #include "kinds/model/warnings.h"
 #include "protocol/lora/source_uri.h"
@@ -168,7 +169,8 @@ Model model_row(const kinds::DynamoModel& model, const WorkerIndex& workers, Wal
             .total_endpoints = model.status.total_endpoints,
             .canary = canary_of(model),
             .rank = model.status.adapter ? model.status.adapter->rank : 0,
-            .warnings = kinds::warnings_of(model)};
+            .warnings = kinds::warnings_of(model),
+            .is_from_folder = kinds::is_folder_model(model.metadata)};
   const bool has_weights = model.spec.model_type == kinds::ModelType::kBase && model.spec.source;
   if (has_weights || model.status.weights)
     row.weights = weights_of(model.status.weights.value_or(kinds::WeightsStatus()));

@@ -15,6 +15,7 @@
 #include "ui/view/attention.h"
 #include "ui/view/fleet_activity.h"
 #include "ui/view/graph_items.h"
+#include "ui/view/idle_bases.h"
 #include "ui/view/model_health.h"
 #include "ui/view/model_row.h"
 #include "ui/view/pod_start.h"
@@ -153,14 +154,18 @@ ServedBases served_bases(const Pods& workers) {
 }
 
 // Without an operator, a status stays ready after the last worker has gone.
-void note_outdated_statuses(const Observation& observation, std::vector<Model>& models) {
-  const ServedBases served = served_bases(*observation.workers);
+void note_outdated_statuses(const Observation& observation, const std::vector<Base>& idle_bases,
+                            std::vector<Model>& models) {
+  ServedBases served = served_bases(*observation.workers);
+  for (const Base& base : idle_bases) {
+    if (base.is_idle_or_waking()) served.emplace(base.ns, lora::base_model_hash(base.name));
+  }
   std::unordered_map<std::string_view, std::string> hashes;  // The key is the base model's name.
   for (std::size_t i = 0; i < models.size(); ++i) {
     const auto& conditions = observation.models[i]->status.conditions;
     Model& model = models[i];
     if (!kube::is_condition_true(conditions, kinds::kReadyCondition) ||
-        observation.models[i]->metadata.deleting())
+        observation.models[i]->metadata.deleting() || model.health == Health::kIdle)
       continue;
     // Workers without a modelRef, and those of a draft model, have another base model or none.
     if (model.weights && !model.weights->reason.empty() && model.total_endpoints == 0) continue;
@@ -206,7 +211,6 @@ std::vector<Model> models_of(const Observation& observation, const std::vector<W
     note_overdue_change(observation, now, row);
     if (observation.missing_operator) note_lost_copies(row);
   }
-  if (observation.workers) note_outdated_statuses(observation, models);
   return models;
 }
 
@@ -224,8 +228,9 @@ void count_kept_copies(View& view) {
   }
 }
 
-std::vector<Base> bases_of(const View& view) {
+std::vector<Base> bases_of(const View& view, const std::vector<Base>& idle_bases) {
   std::map<std::pair<std::string_view, std::string_view>, Base> found;
+  for (const Base& base : idle_bases) found[{base.ns, base.name}] = base;
   for (const Worker& worker : view.workers) {
     Base& base = found[{worker.ns, worker.base}];
     const bool is_limited = worker.slots.host != 0 && (base.workers == 0 || base.slots != 0);
@@ -253,7 +258,7 @@ void count_adapters(View& view) {
     if (!model.is_lora) continue;
     Base& base = *bases.at({model.ns, model.base});
     ++base.adapters;
-    if (model.health == Health::kReady) ++base.ready_adapters;
+    if (model.is_ready_or_idle()) ++base.ready_adapters;
     if (model.serves && model.health != Health::kFailed) ++base.serving_adapters;
     if (model.is_unused()) ++base.unused_adapters;
     base.watched_since = model.watched_since;
@@ -337,8 +342,11 @@ View build_view(const Observation& observation, const Readings& readings) {
   }
   view.stops = stops_of(observation, readings);
   view.models = models_of(observation, view.workers, readings);
+  const std::vector<Base> idle_bases = find_idle_bases(observation, view.workers);
+  if (observation.workers) note_outdated_statuses(observation, idle_bases, view.models);
   count_kept_copies(view);
-  view.bases = bases_of(view);
+  view.bases = bases_of(view, idle_bases);
+  add_idle_notes(observation, view);
   add_activity(readings, view);
   count_adapters(view);
   std::vector<Attention> slot_items = advise_slots(observation, readings, view);

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "kinds/graph/graph_component_deployment.h"
 #include "kinds/graph/graph_deployment.h"
 #include "kinds/model/dynamo_model.h"
 #include "kube/pod.h"
@@ -45,6 +46,7 @@ struct Reading {
 
 using Readings = std::map<kube::ObjectKey, Reading>;
 using Graphs = std::vector<std::shared_ptr<const kinds::DynamoGraphDeployment>>;
+using Components = std::vector<std::shared_ptr<const kinds::DynamoComponentDeployment>>;
 using Pods = std::vector<std::shared_ptr<const kube::Pod>>;
 
 [[nodiscard]] bool has_api_keys(const kube::Pod& gateway);
@@ -73,6 +75,8 @@ struct Observation {
   bool has_one_base = false;  // Only the graphs of `workers` matter then.
   // The key is a worker's pod and one of its containers. The value is in bytes.
   std::map<std::pair<kube::ObjectKey, std::string>, std::uint64_t> memory_limits = {};
+  // They record which workers are idle, and are absent if the user may not list them.
+  std::optional<Components> components = Components();
 };
 
 // Takes time linear in the number of objects and copies, apart from sorting.

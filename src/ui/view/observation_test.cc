@@ -102,6 +102,104 @@ TEST(DescribeHealth, AddsWordsAndTimeLimitsToTheAssessment) {
   }
 }
 
+class IdleView : public BuildView {
+ protected:
+  IdleView() {
+    graph->metadata = {.name = "g", .ns = "ns"};
+    observation.graphs = {graph};
+  }
+
+  void record(const char* state) {
+    kinds::DynamoComponentDeployment component{.metadata = {.name = "g-w", .ns = "ns"}};
+    component.metadata.labels.emplace(kinds::kGraphDeploymentLabel, "g");
+    component.metadata.annotations.emplace(kinds::kIdleStateAnnotation, state);
+    component.spec.model_ref = {.name = "base"};
+    observation.components = {std::make_shared<kinds::DynamoComponentDeployment>(component)};
+  }
+
+  kube::Pod& add_pod(const char* node, bool is_ready) {
+    const auto pod = std::make_shared<kube::Pod>(kube::Pod{.metadata = {.name = "w0", .ns = "ns"}});
+    pod->metadata.labels.emplace(kinds::kBaseModelHashLabel, lora::base_model_hash("base"));
+    pod->metadata.labels.emplace(kinds::kGraphDeploymentLabel, "g");
+    pod->metadata.annotations.emplace(kinds::kBaseModelAnnotation, "base");
+    pod->spec.node_name = node;
+    pod->status.conditions = {{.type = "Ready", .status = is_ready ? kTrue : kFalse}};
+    observation.workers = Pods{pod};
+    return *pod;
+  }
+
+  std::shared_ptr<kinds::DynamoGraphDeployment> graph =
+      std::make_shared<kinds::DynamoGraphDeployment>();
+};
+
+TEST_F(IdleView, AnIdleBaseModelIsCalmWithAndWithoutModels) {
+  record("Idle");
+  const Lines notes{"The workers of base are idle. The next request starts them."};
+  EXPECT_EQ(build().graph_notes, notes);
+  add_model(with(adapter("a", {}), condition("Ready", kTrue, "Idle")));
+  add_model(adapter("not-updated-yet", {"Loaded"}));
+  const View view = build();
+  EXPECT_EQ(view.graph_notes, notes);
+  EXPECT_TRUE(view.attention.empty());
+  EXPECT_EQ(view.models.at(0).health, Health::kIdle);
+  EXPECT_EQ(view.bases.at(0).ready_adapters, 2);
+}
+
+TEST_F(IdleView, ModelsTellTheStateIfComponentsCannotBeListed) {
+  observation.components.reset();
+  add_model(with(adapter("a", {}), condition("Ready", kTrue, "Idle")));
+  EXPECT_EQ(build().bases.at(0).idle_state, kinds::IdleState::kIdle);
+}
+
+TEST_F(IdleView, ABaseModelThatAnotherGraphServesIsNotIdle) {
+  record("Idle");
+  add_pod("node", true);
+  EXPECT_EQ(build().bases.at(0).idle_state, kinds::IdleState::kAwake);
+}
+
+TEST_F(IdleView, SaysWhatWakingWorkersWaitFor) {
+  const auto expect_wait = [this](const std::string& awaited) {
+    const View view = build();
+    EXPECT_TRUE(view.graph_notes.at(0).starts_with("The workers of base are waking, and wait for " +
+                                                   awaited))
+        << view.graph_notes.at(0);
+    EXPECT_TRUE(view.attention.empty()) << awaited;
+  };
+  for (const char* state : {"Waking", "Starting"}) {
+    record(state);
+    observation.workers = Pods();
+    expect_wait("their pods to be created.");
+    add_pod("", false).status.conditions.push_back(
+        {.type = "PodScheduled", .status = kFalse, .message = "Insufficient nvidia.com/gpu"});
+    expect_wait("a node with a free GPU: ");
+    add_pod("node", false);
+    expect_wait("the engine to start.");
+    add_pod("node", true);
+    expect_wait("their adapters to load.");
+  }
+}
+
+TEST_F(IdleView, ACrashDuringAWakeAndAFailedWakeNeedAttention) {
+  record("Waking");
+  add_pod("node", false).status.container_statuses = {{.restart_count = 1}};
+  EXPECT_EQ(build().attention.at(0).name, "w0");
+  record("WakeFailed");
+  graph->status.conditions = {{.type = "Idle", .reason = "WakeFailed", .message = "No image."}};
+  const View view = build();
+  EXPECT_EQ(view.attention.at(0).severity, Attention::Severity::kError);
+  EXPECT_EQ(view.attention.at(0).reason, kWakeFailed);
+  EXPECT_EQ(view.attention.at(0).message, "No image.");
+  EXPECT_EQ(view.attention.at(0).command, "kubectl dynamo why dgd/g -n ns");
+  EXPECT_TRUE(view.graph_notes.empty());
+}
+
+TEST_F(IdleView, SaysWhyWorkersStay) {
+  add_pod("node", true);
+  EXPECT_TRUE(build().graph_notes.empty());
+  graph->status.conditions = {{.type = "Idle", .reason = "OnlyInCache", .message = "They stay."}};
+  EXPECT_EQ(build().graph_notes, Lines{"Graph g: They stay."});
+}
+
 // A base model that one pod names.
 DynamoModel managed(const std::string& reason) {
   DynamoModel model{.metadata = {.name = "m", .ns = "ns"},

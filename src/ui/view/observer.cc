@@ -124,6 +124,7 @@ class Observer::State {
         weights_pods_({services.context(), services.client}, weights_query(options_)),
         parts_({services.context(), services.client}, parts_query(options_)),
         graphs_({services.context(), services.client}, {.ns = options_.ns}),
+        components_({services.context(), services.client}, {.ns = options_.ns}),
         poller_(services.context(), services.pod_transports, [this] { mark_stale(); }),
         tasks_(services.executor) {
     models_.on_change([this](const auto& before, const auto& now) {
@@ -136,6 +137,8 @@ class Observer::State {
     follow_pods(parts_, PollTarget::Kind::kFrontend);
     graphs_.on_contact([this](const runtime::Contact& /*contact*/) { mark_stale(); });
     graphs_.on_change([this](const auto& /*before*/, const auto& /*now*/) { mark_stale(); });
+    components_.on_contact([this](const runtime::Contact& /*contact*/) { mark_stale(); });
+    components_.on_change([this](const auto& /*before*/, const auto& /*now*/) { mark_stale(); });
     weights_pods_.on_contact([this](const runtime::Contact& /*contact*/) { mark_stale(); });
     weights_pods_.on_change([this](const auto& /*before*/, const auto& /*now*/) { mark_stale(); });
   }
@@ -146,6 +149,7 @@ class Observer::State {
     gateways_.start();
     parts_.start();
     graphs_.start();
+    components_.start();
     if (has_all_models()) weights_pods_.start();
     poller_.start();
     tasks_.spawn("refresh the view", refresh());
@@ -160,6 +164,7 @@ class Observer::State {
     co_await weights_pods_.stop();
     co_await parts_.stop();
     co_await graphs_.stop();
+    co_await components_.stop();
     co_await poller_.stop();
   }
 
@@ -309,6 +314,7 @@ class Observer::State {
       connection.data_from = data_from_;
     } else if (!has_answer(workers_.contact()) || !has_answer(gateways_.contact()) ||
                !has_answer(parts_.contact()) || !has_answer(graphs_.contact()) ||
+               !has_answer(components_.contact()) ||
                (has_all_models() && !has_answer(weights_pods_.contact()))) {
       connection.state = Connection::State::kLoading;
     }
@@ -338,6 +344,12 @@ class Observer::State {
       for (const kube::ObjectKey& key : in_grace_) observation.unseen_since.erase(key);
     }
     observation.missing_operator = missing_operator_;
+    observation.components = components_.all();
+    std::erase_if(*observation.components, [this](const auto& component) {
+      const auto& base = component->spec.model_ref;
+      return !options_.only_base.empty() && base && base->name != options_.only_base;
+    });
+    if (components_.contact().state == ContactState::kRefused) observation.components.reset();
     // Workers without the list of gateways would seem to have none.
     if (workers_.synced() && gateways_.synced() && (weights_pods_.synced() || !has_all_models()) &&
         workers_.contact().state != ContactState::kRefused) {
@@ -392,6 +404,7 @@ class Observer::State {
   runtime::Informer<kube::Pod> weights_pods_;
   runtime::Informer<kube::Pod> parts_;
   runtime::Informer<kinds::DynamoGraphDeployment> graphs_;
+  runtime::Informer<kinds::DynamoComponentDeployment> components_;
   Poller poller_;
   int subscribers_ = 0;
   bool was_complete_ = false;  // a pod that appears later does not make the view incomplete

@@ -12,6 +12,7 @@
 #include "base/system/clock.h"
 #include "base/text/text.h"
 #include "kinds/model/assessment.h"
+#include "kinds/worker/idle_state.h"
 #include "protocol/placement/slots.h"
 #include "ui/view/capacity.h"
 #include "ui/view/symptoms.h"
@@ -96,10 +97,15 @@ struct Model {
   std::int32_t rank = 0;                     // 0 unless an agent reported it
   std::vector<std::string> warnings = {};    // See kinds::warnings_of().
   std::optional<WallTime> ready_since = {};  // absent while it is not ready
+  bool is_from_folder = false;               // A gateway has created it for --adapters-from.
 
   // Several objects may hold one base model, and clients call none of them.
   [[nodiscard]] const std::string& shown_name() const {
     return is_lora && !model_name.empty() ? model_name : name;
+  }
+
+  [[nodiscard]] bool is_ready_or_idle() const {
+    return health == Health::kReady || health == Health::kIdle;
   }
 
   [[nodiscard]] bool is_unused() const { return is_lora && watched_since && !last_used; }
@@ -126,6 +132,7 @@ struct Worker {
   std::string weights_reason = {};  // "" unless it waits for its base weights
   bool weights_failed = false;
   bool keeps_crashing = false;  // See pod_start.h.
+  bool is_waking = false;       // It starts for an idle base model, and has had no trouble.
 
   friend bool operator==(const Worker&, const Worker&) = default;
 };
@@ -172,6 +179,14 @@ struct Base {
   std::optional<Load> load = {};        // absent unless a gateway reports on it
   std::optional<Symptom> symptom = {};  // It describes the requests without an adapter.
   std::uint32_t serving_adapters = 0;   // These answer requests, even if a copy is not ready.
+  kinds::IdleState idle_state = kinds::IdleState::kAwake;  // kStarting is shown as kWaking.
+  std::string idle_text = {};   // It explains the state in full sentences, and is "" for kAwake.
+  std::string idle_graph = {};  // The graph whose workers are not awake, if it is known.
+
+  // Returns whether requests wait for the workers to start, and nothing is wrong.
+  [[nodiscard]] bool is_idle_or_waking() const {
+    return idle_state == kinds::IdleState::kIdle || idle_state == kinds::IdleState::kWaking;
+  }
 
   friend bool operator==(const Base&, const Base&) = default;
 };
@@ -201,6 +216,7 @@ inline constexpr std::string_view kFrontendTrouble = "FrontendNotServing";
 inline constexpr std::string_view kGraphTrouble = "GraphNotReady";
 inline constexpr std::string_view kUpdatePaused = "UpdatePaused";
 inline constexpr std::string_view kBaseWeightsChanged = "BaseWeightsChanged";
+inline constexpr std::string_view kWakeFailed = "WakeFailed";
 inline constexpr std::string_view kRequestTrouble = "RequestTrouble";
 inline constexpr std::string_view kSlotsShort = "SlotsShort";  // Its command changes the slots.
 inline constexpr std::string_view kAnswerWarning = "AnswerWarning";  // See Model::warnings.
@@ -274,6 +290,7 @@ struct View {
 
   // Null if there is none.
   [[nodiscard]] const Model* find_model(std::string_view ns, std::string_view name) const;
+  [[nodiscard]] const Base* find_base(std::string_view ns, std::string_view name) const;
 };
 
 // Returns the notices, and then the notes about graphs.

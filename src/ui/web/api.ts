@@ -99,6 +99,8 @@ export interface Base {
   watchedSince?: number;
   /** Absent unless a gateway reports on it. */
   load?: Load;
+  /** Absent while its workers are awake. */
+  idleState?: "Idle" | "Waking" | "WakeFailed";
 }
 
 export interface Load {
@@ -144,7 +146,7 @@ export interface Worker {
 }
 
 /** Worst first. A Degraded model serves requests, but something is wrong. */
-export type Health = "Failed" | "Degraded" | "Progressing" | "Suspended" | "Ready";
+export type Health = "Failed" | "Degraded" | "Progressing" | "Suspended" | "Idle" | "Ready";
 
 export type CopyState =
   "Waiting" | "Fetching" | "Verifying" | "Loading" | "Loaded" | "Unloading" | "Failed" | "Unavailable";

@@ -199,7 +199,10 @@ Finding check_health(const std::string& check, const PodsHealth& health, const s
 }
 
 Finding check_workers(const InstallationFacts& facts, const ui::ShellCommands& commands) {
-  Finding finding = check_health("workers", facts.workers, facts.scope, commands);
+  PodsHealth awake = facts.workers;
+  std::erase_if(awake.pods,
+                [&facts](const PodHealth& one) { return facts.waking_workers.contains(one.pod); });
+  Finding finding = check_health("workers", awake, facts.scope, commands);
   if (finding.verdict == Verdict::kBroken || facts.unreachable.empty()) return finding;
   std::vector<std::string> names;
   for (const kube::ObjectKey& pod : facts.unreachable) names.push_back(pod.text());
@@ -242,11 +245,15 @@ Report diagnose_installation(const InstallationFacts& facts, const ui::ShellComm
     findings.push_back(std::move(finding));
   };
   add_worse(check_workers(facts, commands), {view::kSickWorker});
+  for (const view::Base& base : facts.bases) {
+    if (base.is_idle_or_waking()) findings.push_back(passed("idling", base.idle_text));
+  }
   add_worse(check_health("gateways", facts.gateways, facts.scope, commands),
             {view::kSickGateway, view::kMissingGateway});
   Redactor redactor(Suspects::kCredentials);
   for (std::optional<Finding> part :
        {from_attention("graphs", facts.attention, view::kGraphTrouble),
+        from_attention("idling", facts.attention, view::kWakeFailed),
         from_attention("updates", facts.attention, view::kUpdatePaused),
         from_attention("base weights", facts.attention, view::kBaseWeightsChanged),
         check_frontends(facts.attention, facts.unasked_frontend)}) {

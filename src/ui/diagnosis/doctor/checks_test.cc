@@ -92,6 +92,18 @@ TEST(Doctor, PassesEachFormOfInstallation) {
   }
 }
 
+TEST(Doctor, PassesWakingWorkersButNotAFailedWake) {
+  Installed installed({});
+  installed.facts.workers.pods = {{.pod = {"ops", "w"}, .unready = "it cannot be scheduled"}};
+  EXPECT_EQ(installed.report().verdict(), Verdict::kWarning);
+  installed.facts.waking_workers = {{"ops", "w"}};
+  installed.facts.bases = {{.idle_state = kinds::IdleState::kWaking, .idle_text = "They wake."}};
+  EXPECT_EQ(installed.report().verdict(), Verdict::kOk);
+  EXPECT_THAT(report_text(installed.report()), HasSubstr("They wake."));
+  installed.facts.attention = {{.reason = view::kWakeFailed}};
+  EXPECT_EQ(installed.report().verdict(), Verdict::kBroken);
+}
+
 TEST(Doctor, GivesTheCommandThatEndsANamespaceWhoseOperatorIsGone) {
   Installed installed({.scope = cli::InstallScope::kNamespace});
   installed.deployments = installed.leases = {};

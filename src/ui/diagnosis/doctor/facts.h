@@ -51,6 +51,8 @@ struct InstallationFacts {
   std::set<kube::ObjectKey> unreachable = {};   // workers that the operator reports so
   std::vector<view::Attention> attention = {};  // The caller copies it from a view of `scope`.
   std::string unasked_frontend = {};            // It comes from the same view.
+  std::vector<view::Base> bases = {};           // So do the base models and the waking workers.
+  std::set<kube::ObjectKey> waking_workers = {};
 };
 
 // It changes nothing: its only writes are dry runs and access reviews.

@@ -10,12 +10,14 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "kinds/model/folder_model.h"
 #include "kinds/model/reasons.h"
 #include "protocol/lora/plain_message.h"
 #include "protocol/lora/source_uri.h"
 #include "ui/diagnosis/redactor.h"
 #include "ui/diagnosis/why/base_model.h"
 #include "ui/diagnosis/why/graph_update.h"
+#include "ui/diagnosis/why/idle_workers.h"
 #include "ui/diagnosis/why/pods.h"
 #include "ui/diagnosis/why/remedies.h"
 #include "ui/diagnosis/why/status_message.h"
@@ -125,7 +127,10 @@ bool has_passed(const Scene& scene, Link link) {
 Step model_link(const Scene& scene) {
   const kinds::DynamoModelSpec& spec = scene.model.spec;
   return passed("model",
-                fmt::format("{}, type {}", spec.model_name, kube::enum_text(spec.model_type)));
+                fmt::format("{}, type {}{}", spec.model_name, kube::enum_text(spec.model_type),
+                            kinds::is_folder_model(scene.model.metadata)
+                                ? ", created by a gateway for --adapters-from"
+                                : ""));
 }
 
 Step operator_link(const Scene& scene) {
@@ -216,7 +221,8 @@ Step spec_link(const Scene& scene) {
 }
 
 Step base_model_link(const Scene& scene) {
-  return check_base_model(scene);
+  if (scene.facts.base.idle_state == kinds::IdleState::kAwake) return check_base_model(scene);
+  return passed("base model", scene.model.spec.base_model_name);
 }
 
 // The pod of an engine that has hung or died looks like one that starts.
@@ -243,7 +249,13 @@ Step worst_pod(const Scene& scene, const std::vector<kube::Pod>& pods, std::stri
   return worst;
 }
 
+Step idle_link(const Scene& scene) {
+  return check_idle_base(scene.facts.base, worst_pod(scene, scene.workers, "pods"),
+                         scene.commands);
+}
+
 Step pods_link(const Scene& scene) {
+  if (scene.facts.base.is_idle_or_waking()) return std::nullopt;
   if (scene.workers.empty()) return reported_problem(scene, Link::kPods, "pods");
   const auto ready = std::ranges::count_if(scene.workers, kube::containers_ready);
   const std::string count = fmt::format("{} of {} ready", ready, scene.workers.size());
@@ -267,7 +279,9 @@ Step sickness_link(const Scene& scene) {
 
 Step worker_api_link(const Scene& scene) {
   if (Step problem = reported_problem(scene, Link::kWorkerApi, "worker API")) return problem;
-  if (!is_lora(scene) || !has_passed(scene, Link::kWorkerApi)) return std::nullopt;
+  if (!is_lora(scene) || !has_passed(scene, Link::kWorkerApi) ||
+      scene.facts.base.is_idle_or_waking())
+    return std::nullopt;
   return passed("worker API", "answers the operator");
 }
 
@@ -280,7 +294,9 @@ Step gateway_link(const Scene& scene) {
     const auto is_in_graph = [&](const kube::Pod& worker) {
       return worker.metadata.label(kinds::kGraphDeploymentLabel) == graph;
     };
-    if (!kube::terminating(pod) && std::ranges::any_of(scene.workers, is_in_graph))
+    const bool wakes_workers = !graph.empty() && graph == scene.facts.base.idle_graph;
+    if (!kube::terminating(pod) &&
+        (wakes_workers || std::ranges::any_of(scene.workers, is_in_graph)))
       gateways.push_back(std::move(pod));
   }
   const auto ready = std::ranges::count_if(gateways, kube::containers_ready);
@@ -344,6 +360,7 @@ Step adapter_link(const Scene& scene) {
   }
   if (!is_lora(scene) || !scene.assessment.is_ready()) return std::nullopt;
   if (status.total_endpoints == 0) count = "loaded when a request needs it";
+  if (scene.facts.base.is_idle_or_waking()) count = "loaded again after the workers have woken";
   if (status.adapter && status.adapter->rank > 0)
     count = fmt::format("rank {}, {}", status.adapter->rank, count);
   return passed("adapter", count);
@@ -432,16 +449,17 @@ using LinkCheck = Step (*)(const Scene& scene);
 
 constexpr LinkCheck kChain[] = {
     model_link,          operator_link,         deletion_link,   checkpoint_link,   spec_link,
-    check_paused_update, check_unnamed_weights, base_model_link, base_weights_link, pods_link,
-    sickness_link,       worker_api_link,       gateway_link,    placement_link,    source_link,
-    adapter_link,        check_content,         check_answers,   rollout_link,      canary_link,
-    graph_link,          frontend_link,         requests_link};
+    check_paused_update, check_unnamed_weights, base_model_link, base_weights_link, idle_link,
+    pods_link,           sickness_link,         worker_api_link, gateway_link,      placement_link,
+    source_link,         adapter_link,          check_content,   check_answers,     rollout_link,
+    canary_link,         graph_link,            frontend_link,   requests_link};
 // This chain checks a base model that pods start from.
 constexpr LinkCheck kWeightsChain[] = {
     model_link,          operator_link,     deletion_link,      spec_link,
     check_paused_update, check_pin,         check_chosen_files, check_weights,
-    check_weights_disk,  base_weights_link, weights_pods_link,  sickness_link,
-    gateway_link,        graph_link,        frontend_link,      requests_link};
+    check_weights_disk,  base_weights_link, idle_link,          weights_pods_link,
+    sickness_link,       gateway_link,      graph_link,         frontend_link,
+    requests_link};
 
 void follow_chain(const Scene& scene, Report& report) {
   // Pods that the user may not read are not known to be down.
@@ -490,11 +508,33 @@ Finding base_without_object(const ModelFacts& facts, const ui::ShellCommands& co
   return *std::move(finding);
 }
 
+// Returns whether a gateway's --adapters-from covers the name.
+bool is_under_a_folder(const ModelFacts& facts) {
+  constexpr std::string_view kFlag = "--adapters-from=";
+  const auto covers = [&](std::string_view argument) {
+    if (!argument.starts_with(kFlag)) return false;
+    argument.remove_prefix(kFlag.size());
+    return facts.name.starts_with(argument.substr(0, argument.find('=')));
+  };
+  return std::ranges::any_of(facts.gateways.items, [&](const json::object& pod) {
+    return std::ranges::any_of(typed<kube::Pod>(pod).spec.containers, [&](const auto& container) {
+      return std::ranges::any_of(container.args, covers);
+    });
+  });
+}
+
 Finding missing_model(const ModelFacts& facts, const ui::ShellCommands& commands) {
   if (Step named = missing_weights(facts, commands)) return *std::move(named);
+  if (Step idle = check_idle_base(facts.base, std::nullopt, commands)) return *std::move(idle);
   if (!workers_of(facts.name, facts.workers.items).empty())
     return base_without_object(facts, commands);
   Finding finding{"model", Verdict::kBroken, "ModelNotFound", facts.model.error().message};
+  if (is_under_a_folder(facts)) {
+    finding.remedy = {.advice =
+                          "A gateway creates the model of an adapter in its --adapters-from folder "
+                          "on the first request. If it cannot, that request's error says why.",
+                      .fix = {commands.plugin({"ask", facts.name, "Hello"})}};
+  }
   if (facts.namesakes.empty()) return finding;
   finding.reason = "WrongNamespace";
   finding.message = fmt::format("{} is in namespace {}, not in {}", facts.name,

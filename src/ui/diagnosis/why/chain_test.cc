@@ -302,7 +302,10 @@ std::set<std::string> documented_reasons() {
   std::istringstream page(make_real_files()->read("../../../docs/reference/reasons.md").value());
   std::set<std::string> reasons;
   std::size_t column = 0;
+  bool is_about_idling = false;  // No model has the reasons of a graph's condition Idle.
   for (std::string line; std::getline(page, line);) {
+    if (line.starts_with('#')) is_about_idling = line.ends_with("The condition Idle");
+    if (is_about_idling) continue;
     std::vector<std::string> cells;
     std::istringstream row(line);
     for (std::string cell; std::getline(row, cell, '|');) cells.push_back(cell);

@@ -136,6 +136,8 @@ Async<ModelFacts> gather_model_facts(ClusterReader& reader, std::string ns, std:
     facts.namesakes = co_await find_namesakes(reader, facts.name);
     query.label_selector = kinds::kBaseModelHashLabel;
     facts.workers = co_await reader.list(kube::Pod::kType, query);
+    query.label_selector = fmt::format("{}={}", kinds::kComponentTypeLabel, kinds::kGatewayType);
+    facts.gateways = co_await reader.list(kube::Pod::kType, query);
     // The name may be that of a graph, or of a base model whose graph has paused an update.
     query.label_selector.clear();
     Listing graphs = co_await reader.list(kGraphs, query);

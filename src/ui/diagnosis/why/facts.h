@@ -37,6 +37,7 @@ struct ModelFacts {
   std::string unasked_frontend = {};  // It comes from the same view.
   Listing weights_pods = {};          // the namespace's pods with managed weights
   std::string digest = {};            // It comes from the model's row in that view.
+  view::Base base = {};               // It is the base model's row in that view, if it has one.
 };
 
 // Waits a few seconds for the operator to catch up with a recent change. What cannot be read is

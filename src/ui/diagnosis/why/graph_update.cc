@@ -8,6 +8,7 @@
 
 #include "kinds/model/reasons.h"
 #include "kinds/names.h"
+#include "ui/diagnosis/why/idle_workers.h"
 #include "ui/diagnosis/why/remedies.h"
 #include "ui/view/model_health.h"
 
@@ -110,7 +111,8 @@ std::vector<Finding> check_graph(const DynamoGraphDeployment& graph, const Model
   std::erase_if(items, [&graph](const view::Attention& item) {
     return item.subject != view::Attention::Subject::kGraph || item.name != graph.metadata.name;
   });
-  for (const auto& finding : {from_attention("base weights", items, view::kBaseWeightsChanged),
+  for (const auto& finding : {check_idle_graph(graph, commands),
+                              from_attention("base weights", items, view::kBaseWeightsChanged),
                               from_attention("graph", items, view::kGraphTrouble),
                               check_frontends(items, facts.unasked_frontend)}) {
     const bool repeats_failure = graph.status.state == kinds::GraphState::kFailed && finding &&

@@ -95,6 +95,119 @@ TEST(WhyGraph, FollowsTheReadyConditionOtherwise) {
   }
 }
 
+TEST(WhyGraph, ReportsTheConditionIdle) {
+  for (const auto& [reason, verdict] :
+       {std::pair("Idle", kOk), std::pair("InUse", kOk), std::pair("Waking", kWaiting),
+        std::pair("OnlyInCache", kWarning), std::pair("NoGateway", kWarning),
+        std::pair("InvalidDuration", kWarning), std::pair("GatewayUnreachable", kWarning),
+        std::pair("WakeFailed", kBroken)}) {
+    World world;
+    world.graph()["status"] = yaml(fmt::format(
+        R"({{state: successful, conditions: [{{type: Ready, status: "True"}},
+             {{type: Idle, status: "False", reason: {}, message: The cause.}}]}})",
+        reason));
+    ask_for_name(world, "g");
+    EXPECT_EQ(world.report().verdict(), verdict) << reason;
+    EXPECT_THAT(report_text(world.report()), HasSubstr("The cause.")) << reason;
+  }
+}
+
+void set_idle_state(World& world, kinds::IdleState state) {
+  world.facts.base = {.idle_state = state, .idle_text = "The state.", .idle_graph = "g"};
+}
+
+TEST(WhyIdle, AsksForNothingWhileTheWorkersAreIdle) {
+  World world;
+  world.no_pods();
+  world.condition("Ready", "Idle", "", kube::ConditionStatus::kTrue);
+  set_idle_state(world, kinds::IdleState::kIdle);
+  for (const bool asks_for_base : {false, true}) {
+    if (asks_for_base) ask_for_name(world, kBase);
+    const std::string text = report_text(world.report());
+    EXPECT_EQ(world.report().verdict(), kOk) << text;
+    EXPECT_THAT(text, HasSubstr("The state."));
+    EXPECT_THAT(text, Not(HasSubstr("Fix")));
+  }
+}
+
+TEST(WhyIdle, TellsAWakeFromItsFailure) {
+  using enum kinds::IdleState;
+  const char* no_image = "state: {waiting: {reason: ImagePullBackOff, message: not found}}";
+  expect_cases({
+      {"it waits for a GPU",
+       [](World& world) {
+         world.facts.workers.items.pop_back();
+         world.pod_status(
+             R"(conditions: [{type: PodScheduled, status: "False", reason: Unschedulable}])");
+         set_idle_state(world, kWaking);
+       },
+       kWaiting,
+       "idling",
+       "Waking",
+       {"The state.", "Nothing is wrong."}},
+      {"a pod fails before the operator has noticed",
+       [no_image](World& world) {
+         world.container_status(no_image);
+         set_idle_state(world, kWaking);
+       },
+       kBroken,
+       "pods",
+       "ImageUnavailable",
+       {"Correct the image's name"}},
+      {"a pod cannot start",
+       [no_image](World& world) {
+         world.container_status(no_image);
+         set_idle_state(world, kWakeFailed);
+       },
+       kBroken,
+       "idling",
+       "WakeFailed",
+       {"cannot wake; w-0: ImagePullBackOff", "Correct the image's name"}},
+      {"no pod can be created",
+       [](World& world) {
+         world.no_pods();
+         set_idle_state(world, kWakeFailed);
+       },
+       kBroken,
+       "idling",
+       "WakeFailed",
+       {"The state.", "describe dgd/g"}},
+      {"the model had failed before",
+       [](World& world) {
+         world.no_pods();
+         world.condition("Ready", "SourceNotFound");
+         set_idle_state(world, kIdle);
+       },
+       kBroken,
+       "source",
+       "SourceNotFound",
+       {"The state."}},
+  });
+}
+
+TEST(WhyFolder, AdvisesNoEditOfTheGatewaysObject) {
+  for (const char* reason : {"SourceNotFound", "SourceDenied", "InvalidAdapter", "NameConflict"}) {
+    World world;
+    world.add_agent();
+    world.model().metadata.labels.emplace("dynamod.dev/from-folder", "true");
+    world.endpoint(reason);
+    const Report report = world.report();
+    EXPECT_EQ(report.worst()->reason, reason);
+    EXPECT_THAT(report.worst()->remedy.advice, HasSubstr("folder")) << reason;
+    EXPECT_THAT(report.worst()->remedy.fix, ::testing::IsEmpty()) << reason;
+  }
+}
+
+TEST(WhyFolder, SaysThatARequestCreatesAMissingModel) {
+  World world;
+  world.facts.gateways.items = {
+      yaml("spec: {containers: [{args: [gateway, --adapters-from=acme/=s3://loras/]}]}")};
+  ask_for_name(world, "acme/support");
+  EXPECT_THAT(report_text(world.report()), HasSubstr("ask acme/support Hello"));
+  ask_for_name(world, "other/support");
+  EXPECT_THAT(report_text(world.report()), Not(HasSubstr("folder")));
+}
+
 TEST(WhyGraph, WarnsOfOtherBaseWeightsForTheGraphAndItsAdapters) {
   World world;
   set_graph_ready(world, "successful", "True");

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "base/text/ascii.h"
+#include "kinds/model/folder_model.h"
 #include "kinds/model/reasons.h"
 #include "kube/quantity.h"
 #include "protocol/engines/dynamo_runtime.h"
@@ -57,6 +58,8 @@ std::string engine_container(const kube::Pod* pod) {
 }
 
 Remedy name_conflict(const Scene& scene, const Problem& /*problem*/) {
+  if (kinds::is_folder_model(scene.model.metadata))
+    return {.advice = "Another model has this name, and answers in place of the folder's adapter."};
   Remedy remedy{.advice = "Choose a modelName that differs from the others in letters or digits."};
   scene.patch_model_from(remedy, {"modelName"}, "MODEL_NAME");
   return remedy;
@@ -65,6 +68,11 @@ Remedy name_conflict(const Scene& scene, const Problem& /*problem*/) {
 Remedy scaled_to_zero(const Scene& scene, const Problem& /*problem*/) {
   return {.advice = "Keep a copy of the adapter.",
           .fix = {scene.commands.plugin({"set", scene.model.metadata.name, "--replicas=1"})}};
+}
+
+Remedy failed_before_idling(const Scene& scene, const Problem& /*problem*/) {
+  return {.advice = "Correct what the message names. The fix wakes the workers to try again.",
+          .fix = {reconcile_command(scene)}};
 }
 
 Remedy pod_not_ready(const Scene& scene, const Problem& problem) {
@@ -411,6 +419,7 @@ struct ReasonRemedy {
 constexpr auto kRemedies = std::to_array<ReasonRemedy>({
     {kinds::Reason::kNameConflict, name_conflict},
     {kinds::Reason::kScaledToZero, scaled_to_zero},
+    {kinds::Reason::kIdle, failed_before_idling},
     {kinds::Reason::kPodNotReady, pod_not_ready},
     {kinds::Reason::kUnreachable, unreachable},
     {kinds::Reason::kTimeout, timeout},

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "adapter/secrets/source_secret.h"
+#include "kinds/model/folder_model.h"
 #include "kinds/worker/worker_port.h"
 #include "protocol/lora/source_uri.h"
 #include "ui/diagnosis/why/status_message.h"
@@ -192,6 +193,12 @@ bool has_agent(const kube::Pod* pod) {
 
 Remedy change_source(const Scene& scene, const Problem& problem, std::string advice) {
   Remedy remedy{.advice = std::move(advice), .inspect = {check_command(scene, problem)}};
+  if (kinds::is_folder_model(scene.model.metadata)) {
+    remedy.advice =
+        "Copy a valid adapter for this base model to the model's directory in the folder. The "
+        "gateway owns this object, so do not edit it: the files are read again by themselves.";
+    return remedy;
+  }
   const kinds::DynamoModelStatus& status = scene.model.status;
   const bool is_update =
       status.outdated_endpoints > 0 || kinds::accepts_other_source(scene.model, status);
@@ -231,6 +238,12 @@ Remedy source_not_found(const Scene& scene, const Problem& problem) {
 }
 
 Remedy source_denied(const Scene& scene, const Problem& problem) {
+  if (kinds::is_folder_model(scene.model.metadata)) {
+    return {.advice =
+                "The adapters of a folder are read with the workers' own credentials, and the "
+                "source policy must allow them. Correct those, or the gateway's --adapters-from.",
+            .inspect = {check_command(scene, problem)}};
+  }
   if (scene.condition(kinds::kStalledCondition) != nullptr ||
       cause_of(scene, problem) == lora::Cause::kRule) {
     return change_source(

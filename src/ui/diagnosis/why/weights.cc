@@ -318,6 +318,7 @@ std::optional<Finding> check_weights(const Scene& scene) {
 std::optional<Finding> check_unnamed_weights(const Scene& scene) {
   const kinds::DynamoModelSpec& spec = scene.model.spec;
   if (spec.model_type != kinds::ModelType::kBase || !spec.source) return std::nullopt;
+  if (scene.facts.base.is_idle_or_waking() && scene.model.status.weights) return std::nullopt;
   const std::string& name = scene.model.metadata.name;
   if (kinds::may_lack_lora_type(scene.model)) {
     return Finding{"weights",

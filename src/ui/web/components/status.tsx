@@ -1,7 +1,7 @@
 // The shapes of a model's health and of a copy's state.
 import type { CopyState, Health, Model } from "../api";
 import type { CopyStatus } from "../text/copies";
-import { hasWarning, healthText } from "../text/state";
+import { hasWarning, healthText, isReadyOrIdle } from "../text/state";
 import { Icon, type IconName, type Tone } from "./icon";
 
 interface Look {
@@ -14,6 +14,7 @@ const HEALTH: Record<Health, Look> = {
   Degraded: { name: "warning", tone: "warn" },
   Progressing: { name: "half", tone: "busy" },
   Suspended: { name: "paused", tone: "muted" },
+  Idle: { name: "moon", tone: "muted" },
   Ready: { name: "ok", tone: "good" },
 };
 
@@ -29,7 +30,7 @@ const COPY: Record<CopyState, Look> = {
 };
 
 function lookOf(model: Model): Look {
-  return HEALTH[model.health === "Ready" && hasWarning(model) ? "Degraded" : model.health];
+  return HEALTH[isReadyOrIdle(model) && hasWarning(model) ? "Degraded" : model.health];
 }
 
 export function HealthIcon({ model }: { model: Model }) {

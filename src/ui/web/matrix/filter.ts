@@ -11,6 +11,7 @@ export const STATES = {
   },
   progressing: { label: "Progressing", matches: ({ health }) => health === "Progressing" },
   suspended: { label: "Suspended", matches: ({ health }) => health === "Suspended" },
+  idle: { label: "Idle", matches: ({ health }) => health === "Idle" },
   ready: { label: "Ready", matches: ({ health }) => health === "Ready" },
   canary: { label: "With a canary", matches: ({ canary }) => canary !== undefined },
   placed: { label: "On a worker", matches: ({ copies }) => copies.length > 0 },
@@ -86,7 +87,14 @@ export function searchModels(models: Model[], query: string): Model[] {
   });
 }
 
-const RANKS: Record<Health, number> = { Failed: 0, Degraded: 1, Progressing: 2, Suspended: 3, Ready: 4 };
+const RANKS: Record<Health, number> = {
+  Failed: 0,
+  Degraded: 1,
+  Progressing: 2,
+  Suspended: 3,
+  Idle: 4,
+  Ready: 4,
+};
 
 /** `models` must be sorted by name, which breaks ties. `requests` is by clientKey(). */
 export function select(

@@ -5,7 +5,7 @@ import { Paged, Table } from "../components/layout";
 import { Time } from "../components/time";
 import { type Fleet, keyOf, spansNamespaces } from "../data/fleet";
 import { count, NO_VALUE } from "../text/format";
-import { loadedText, reasonText, requestsOf, warningsOf } from "../text/state";
+import { isReadyOrIdle, loadedText, reasonText, requestsOf, warningsOf } from "../text/state";
 import { LISTED_MAX, poolOf } from "./filter";
 
 export function AdapterList({ rows, fleet }: { rows: Model[]; fleet: Fleet }) {
@@ -49,7 +49,7 @@ export function AdapterList({ rows, fleet }: { rows: Model[]; fleet: Fleet }) {
 }
 
 function State({ model }: { model: Model }) {
-  const details = [...(model.health === "Ready" ? [] : [model.summary]), ...warningsOf(model)].join(" ");
+  const details = [...(isReadyOrIdle(model) ? [] : [model.summary]), ...warningsOf(model)].join(" ");
   return (
     <td>
       {reasonText(model)}

@@ -7,6 +7,7 @@ import { Warnings } from "../components/warnings";
 import type { Client } from "../data/client";
 import { type Fleet, keyOf, type Named, shownName } from "../data/fleet";
 import { href } from "../route";
+import { isReadyOrIdle } from "../text/state";
 import { CanaryCard, CommandsCard, FactsCard } from "./facts";
 import { EventsCard, HistoryCard } from "./past";
 import { ConditionsCard, EndpointsCard } from "./state";
@@ -40,7 +41,7 @@ function Page({ fleet, client, urls, model }: Props & { model: Model }) {
   const address = urls.find((each) => each.namespace === model.namespace && each.base === model.base);
   const hasGateway = fleet.gateways.some((gateway) => gateway.namespace === model.namespace);
   // While the model is ready, its conditions only repeat the badge, so they come last.
-  const isReady = model.health === "Ready" && model.canary?.ready !== false;
+  const isReady = isReadyOrIdle(model) && model.canary?.ready !== false;
   return (
     <div class="screen">
       <div class="title">

@@ -57,7 +57,8 @@ export function EndpointsCard({
   const unsettledFirst = [...copies].sort(
     (a, b) => Number(a.state === "Loaded") - Number(b.state === "Loaded"),
   );
-  const waitsForRequests = model.policy === "OnDemand" && model.health === "Ready";
+  const waitsForRequests =
+    model.health === "Idle" || (model.policy === "OnDemand" && model.health === "Ready");
   return (
     <Card
       title="Endpoints"

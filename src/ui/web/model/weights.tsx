@@ -13,7 +13,7 @@ export function WeightsCard({ model, weights }: { model: Model; weights: Weights
   const unlisted = weights.totalWorkers - weights.readyWorkers - weights.workers.length;
   return (
     <Card title="Weights" aside={weights.totalWorkers > 0 && verifiedText(weights)}>
-      {weights.totalWorkers === 0 && (
+      {weights.totalWorkers === 0 && model.health !== "Idle" && (
         <Note>
           No pod starts from these weights. To use them, give a workload the annotation{" "}
           <code>dynamod.dev/weights: {model.name}</code>.
@@ -118,7 +118,7 @@ function shortRevision(revision: string): string {
 }
 
 function Summary({ weights }: { weights: Weights }) {
-  if (weights.totalWorkers === 0) return <span class="muted">none names it</span>;
+  if (weights.totalWorkers === 0) return <span class="muted">no pod uses it</span>;
   const failed = weights.workers.filter((worker) => worker.failed).length;
   const isDone = weights.readyWorkers >= weights.totalWorkers;
   return (

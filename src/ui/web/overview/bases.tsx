@@ -7,11 +7,11 @@ import { Time } from "../components/time";
 import { type Fleet, keyOf } from "../data/fleet";
 import { href } from "../route";
 import { count, NO_VALUE } from "../text/format";
-import { hasWarning } from "../text/state";
+import { hasWarning, isReadyOrIdle } from "../text/state";
 
 export function BasesCard({ fleet }: { fleet: Fleet }) {
   const warned = useMemo(
-    () => [...fleet.models.values()].filter((model) => model.health === "Ready" && hasWarning(model)),
+    () => [...fleet.models.values()].filter((model) => isReadyOrIdle(model) && hasWarning(model)),
     [fleet.models],
   );
   const warnedOf = (base: Base) =>
@@ -38,7 +38,12 @@ export function BasesCard({ fleet }: { fleet: Fleet }) {
                 </td>
                 <td>{base.namespace}</td>
                 <td>
-                  {base.workers === 0 ? (
+                  {base.idleState === "Idle" || base.idleState === "Waking" ? (
+                    <span class="inline">
+                      <Icon name="moon" tone="muted" />
+                      {base.idleState}
+                    </span>
+                  ) : base.workers === 0 ? (
                     <span class="inline">
                       <Icon name="failed" tone="bad" />
                       none

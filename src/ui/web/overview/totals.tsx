@@ -2,12 +2,12 @@
 import { useMemo } from "preact/hooks";
 import type { Fleet } from "../data/fleet";
 import { count, decimal, NO_VALUE, percent, plural, seconds } from "../text/format";
-import { hasWarning } from "../text/state";
+import { hasWarning, isReadyOrIdle } from "../text/state";
 
 export function Totals({ fleet: { models, workers, gateways, traffic } }: { fleet: Fleet }) {
   const adapters = useMemo(() => {
     const all = [...models.values()].filter((model) => model.lora);
-    const ready = all.filter((model) => model.health === "Ready");
+    const ready = all.filter(isReadyOrIdle);
     const warned = ready.filter(hasWarning).length;
     return {
       all: all.length,

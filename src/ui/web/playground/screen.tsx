@@ -9,6 +9,7 @@ import type { Client } from "../data/client";
 import { type Fleet, keyOf, spansNamespaces } from "../data/fleet";
 import { sortModels } from "../matrix/filter";
 import { href } from "../route";
+import { isReadyOrIdle } from "../text/state";
 import { replaceAddress } from "../use_address";
 import { isRunning } from "./answer";
 import { Pane } from "./pane";
@@ -109,6 +110,7 @@ export function PlaygroundScreen({
       )}
       {chosen && !model && adapters.length > 0 && <Note>There is no adapter {chosen}. Choose another.</Note>}
       {model && <Warnings model={model} />}
+      {model?.health === "Idle" && <Note>{model.summary} An answer begins once they have started.</Note>}
       {model && (
         <div class="panes">
           <Pane title="Base model" subtitle={model.base} answer={answers.base} />
@@ -123,9 +125,5 @@ export function PlaygroundScreen({
 }
 
 function suggest(adapters: Model[]): Model | undefined {
-  return (
-    adapters.find((each) => each.canary?.ready) ??
-    adapters.find((each) => each.health === "Ready") ??
-    adapters[0]
-  );
+  return adapters.find((each) => each.canary?.ready) ?? adapters.find(isReadyOrIdle) ?? adapters[0];
 }

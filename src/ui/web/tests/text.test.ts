@@ -82,6 +82,7 @@ test("a row says where an adapter is loaded", () => {
     [{ policy: "OnDemand", copies: [{ worker: 1, state: "Loaded", role: "Demand" }] }, 1, "Yes"],
     [{ policy: "OnDemand" }, 1, "When called"],
     [{ policy: "OnDemand", health: "Failed" }, 1, "No"],
+    [{ health: "Idle" }, 0, "When called"],
     [{ copies: [1, fetching] }, 2, "Fetching 25%"],
   ];
   for (const [members, workers, text] of cases) assert.equal(loadedText(model("m", members), workers), text);
@@ -92,10 +93,11 @@ test("a warning is named beside Ready, and does not hide a failure", () => {
     {},
     { warnings: ["x"] },
     { warnings: ["x"], health: "Failed", reason: "NoSpace" },
+    { warnings: ["x"], health: "Idle", reason: "Waking" },
   ];
   assert.deepEqual(
     states.map((members) => reasonText(model("m", members))),
-    ["Ready", "Ready, with a warning", "NoSpace"],
+    ["Ready", "Ready, with a warning", "NoSpace", "Waking, with a warning"],
   );
 });
 

@@ -1,6 +1,6 @@
 // The commands that act on a model, ready for a POSIX shell.
 import type { Model, Scope } from "../api";
-import { hasWarning } from "./state";
+import { hasWarning, isReadyOrIdle } from "./state";
 
 export interface Suggestion {
   purpose: string;
@@ -25,7 +25,7 @@ export function commandsFor(style: CommandStyle, model: Model, hasServedHistory:
   });
   const { canary } = model;
   const list: Suggestion[] = [];
-  if (model.health !== "Ready" || hasWarning(model) || canary?.ready === false)
+  if (!isReadyOrIdle(model) || hasWarning(model) || canary?.ready === false)
     list.push(suggest("Find the cause", "why"));
   if (model.lora && model.health === "Progressing")
     list.push(suggest("Follow the rollout", "rollout status"));

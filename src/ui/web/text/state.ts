@@ -3,6 +3,11 @@ import type { Model } from "../api";
 import { allCopies, downloaded } from "./copies";
 import { count, NO_VALUE, percent, plural } from "./format";
 
+/** An idle model is as good as a ready one: a request waits until its workers have woken. */
+export function isReadyOrIdle({ health }: Model): boolean {
+  return health === "Ready" || health === "Idle";
+}
+
 export function hasWarning({ warnings = [] }: Model): boolean {
   return warnings.length > 0;
 }
@@ -14,12 +19,13 @@ export function warningsOf({ warnings = [] }: Model): string[] {
 
 /** Never says only "Ready" of a model that has a warning. */
 export function healthText(model: Model): string {
-  return model.health === "Ready" && hasWarning(model) ? "Ready, with a warning" : model.health;
+  const health = model.health === "Idle" ? model.reason : model.health;
+  return isReadyOrIdle(model) && hasWarning(model) ? `${health}, with a warning` : health;
 }
 
 /** Like healthText(), with the reason in place of a health that is not Ready. */
 export function reasonText(model: Model): string {
-  return model.health === "Ready" ? healthText(model) : model.reason || model.health;
+  return isReadyOrIdle(model) ? healthText(model) : model.reason || model.health;
 }
 
 /** Counts the workers that have the stable version in their engine. */
@@ -35,6 +41,7 @@ export function loadedText(model: Model, workers: number): string {
   if (fractions.length > 0) return `Fetching ${percent(Math.min(...fractions))}`;
   const loaded = loadedOn(model);
   if (loaded > 0) return workers > 1 ? `On ${count(loaded)} of ${plural(workers, "worker")}` : "Yes";
+  if (model.health === "Idle") return "When called";
   return model.policy === "OnDemand" && model.health === "Ready" ? "When called" : "No";
 }
 

@@ -19,6 +19,7 @@ dynamod_layer(controllers/model
     placement/newcomers.cc placement/placer_refresh.cc
     gate/adapter_gate.cc gate/served_adapters.cc calls/frontend_counts.cc
     weights/weights_fleet.cc weights/weights_plan.cc weights/weights_reconciler.cc
+    idle/idle_bases.cc idle/idle_status.cc idle/model_needs.cc
     debts.cc history_recorder.cc model_controller.cc model_operator.cc model_service.cc observer.cc
   TESTS
     state/applied_test.cc state/name_owner_test.cc state/revisions_test.cc state/served_models_test.cc
@@ -31,6 +32,7 @@ dynamod_layer(controllers/model
     status/degraded_test.cc status/model_gauges_test.cc status/pruned_status_test.cc status/report_test.cc
     status/status_pacing_test.cc status/status_size_test.cc status/writes_test.cc
     placement/copies_test.cc placement/substitutes_test.cc placement/fleet_test.cc placement/fleet_update_test.cc
-    gate/adapter_gate_test.cc calls/frontend_counts_test.cc
+    gate/adapter_gate_test.cc calls/frontend_counts_test.cc calls/resolver_test.cc
+    idle/idle_test.cc
     debts_test.cc model_service_test.cc
   TEST_USES testing)

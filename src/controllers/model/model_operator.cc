@@ -106,8 +106,15 @@ void ModelOperator::connect() {
   caches_.users.on_change([this](const auto& before, const auto& now) {
     if (!before || !now || before->spec != now->spec)
       served_changed((now ? now : before)->metadata.ns);
+    const auto state_of = [](const ModelUserPtr& user) {
+      return user ? kinds::idle_state_of(user->metadata) : kinds::IdleState::kAwake;
+    };
     for (const auto& side : {before, now}) {
       if (!side || side->spec.model_ref.name.empty()) continue;
+      if (state_of(before) != state_of(now)) {
+        placer_.workers_changed(base_key(*side));
+        for (const kube::ObjectKey& weights : named_weights(*side)) models_.queue().add(weights);
+      }
       model_services_.queue().add(
           {side->metadata.ns, lora::base_model_hash(side->spec.model_ref.name)});
     }
@@ -156,7 +163,12 @@ kinds::ServingFacts ModelOperator::serving_facts() {
     const bool has_kind = caches_.models.contact().state != runtime::Contact::State::kAbsent;
     return has_kind ? std::nullopt : std::optional(kinds::AdapterFacts());
   };
-  return {adapters, std::bind_front(&FrontendCounts::find, &frontend_counts_)};
+  const auto needs = [this](const std::string& ns,
+                            const std::string& base) -> std::optional<kinds::ModelNeeds> {
+    if (decides_) return placer_.needs_of(ns, base);
+    return std::nullopt;
+  };
+  return {adapters, std::bind_front(&FrontendCounts::find, &frontend_counts_), needs};
 }
 
 void ModelOperator::model_changed(const ModelPtr& before, const ModelPtr& now) {

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/text/timestamp.h"
+#include "controllers/model/idle/idle_bases.h"
 #include "controllers/model/planning/copy_rules.h"
 #include "controllers/model/state/describe.h"
 #include "controllers/model/state/name_owner.h"
@@ -160,6 +161,9 @@ ModelWorld Observer::observe(ModelPtr object) {
   const PlacedBase& base = services_.placer.base_of(model);
   world.workers = base.fleet.shared();
   world.services = base.services;
+  world.idle = base.idle;
+  if (!world.is_lora() && base.idle == kinds::IdleState::kAwake && base.fleet.groups().empty())
+    world.idle = idle_state_of_weights(services_.caches, model);
   world.may_have_dynamo = base.summary.has_dynamo || !base.summary.has_answer;
   world.shares_batch_slot = world.is_lora() && !is_on_demand(model) && base.has_one_batch_slot &&
                             services_.caches.models.count(kAdaptersByBase, base.key) > 1;
@@ -177,7 +181,8 @@ ModelWorld Observer::observe(ModelPtr object) {
     services_.placer.observe_frontends(world);
   }
   observe_endpoints(names, world);
-  if (!deleting && base.fleet.groups().empty()) world.served = served_in(model.metadata.ns);
+  if (!deleting && base.fleet.groups().empty() && world.idle == kinds::IdleState::kAwake)
+    world.served = served_in(model.metadata.ns);
   return world;
 }
 

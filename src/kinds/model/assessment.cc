@@ -87,6 +87,7 @@ bool answers_requests(const DynamoModel& model, const DynamoModelStatus& status,
   if (found.ready == nullptr || availability == Availability::kScaledToZero) return false;
   if (found.is_ready()) return true;
   if (failed_check(status) != nullptr || is_outage(found.reason)) return false;
+  if (is_idle_or_waking(found.ready->reason)) return status.accepted.has_value();
   // Its requests pass a gateway, which uses only copies of an accepted version.
   if (!status.accepted && model.spec.policy() == PlacementPolicy::kOnDemand) return false;
   if (status.ready_endpoints + status.outdated_endpoints > 0) return true;

@@ -79,6 +79,16 @@ TEST(Assess, ReportsARefusedCheckpointUntilTheSpecChanges) {
   });
 }
 
+TEST(Assess, IsCalmWhileTheWorkersAreIdle) {
+  expect_assessments(PlacementPolicy::kAll, {
+      {"Idle Idle serves", "", {}, [](auto& m) { put_assessed_condition(m, "Ready", true, "Idle"); }},
+      {"Idle Waking serves", "", {"PodNotReady"}, [](auto& m) { put_assessed_condition(m, "Ready", true, "Waking"); }},
+      {"Progressing Waking serves", "Waking"},
+      {"Progressing Waking", "Waking", {}, [](auto& m) { m.status.accepted.reset(); }},
+      {"Degraded UpdateFailed serves", "Idle", {}, fail_update},
+  });
+}
+
 TEST(Assess, NamesTheWorstCause) {
   expect_assessments(PlacementPolicy::kAll, {
       {"Ready Ready serves", "", {"Loaded"}},

@@ -27,6 +27,10 @@ struct KeyTable {
        "`\"true\"` starts [a worker generation](dynamographdeployment.md#worker-generations) at "
        "every edit of the workers, and `\"false\"` at none.",
        kSwitch},
+      {"idle-after", kGraph,
+       "Stops the workers that long after the last request, such as `15m`, until [the next "
+       "one](../idle.md). It needs a gateway, and is a duration from `5s` to `720h`.",
+       kText},
       {"gateway-replicas", kGateway,
        "Sets the number of gateways. Without it, an autoscaler may change that.", kCount, "1", 100},
       {"gateway-resources", kGateway,
@@ -106,7 +110,7 @@ struct KeyTable {
       {"publisher", kState,
        "On a model, the tenant that [published](../publishing.md) it, or `(no key)`."},
       {"used-at", kState,
-       "When a model was last published or, with `--publish-expiry`, last used."},
+       "When a model was last published or, with `--publish-expiry` or in a folder, last used."},
       {"last-call", kState,
        "When the last load of a published model began. An earlier call neither overwrites nor "
        "undoes it."},
@@ -146,6 +150,9 @@ struct KeyTable {
        "`config`."},
       {"published", kState,
        "On a DynamoModel, as a label: `true` if a trainer has [published](../publishing.md) it."},
+      {"from-folder", kState,
+       "On a DynamoModel, as a label: `true` if a gateway has created it for a "
+       "[folder](../folders.md)."},
       {"model-uid", kState, "On a ControllerRevision, as a label: its model."},
       {"injected", kState, "On a workload: what `inject` added."},
       {"source", kState,
@@ -160,6 +167,9 @@ struct KeyTable {
       {"worker-suffix", kState,
        "On a component deployment, its [worker "
        "generation](../operations.md#update-dynamos-workers)."},
+      {"idle-state", kState,
+       "On a component deployment whose workers were [stopped](../idle.md): `Idle`, `Waking`, "
+       "`Starting` or `WakeFailed`."},
       {"released-pods", kState, "On a component deployment, how many of its old pods may stop."},
       {"surge-pods", kState, "On a component deployment, a lower `maxSurge` during an update."},
       {"earlier-sets", kState,

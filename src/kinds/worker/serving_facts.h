@@ -78,6 +78,8 @@ struct ModelNeeds {
   std::string only_in_cache = {};
   enum class Kept : std::uint8_t { kPublished, kSuspended, kLastGood };
   Kept kept = Kept::kPublished;  // This says why.
+  // New workers would not load that version, even from a cache that has outlived the old ones.
+  bool is_never_reloaded = false;
 };
 
 // No function waits. Each returns what is known, and the caller asks again later.

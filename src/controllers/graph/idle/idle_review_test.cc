@@ -48,7 +48,7 @@ spec:
 kinds::DynamoGraphDeployment idling_graph(const json::value& manifest) {
   std::vector<kube::Problem> problems;
   auto graph = kube::from_json<kinds::DynamoGraphDeployment>(manifest, problems);
-  EXPECT_EQ(kube::problems_text(problems), "");
+  EXPECT_TRUE(problems.empty()) << kube::problems_text(problems);
   return graph;
 }
 

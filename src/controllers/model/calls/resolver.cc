@@ -12,6 +12,9 @@ constexpr std::array kEnforcements{lora::Enforcement::kNone, lora::Enforcement::
                                    lora::Enforcement::kWithin};
 constexpr std::size_t kResolvesPerAgent = 8;    // an agent also serves requests
 constexpr std::size_t kResolvesPerFleet = 128;  // all of them may read one store
+// Polls leave room for new models, because a store that is down keeps each call for seconds.
+constexpr std::size_t kPollsPerAgent = kResolvesPerAgent * 3 / 4;
+constexpr std::size_t kPollsPerFleet = kResolvesPerFleet * 3 / 4;
 // A failure of the agent is reported only if the next agents fail too.
 constexpr unsigned kQuietAgentFailures = 2;
 constexpr double kResolveJitter = 0.1;
@@ -136,6 +139,8 @@ void Resolver::submit(const std::string& fleet, const kinds::DynamoModel& model,
   if (!job) job = add_job(model, call.track, call.version);
   Resolution& resolution = job->resolution;
   if (std::exchange(resolution.is_running, true)) return;
+  job->is_poll = call.interval && call.request.empty() &&
+                 resolution.generation == model.metadata.generation;
   if (!resolution.since) resolution.since = context_.clock.now();
   resolution.generation = model.metadata.generation;
   resolution.asked_request = call.request;
@@ -148,7 +153,12 @@ void Resolver::submit(const std::string& fleet, const kinds::DynamoModel& model,
   // Without agents nothing leaves the queue, so the jobs of edited models are dropped here.
   if (queue->waiting.size() > 2 * jobs_.size())
     std::erase_if(queue->waiting, [](const auto& waiting) { return waiting.expired(); });
-  queue->waiting.emplace_back(job);
+  const auto is_passed = [&job](const std::weak_ptr<Job>& waiting) {
+    const std::shared_ptr<Job> other = waiting.lock();
+    return !job->is_poll && (!other || other->is_poll);
+  };
+  const auto last = std::find_if_not(queue->waiting.rbegin(), queue->waiting.rend(), is_passed);
+  queue->waiting.emplace(last.base(), job);
   start_calls(queue);
 }
 
@@ -168,7 +178,9 @@ std::shared_ptr<Resolver::Agent> Resolver::choose_agent(Queue& queue, Job& job) 
     const std::size_t other = (queue.next_agent + step) % agents.size();
     if (agents[other]->calls < agents[best]->calls) best = other;
   }
-  if (agents[best]->calls >= kResolvesPerAgent) return nullptr;
+  if (agents[best]->calls >= (job.is_poll ? kPollsPerAgent : kResolvesPerAgent) ||
+      (job.is_poll && queue.calls >= kPollsPerFleet))
+    return nullptr;
   queue.next_agent = best + 1;
   return agents[best];
 }

@@ -58,6 +58,7 @@ class Resolver {
     ResolveCall call;  // its `caches` are those that are still to be asked
     Resolution resolution = {};
     unsigned failures = 0;
+    bool is_poll = false;  // Only its interval asks for the call, so others go first.
   };
 
   struct Agent {

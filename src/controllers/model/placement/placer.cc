@@ -9,6 +9,7 @@
 #include "controllers/model/state/witness.h"
 #include "kinds/model/assessment.h"
 #include "kinds/model/serving.h"
+#include "protocol/lora/base_model.h"
 #include "protocol/placement/rendezvous.h"
 
 namespace dynamod::controllers::model {
@@ -304,6 +305,21 @@ std::vector<kube::ObjectKey> Placer::models_for(const kube::Pod& pod) {
     }
   }
   return models;
+}
+
+kinds::ModelNeeds Placer::needs_of(const std::string& name_space, const std::string& base) {
+  std::vector<ModelPtr> models = services_.caches.models.by_index(
+      kAdaptersByBase, base_key(name_space, lora::base_model_hash(base)));
+  std::erase_if(models, [&](const ModelPtr& one) { return one->spec.base_model_name != base; });
+  if (models.empty()) return {};
+  PlacedBase& placed = base_of(*models.front());
+  const auto ready = std::ranges::count_if(placed.fleet.workers(), &WorkerView::gets_requests);
+  return placed.needs.update(
+      {.models = models,
+       .state = placed.idle,
+       .ready_workers = static_cast<std::size_t>(ready),
+       .loads_on_demand = placed.summary.has_answer && !placed.summary.on_demand_obstacle},
+      services_.clock.now());
 }
 
 Task<> Placer::stop() {

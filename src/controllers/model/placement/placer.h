@@ -16,6 +16,7 @@
 #include "controllers/model/calls/frontend_lists.h"
 #include "controllers/model/calls/resolver.h"
 #include "controllers/model/calls/revoker.h"
+#include "controllers/model/idle/model_needs.h"
 #include "controllers/model/placement/fleet_summary.h"
 #include "controllers/model/planning/model_plan.h"
 #include "controllers/model/watch/caches.h"
@@ -38,6 +39,8 @@ struct PlacedBase {
   Ledger ledger = {};
   std::set<kube::ObjectKey> newcomers = {};  // These All models are not admitted yet.
   std::size_t services = 0;
+  kinds::IdleState idle = kinds::IdleState::kAwake;  // See combined_idle_state().
+  NeedsTracker needs = {};
   bool has_one_batch_slot = false;
   bool has_old_dynamo = false;  // a worker or its frontend; see kinds::predates_holder_routing()
   std::set<Text> passed_over = {};  // pods that some model found full, or must wait for
@@ -95,6 +98,8 @@ class Placer {
   [[nodiscard]] bool is_assigned(const kinds::DynamoModel& model, const Text& pod_uid);
   // The models that are assigned to the pod, or will be once its worker is usable.
   [[nodiscard]] std::vector<kube::ObjectKey> models_for(const kube::Pod& pod);
+
+  [[nodiscard]] kinds::ModelNeeds needs_of(const std::string& name_space, const std::string& base);
 
   Task<> stop();
 

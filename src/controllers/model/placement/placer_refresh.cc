@@ -4,6 +4,7 @@
 #include <ranges>
 #include <utility>
 
+#include "controllers/model/idle/idle_bases.h"
 #include "controllers/model/placement/newcomers.h"
 #include "controllers/model/placement/placer.h"
 #include "kinds/model/serving.h"
@@ -117,6 +118,7 @@ void Placer::refresh_scheduled() {
 
 void Placer::refresh(PlacedBase& base) {
   const std::size_t services = base.services;
+  const kinds::IdleState idle = base.idle;
   std::vector<std::size_t> offered;
   if (std::exchange(base.is_stale, false)) offered = rebuild(base);
   const Occupancy occupancy = occupancy_of(base);
@@ -144,7 +146,7 @@ void Placer::refresh(PlacedBase& base) {
   if (knows_frontends_)
     frontends = services_.caches.frontends.by_index(kByNamespace, base.name_space);
   FleetSummary summary = summarize_fleet(occupancy, frontends);
-  if (summary == base.summary && services == base.services) return;
+  if (summary == base.summary && services == base.services && idle == base.idle) return;
   base.summary = std::move(summary);
   for (const PlacementPolicy policy : {PlacementPolicy::kReplicas, PlacementPolicy::kOnDemand})
     enqueue_indexed(policy_key(base.key, policy), Priority::kBackground);
@@ -161,14 +163,19 @@ std::vector<std::size_t> Placer::rebuild(PlacedBase& base) {
     base.has_old_dynamo |= std::ranges::count(members.all, graph, &WorkerView::graph) > 0 &&
                            !graph.empty() && kinds::predates_holder_routing(pod->spec);
   }
+  const kinds::IdleState was = std::exchange(base.idle, idle_state_of_base(caches, base.key));
+  // Idle workers leave service at once, so that the steps of their stop cause no status writes.
+  if (base.idle == kinds::IdleState::kIdle) members.services = 0;
   for (WorkerView& worker : members.all) {
+    if (base.idle == kinds::IdleState::kIdle) worker.is_in_service = false;
     worker.needs_every_copy = worker.is_prefill && prefills_every_adapter(caches, worker);
     if (base.has_old_dynamo) worker.group = worker.key;
     static_cast<WorkerContact&>(worker) = services_.pool.contact_of(worker.pod_uid);
     if (worker.traits.host_slots != 0) worker.host_slots = worker.traits.host_slots;
   }
   const Fleet before = std::exchange(base.fleet, Fleet(std::move(members.all)));
-  if (before.workers() != base.fleet.workers() || base.services != members.services) {
+  if (before.workers() != base.fleet.workers() || base.services != members.services ||
+      was != base.idle) {
     // All models, and models that are no lora, list every worker.
     for (const std::string& policy : {base.key, policy_key(base.key, PlacementPolicy::kAll)})
       enqueue_indexed(policy, Priority::kNormal);

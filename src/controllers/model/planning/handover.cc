@@ -77,6 +77,8 @@ void delay_unload(const ModelWorld& world, const Goal& goal, Group& group, Endpo
   // its pod does not wait for the unload, and takes the copy with it.
   if (world.placement && needed > 0 && worker.terminating && worker.falls_back_unchecked())
     return group.block(one);
+  // No replacement can come before this pod has given up its GPU.
+  if (worker.terminating && world.idle != kinds::IdleState::kAwake) return;
   // An update may be stopping a worker because this one holds the adapter too.
   const std::size_t reachable = group.reachable + (worker.terminating ? group.next_to_stop : 0);
   if (reachable >= needed && (worker.terminating || !keeps_every_copy(world))) return;

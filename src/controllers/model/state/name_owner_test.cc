@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "controllers/model/planning/test_world.h"
+#include "kinds/model/folder_model.h"
 #include "protocol/lora/discovery_slug.h"
 
 namespace dynamod::controllers::model {
@@ -45,6 +46,18 @@ TEST(OtherOwner, FollowsTheOrderOfClaims) {
     const ModelPtr owner = other_owner(*model, "x", one.rivals, lora::discovery_slug);
     EXPECT_EQ(owner ? owner->metadata.name : "", one.owner) << one.what;
   }
+}
+
+TEST(OtherOwner, AModelFromAFolderLosesAgainstAnyOtherClaim) {
+  kinds::DynamoModel labelled = *claimant("folder", 1, "x", {"x"});
+  labelled.metadata.labels.emplace(kinds::kFromFolderLabel, "true");
+  const auto folder = std::make_shared<const kinds::DynamoModel>(std::move(labelled));
+  const ModelPtr declared = claimant("declared", 9, "x");
+  EXPECT_EQ(other_owner(*declared, "x", {folder}, lora::discovery_slug), nullptr);
+  EXPECT_EQ(other_owner(*folder, "x", {declared}, lora::discovery_slug), declared);
+  // A deleted model that holds nothing must leave the folder's copies alone.
+  const ModelPtr deleted = claimant("deleted", 0, "x", {}, true);
+  EXPECT_EQ(other_owner(*deleted, "x", {folder}, lora::discovery_slug), folder);
 }
 
 }  // namespace

@@ -23,6 +23,7 @@
 #include "controllers/model/state/worker_view.h"
 #include "kinds/model/dynamo_model.h"
 #include "kinds/settings/keys.h"
+#include "kinds/worker/idle_state.h"
 #include "kube/validation.h"
 #include "protocol/worker/adapter_report.h"
 
@@ -90,6 +91,7 @@ struct ModelWorld {
   std::vector<std::string> owned_names;  // of applied.names: those this object still owns
   std::optional<DiscoveryFailure> discovery_failure;
   std::size_t services = 0;
+  kinds::IdleState idle = kinds::IdleState::kAwake;  // See combined_idle_state().
   bool shares_batch_slot = false;  // with other adapters, on an engine that has only one
   // By pod name. For a placed model, only the workers that have, may have or are to get a copy.
   std::vector<EndpointView> endpoints;

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/text/utf8.h"
+#include "controllers/model/idle/idle_status.h"
 #include "controllers/model/status/adapter_status.h"
 #include "controllers/model/status/report.h"
 #include "controllers/model/status/spares.h"
@@ -23,8 +24,6 @@ using kube::ConditionStatus;
 // No pod has this label. Kubernetes stops every HorizontalPodAutoscaler whose pods another one also
 // selects, so the workers' own labels would disable the autoscaling of the workers.
 constexpr std::string_view kScaleSelectorLabel = "dynamod.dev/model-uid";
-// Flux reads this condition and not CanaryReady, and would otherwise call the model current.
-constexpr std::string_view kReconcilingCondition = "Reconciling";
 
 std::int32_t copies_in_largest_group(const ModelWorld& world) {
   std::map<std::uint64_t, std::int32_t> copies;
@@ -59,7 +58,8 @@ kinds::DynamoModelStatus status_fields(const ModelWorld& world, const ModelPlan&
     status.outdated_endpoints = model.status.outdated_endpoints;
     status.observed_generation = model.status.observed_generation;
   } else {
-    put_endpoints(world, plan, now, status);
+    if (world.idle != kinds::IdleState::kIdle || plan.goal.mode == Mode::kDeleting)
+      put_endpoints(world, plan, now, status);
     status.observed_generation = model.metadata.generation;
   }
   for (const kinds::ModelEndpoint& endpoint : status.endpoints) {
@@ -76,6 +76,7 @@ kinds::DynamoModelStatus status_fields(const ModelWorld& world, const ModelPlan&
   if (world.placement) {
     status.selector = fmt::format("{}={}", kScaleSelectorLabel, model.metadata.uid);
     status.replicas = world.discovery_failure ? model.status.replicas : scale_replicas(world);
+    if (world.idle == kinds::IdleState::kIdle) status.replicas = 0;
   }
   const std::string_view request = model.metadata.annotation(kinds::kReconcileAnnotation);
   const bool is_pending =
@@ -163,7 +164,7 @@ bool has_turned(const kinds::DynamoModelStatus& before, const kinds::DynamoModel
 std::optional<SteadyTime> awaits_agent(const ModelWorld& world, const ModelPlan& plan,
                                        SteadyTime now) {
   const bool on_demand = is_on_demand(*world.model);
-  if (plan.goal.mode != Mode::kActive ||
+  if (plan.goal.mode != Mode::kActive || world.idle == kinds::IdleState::kIdle ||
       (on_demand && (world.placement->groups.empty() || world.placement->obstacle)))
     return std::nullopt;
   const Resolution& resolution = world.source.resolution;
@@ -216,6 +217,7 @@ ModelReport report_model(const ModelWorld& world, const ModelPlan& plan, PlanTim
   kinds::DynamoModelStatus& status = report.status = status_fields(world, plan, second);
   const Readiness ready = readiness(world, plan, status);
   put_conditions(world, plan, ready, second, status);
+  const bool is_resting = put_idle_status(world, plan, second, status);
   for (const Resolution* check : {&world.canary.resolution, &world.source.resolution}) {
     if (check->failure) status.source_cause = lora::word_of(check->failure->cause);
   }
@@ -227,14 +229,15 @@ ModelReport report_model(const ModelWorld& world, const ModelPlan& plan, PlanTim
       stored.accepted != status.accepted || !routes_alike(stored.canary, status.canary) ||
       stored.served_by_spares != status.served_by_spares ||
       kinds::warnings_of(stored) != kinds::warnings_of(status) ||
-      stored.observed_generation != status.observed_generation || has_turned(stored, status);
+      stored.observed_generation != status.observed_generation ||
+      (!is_resting && has_turned(stored, status));
   if (world.is_lora() && !world.discovery_failure) {
     report.recheck_at = awaits_agent(world, plan, now.steady);
     report.premature =
         (world.awaits_worker() && !is_first) || report.recheck_at ||
         (plan.goal.mode != Mode::kDeleting && world.placement && world.placement->is_provisional);
   }
-  if (!report.premature) announce(world, plan, ready, now, report);
+  if (!report.premature) announce(world, plan, is_resting ? Readiness() : ready, now, report);
   // Messages are shortened last, so that events have the whole text. Those of an invalid spec are
   // never shortened, because the user must read all its problems.
   const auto& rejection = world.canary.rejection;

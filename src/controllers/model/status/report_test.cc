@@ -241,6 +241,15 @@ TEST(ReportModel, StalledOnlyWhenWaitingCannotHelp) {
   EXPECT_EQ(condition(report_of(world), kinds::kStalledCondition).reason, "InvalidSpec");
 }
 
+TEST(ReportModel, AModelFromAFolderYieldsItsNameSilently) {
+  auto world = world_of(lora("x"), std::nullopt, {worker("w-0")});
+  world.conflict_owner = "declared";
+  world.yields_name = true;
+  const auto report = report_of(world);
+  EXPECT_EQ(report.status, world.status());
+  EXPECT_THAT(report.events, IsEmpty());
+}
+
 // --- events ---
 
 TEST(ReportModel, SaysReadyOnceAndAgainForANewGeneration) {

@@ -18,6 +18,9 @@ namespace dynamod::controllers::model {
 // Limits status.lastHandledReconcileAt, which copies an annotation that may have 256 kB.
 inline constexpr std::size_t kHandledRequestBytesMax = 256;
 
+// Flux reads this condition and not CanaryReady, and would otherwise call the model current.
+inline constexpr std::string_view kReconcilingCondition = "Reconciling";
+
 // How widely the cause of an unready model applies, which decides where it is reported.
 enum class Scope : std::uint8_t {
   kEndpoints,  // each endpoint reports its own cause

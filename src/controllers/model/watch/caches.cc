@@ -11,6 +11,7 @@
 #include "protocol/lora/base_model.h"
 #include "protocol/lora/discovery_slug.h"
 #include "protocol/lora/lora_id.h"
+#include "protocol/weights/pod_contract.h"
 
 namespace dynamod::controllers::model {
 
@@ -70,6 +71,15 @@ std::string base_key(const kube::ObjectMeta& labelled) {
 std::string base_key(const ModelUser& user) {
   const std::string& name = user.spec.model_ref.name;
   return name.empty() ? "" : base_key(user.metadata.ns, lora::base_model_hash(name));
+}
+
+std::vector<kube::ObjectKey> named_weights(const ModelUser& user) {
+  const auto references =
+      weights::parse_references(user.spec.pod_template.metadata.annotation(weights::kAnnotation));
+  std::vector<kube::ObjectKey> keys;
+  if (!references) return keys;
+  for (const weights::Reference& one : *references) keys.push_back({user.metadata.ns, one.name});
+  return keys;
 }
 
 std::string policy_key(const std::string& base, kinds::PlacementPolicy policy) {
@@ -143,6 +153,11 @@ Caches::Caches(runtime::InformerServices all, const std::string& name_space)
   models.add_index(kByNoEndpoints, [](const kinds::DynamoModel& model) {
     return found_no_worker(model) ? by_namespace(model) : std::vector<std::string>{};
   });
+  users.add_index(kByNamedWeights, [](const ModelUser& user) {
+    std::vector<std::string> keys;
+    for (const kube::ObjectKey& key : named_weights(user)) keys.push_back(key.text());
+    return keys;
+  });
   users.add_index(kByNamespace, by_namespace<ModelUser>);
   pods.add_index(kByNamespace, by_namespace<kube::Pod>);
   pods.add_index(kByBase, [](const kube::Pod& pod) {
@@ -184,6 +199,8 @@ Async<> Caches::wait_workers_answered() {
   co_await pods.wait_answered();
   co_await slices.wait_answered();
   co_await services.wait_answered();
+  // Without these, the models of idle workers would count as failed.
+  if (components_ == ComponentWatch::kOn) co_await users.wait_answered();
   if (watches_frontends_) co_await frontends.wait_answered();
   co_return Result<>{};
 }

@@ -1,6 +1,7 @@
 // The live copies the model controller reads, and the names they are indexed by.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,8 @@ inline constexpr const char* kByNamespace = "namespace";
 inline constexpr const char* kByNoEndpoints = "no endpoints";
 // Values: "<namespace>/<modelName>" of loras.
 inline constexpr const char* kByName = "name";
+// Values: "<namespace>/<name>" of the DynamoModels that a component names in dynamod.dev/weights.
+inline constexpr const char* kByNamedWeights = "named weights";
 // Values: the UID of a model.
 inline constexpr const char* kByUid = "uid";
 // Values: "<namespace>/<base model hash>/<slug>", for the wanted name of a lora and for every name
@@ -50,17 +53,27 @@ inline constexpr const char* kBySlug = "slug";
 // Returns whether the pod gets the gate's condition. Without the gate, that only informs users.
 [[nodiscard]] bool reports_adapters(const kube::Pod& pod);
 
-// A DynamoComponentDeployment, as far as it names its base model.
+// A DynamoComponentDeployment, as far as it names its base model and its weights.
 struct ModelUser {
   static constexpr kube::ResourceType kType = kinds::DynamoComponentDeployment::kType;
+
+  struct PodTemplate {
+    kube::ObjectMeta metadata = {};
+
+    static constexpr void fields(auto&& field) { field("metadata", &PodTemplate::metadata); }
+
+    friend bool operator==(const PodTemplate&, const PodTemplate&) = default;
+  };
 
   struct Spec {
     kinds::ModelRef model_ref = {};
     std::string type = {};
+    PodTemplate pod_template = {};
 
     static constexpr void fields(auto&& field) {
       field("modelRef", &Spec::model_ref);
       field("type", &Spec::type);
+      field("podTemplate", &Spec::pod_template);
     }
 
     friend bool operator==(const Spec&, const Spec&) = default;
@@ -75,8 +88,12 @@ struct ModelUser {
   }
 };
 
+using ModelUserPtr = std::shared_ptr<const ModelUser>;
+
 // "" when it names none.
 [[nodiscard]] std::string base_key(const ModelUser& user);
+// Returns the DynamoModels that its pods start from.
+[[nodiscard]] std::vector<kube::ObjectKey> named_weights(const ModelUser& user);
 
 // Off in an operator that has no permission to read DynamoComponentDeployments.
 enum class ComponentWatch : std::uint8_t { kOn, kOff };
@@ -92,14 +109,14 @@ class Caches {
   // already.
   bool watch_frontends();
   Task<> stop();
-  // Pods, slices and Services are known, or refused.
+  // Pods, slices, Services and component deployments are known, absent or refused.
   Async<> wait_workers_answered();
 
   // Every component deployment was seen once, or the cluster does not have the kind.
   [[nodiscard]] bool users_known() const;
 
   runtime::Informer<kinds::DynamoModel> models;
-  runtime::Informer<ModelUser> users;  // nothing waits for it: a cluster may have no graphs
+  runtime::Informer<ModelUser> users;  // A cluster may lack this kind.
   runtime::Informer<kube::Pod> pods;
   runtime::Informer<kube::EndpointSlice> slices;
   runtime::Informer<kube::Service> services;

@@ -192,6 +192,25 @@ TEST_P(IdleModelsSim, LoadsBeginAsSoonAsThePodIsReady) {
   EXPECT_EQ(pod.adapters().size(), 2);
 }
 
+TEST_P(IdleModelsSim, AnIntervalLooksAsSoonAsAWorkerHasWoken) {
+  script.enforces_terms = true;
+  script.resolve_time = 2s;
+  add_model("all", "All");
+  add_model("cold", "OnDemand");
+  for (const char* name : {"all", "cold"})
+    edit(name, {{"source", json::object{{"interval", "1h"}}}});
+  cluster.run_for(1min);
+  stop_workers();
+  script.revision = "r2";
+  const std::size_t earlier = warnings();
+  watch_statuses();
+  wake_workers();
+  for (const char* name : {"all", "cold"})
+    EXPECT_EQ(cluster.model(name)->status.accepted->revision, "r2") << name;
+  EXPECT_THAT(healths, ::testing::IsSubsetOf({"Idle", "Progressing", "Ready"}));
+  EXPECT_EQ(warnings(), earlier);
+}
+
 TEST_P(IdleModelsSim, AnEditWakesEvenAfterARestart) {
   add_model("m", "All");
   cluster.run_for(10s);

@@ -37,8 +37,11 @@ using kinds::Reason;
 // model. A failure of the model needs one worker. A lack of workers or slots needs all of them.
 bool is_conclusive(const ModelWorld& world, const kinds::Assessment& found) {
   const bool lacks_slots = found.reason == Reason::kCapacityExceeded && found.pod.empty();
-  if (found.outlook() >= Outlook::kRetried && !lacks_slots)
+  if (found.outlook() >= Outlook::kRetried && !lacks_slots) {
+    // The interval may be about to replace a revision that was overwritten meanwhile.
+    if (world.source.interval && world.source.resolution.is_running) return false;
     return !world.is_lora() || std::ranges::any_of(*world.workers, &WorkerView::takes_trials);
+  }
   const auto is_starting = [](const WorkerView& one) {
     return !one.terminating &&
            (!one.pod_ready || !one.is_in_service || one.is_awaited() || one.awaits_gateway);

@@ -84,8 +84,11 @@ void plan_resolve(const ModelWorld& world, const Goal& goal, SteadyTime now, Age
                             (versions.tracks_revision || view.has_resolver);
   if (resolution.is_running || !(is_needed || is_requested || view.interval)) return;
 
+  // The files may change while the workers are idle. This call waits for the first that wakes.
+  const bool awaits_waking = view.interval && world.idle != kinds::IdleState::kAwake &&
+                             std::ranges::none_of(*world.workers, &WorkerView::answers);
   const bool has_new_reason =
-      (is_needed && !resolution.since) ||
+      awaits_waking || (is_needed && !resolution.since) ||
       (is_requested && resolution.asked_request != view.request) ||
       (view.interval && resolution.generation != world.model->metadata.generation);
   if (has_new_reason || resolution.next_at <= now) {

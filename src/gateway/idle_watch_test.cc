@@ -27,10 +27,17 @@ class IdleWatchTest : public GatewayTest {
         "spec":{"name":"Worker","type":"worker","modelRef":{"name":"base"},
                 "podTemplate":{"spec":{"containers":[{"name":"main","command":["vllm","serve"],
                     "args":["/weights","--served-model-name","base","short"]}]}}}})");
-    if (!state.empty())
-      component.at("metadata").at("annotations").get_object()[kinds::kIdleStateAnnotation] = state;
+    component.at("metadata").at("annotations").get_object()[kinds::kIdleStateAnnotation] =
+        state.empty() ? json::value() : json::value(state);
     api.put(std::move(component));
     propagate();
+  }
+
+  std::uint64_t long_waits() {
+    return gateway_->activity(ActivityLog::Scope::kAll)
+        .bases.at(0)
+        .models.at(0)
+        .recent.measures[telemetry::Measure::kWaitedLong];
   }
 
   worker::RequestCounts demand() {
@@ -47,8 +54,10 @@ TEST_F(IdleWatchTest, ARequestOutlastsAStartOfTwentyMinutes) {
   EXPECT_EQ(demand(), (worker::RequestCounts{.begun = 1, .open = 1}));
   set_state("Waking");
   loop.run_for(minutes(20));
+  EXPECT_EQ(long_waits(), 0);
   set_state("");
   loop.run_for(seconds(25));
+  EXPECT_EQ(long_waits(), 1);
   add_worker();
   EXPECT_EQ(finish(call).status, 200);
   EXPECT_EQ(demand(), (worker::RequestCounts{.begun = 1, .open = 0}));

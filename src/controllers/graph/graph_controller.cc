@@ -87,6 +87,7 @@ Async<runtime::Requeue> GraphController::reconcile(kube::ObjectKey key) {
   if (!graph) {
     statuses_.forget(key);
     demand_.forget(key);
+    idle_gauges_.show(key, {});
     co_return runtime::Requeue{};
   }
   // What was made for it goes by its owner references; nothing of it is made again.
@@ -272,6 +273,7 @@ Async<runtime::Requeue> GraphController::report(GraphPtr graph, GraphOutcome out
 
 void GraphController::record_idling(const DynamoGraphDeployment& graph, const IdlePlan& plan) {
   using enum kinds::IdleState;
+  idle_gauges_.show(graph.metadata.key(), plan);
   for (const IdlePlan::Base& base : plan.bases) {
     const kinds::IdleState state = base.step.state;
     if (state == base.before || state == kAwake || (state == kStarting && base.before != kIdle))

@@ -7,7 +7,7 @@
 #include "controllers/graph/apply/past.h"
 #include "controllers/graph/gateway/gateway_applier.h"
 #include "controllers/graph/generations/observed_workers.h"
-#include "controllers/graph/idle/idle_plan.h"
+#include "controllers/graph/idle/idle_gauges.h"
 #include "controllers/graph/status/report_graph.h"
 #include "controllers/graph/status/status_writer.h"
 #include "controllers/graph/status/tally.h"
@@ -31,6 +31,7 @@ class GraphController final : public runtime::Reconciler {
       : services_(services),
         serving_facts_(std::move(serving_facts)),
         demand_(demand),
+        idle_gauges_(services.metrics),
         gateways_(services.caches, services.applier,
                   PullSecrets(services.client, services.clock, services.log),
                   {.agent_image = std::move(gateway_image)}),
@@ -52,6 +53,7 @@ class GraphController final : public runtime::Reconciler {
   ReconcilerServices services_;
   kinds::ServingFacts serving_facts_;
   DemandWatch& demand_;
+  IdleGauges idle_gauges_;
   GatewayApplier gateways_;
   StatusWriter<kinds::DynamoGraphDeployment> statuses_;
 };

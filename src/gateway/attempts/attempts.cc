@@ -8,6 +8,7 @@
 #include "base/count_guard.h"
 #include "gateway/folders/folder_models.h"
 #include "gateway/folders/folder_target.h"
+#include "gateway/folders/lookup_errors.h"
 #include "gateway/requests/targets.h"
 #include "protocol/placement/refusal.h"
 
@@ -68,6 +69,7 @@ Task<Answer> Attempts::run() {
     const SteadyTime began = services_.clock.now();
     auto next = may_attempt() ? dispatcher_.attempt(next_query(), hold_end()) : no_attempt();
     AttemptOrShortage attempt = co_await std::move(next);
+    if (attempt && attempt->answer) read_for_folder(*attempt);
     const bool has_failed = attempt && !is_final(attempt->result);
     exchange_.record.end_attempt(has_failed ? rule_of(attempt->result).word : "");
     if (attempt && !has_failed) co_return accept(*std::move(attempt));
@@ -152,6 +154,7 @@ void Attempts::extend_hold_for_waking() {
   const GatewayOptions& options = services_.shared.options;
   const SteadyTime now = services_.clock.now();
   if (demand.idle_state == kinds::IdleState::kIdle && now - began_at_ >= kWakeOrderLimit) return;
+  exchange_.record.note_waking(now);
   const Duration hold = std::max(options.hold_limit, 2 * kHoldPauseMax);
   deadline_ = std::max(deadline_, std::min(now + hold, began_at_ + options.answer_limit));
 }
@@ -168,6 +171,25 @@ ApiError Attempts::hold_error() const {
                     : state == kinds::IdleState::kWakeFailed
                         ? "its workers were idle and fail to start, which `dynamod why` explains"
                         : "its workers were idle, and are still starting or waiting for a GPU");
+}
+
+// A client of a folder cannot edit the model, so it waits for the folder's present files, or gets the
+// error that a first request would get.
+void Attempts::read_for_folder(Attempt& attempt) {
+  using enum lora::EndpointReason;
+  using Kind = placement::Refusal::Kind;
+  const ModelPtr& model = exchange_.target.model;
+  if (!model || !model->is_from_folder || services_.shared.folders == nullptr) return;
+  Answer& answer = *attempt.answer;
+  const auto refusal = placement::read_refusal(answer.response.status, answer.response.headers, "");
+  if (!refusal) return;
+  if (refusal->kind == Kind::kRevoked || refusal->reason == kSourceChanged) {
+    is_outdated_ = true;
+    if (is_final(attempt.result)) attempt.result = AttemptResult::kDeclined;
+  } else if (refusal->reason == kSourceUnavailable || refusal->reason == kSourceNotFound) {
+    const ApiError error = unusable_folder(model->name, to_string(refusal->reason), "");
+    answer = Answer{respond(exchange_.api(), error)};
+  }
 }
 
 // Reports a failure to the policy and the fleet, and keeps the best error so far for the client.
@@ -248,14 +270,15 @@ Task<std::optional<Answer>> Attempts::on_shortage(Shortage shortage) {
     exchange_.target.choice = VersionChoice::kStable;
     co_return std::nullopt;
   }
-  if (error_ && !policy_.waits_despite_error(shortage)) co_return std::move(error_);
+  if (error_ && !is_outdated_ && !policy_.waits_despite_error(shortage))
+    co_return std::move(error_);
   if (cause_.empty() && !exchange_.response_tag.empty()) {
     cause_ = "the worker that stores the response is not ready for it";
   }
-  if (exchange_.target.is_placeholder()) {
+  if (exchange_.target.is_placeholder() || is_outdated_) {
     LookupResult lookup = services_.shared.folders->look_up(
         exchange_.target, exchange_.tenant.get(), exchange_.request.peer, services_.clock.now());
-    if (lookup.error) co_return error_or(*lookup.error);
+    if (lookup.error) co_return Answer{respond(exchange_.api(), *lookup.error)};
     cause_ = std::move(lookup.cause);
   } else if (!exchange_.target.is_accepted()) {
     cause_ = "the operator has not accepted it yet, which needs a worker of its base model";
@@ -317,6 +340,10 @@ Task<std::optional<Answer>> Attempts::wait_for_memory() {
 // Holds the request until the router wakes it. It also wakes by itself, with a backoff, because
 // time alone can make a breaker allow a trial or a slot become idle.
 Task<std::optional<Answer>> Attempts::pause(bool has_failed) {
+  // The gateway of `dynamod serve` stops together with its workers, so they will never wake.
+  if (services_.shared.is_draining && services_.shared.options.awaits_models &&
+      exchange_.target.base->demand().awaits_waking() && exchange_.target.base->usable() == 0)
+    co_return error_or(not_ready("stopping"));
   extend_hold_for_waking();
   const Duration left = hold_end() - services_.clock.now();
   if (left <= Duration::zero()) co_return error_or(hold_error());
@@ -356,6 +383,7 @@ std::optional<Answer> Attempts::refresh_target() {
     if (exchange_.keep_alive && exchange_.keep_alive->is_committed_to_version())
       return error_or(version_replaced(target.name()));
     policy_.note_new_version();
+    is_outdated_ = false;
     error_.reset();
     unjudged_.clear();
     tried_.clear();

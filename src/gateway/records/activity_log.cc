@@ -105,11 +105,11 @@ void ActivityLog::end_wait(const Request& request, const Waited& waited, SteadyT
   auto& measures = period.requests.measures;
   ++measures[Measure::kWaits];
   measures[Measure::kWaitMilliseconds] += whole_milliseconds(waited.before_engine);
-  const bool is_delayed = waited.without_download >= telemetry::kQueueDelay;
+  const bool is_delayed = waited.without_download - request.excused() >= telemetry::kQueueDelay;
   if (is_delayed) delays_[request.entry_->base].set(0);
   if (!waited.has_answer) return;
   if (waited.needed_load) ++measures[Measure::kLoaded];
-  if (waited.until_first_token >= telemetry::kLongWait) {
+  if (waited.until_first_token - request.excused() >= telemetry::kLongWait) {
     ++measures[Measure::kWaitedLong];
   } else if (is_delayed) {
     ++period.delayed;
@@ -186,6 +186,7 @@ void ActivityLog::review(SteadyTime now) {
   for (auto& [base, seconds] : delays_) seconds <<= 1;
   for (const Request& request : open_) {
     if (now - request.arrived_ < telemetry::kQueueDelay) break;  // the later ones are younger
+    if (now - request.arrived_ - request.excused() < telemetry::kQueueDelay) continue;
     if (is_queueing(request.state_.load(std::memory_order_relaxed)))
       delays_[request.entry_->base].set(0);
   }
@@ -231,9 +232,9 @@ void ActivityLog::count_open(const Request& request, SteadyTime now, Period& cou
     ++measures[state == State::kQueued ? Measure::kQueued : Measure::kHeld];
     ++measures[Measure::kWaits];
     measures[Measure::kWaitMilliseconds] += whole_milliseconds(age);
-    if (age >= telemetry::kLongWait) {
+    if (age - request.excused() >= telemetry::kLongWait) {
       ++measures[Measure::kWaitedLong];
-    } else if (is_queueing(state) && age >= telemetry::kQueueDelay) {
+    } else if (is_queueing(state) && age - request.excused() >= telemetry::kQueueDelay) {
       ++counts.delayed;
     }
     return;

@@ -78,6 +78,14 @@ class ActivityLog {
 
     void note_output(SteadyTime now) { output_at_.store(now, std::memory_order_relaxed); }
 
+    // Notes that it has waited for idle workers until now, which is no sign of trouble.
+    void note_waking(SteadyTime now) {
+      excused_.store(now - arrived_, std::memory_order_relaxed);
+      note_output(now);
+    }
+
+    [[nodiscard]] Duration excused() const { return excused_.load(std::memory_order_relaxed); }
+
     // Whether its model has a canary, so that count_version() needs its totals.
     [[nodiscard]] bool is_compared() const { return versions_ != nullptr; }
 
@@ -88,6 +96,7 @@ class ActivityLog {
     std::shared_ptr<Versions> versions_;
     SteadyTime arrived_ = {};
     std::atomic<State> state_ = State::kHeld;
+    std::atomic<Duration> excused_ = Duration::zero();
     std::atomic<SteadyTime> output_at_;  // Before any output, it is the arrival time.
   };
 

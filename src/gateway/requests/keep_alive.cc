@@ -73,7 +73,7 @@ void KeepAlive::arm(Duration delay) {
 bool KeepAlive::is_held() const {
   if (has_sent_head_ || has_answer_ || exchange_.record.stage() != placement::Stage::kHeld)
     return false;
-  if (exchange_.target.base->demand().awaits_waking()) return false;
+  if (exchange_.record.has_awaited_waking()) return false;
   if (!doubted_) return true;
   const Model* model = exchange_.target.model.get();
   bool has_model = false;
@@ -98,7 +98,7 @@ void KeepAlive::send_head() {
                                   {"Cache-Control", "no-cache"}}};
   if (target.model) {
     head.headers.set(placement::kVersionHeader, std::string(exchange_.record.version()));
-    is_committed_to_version_ = target.is_accepted() && !target.base->demand().awaits_waking();
+    is_committed_to_version_ = target.is_accepted() && !exchange_.record.has_awaited_waking();
     if (is_committed_to_version_) digest_ = target.base->known_digest(*target.model);
     if (!digest_.empty()) head.headers.set(placement::kDigestHeader, digest_);
   }

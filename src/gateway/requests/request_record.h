@@ -80,6 +80,10 @@ class RequestRecord {
   // A request that is abandoned at kAtEngine is taken to have cost its prompt.
   void set_stage(placement::Stage stage);
 
+  void note_waking(SteadyTime now) { activity_.note_waking(now); }
+
+  [[nodiscard]] bool has_awaited_waking() const { return activity_.excused() > Duration::zero(); }
+
   // Works like set_stage(kHeld), but counts the time as the adapter's load.
   void wait_for_load();
 

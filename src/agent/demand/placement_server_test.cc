@@ -225,6 +225,17 @@ TEST_F(PlacementRoutesTest, ResolvesWithoutLoading) {
   EXPECT_THAT(engine.calls, IsEmpty());
 }
 
+TEST_F(PlacementRoutesTest, AListingReadsAndChecksNoFile) {
+  const auto list_only = [this](const std::string& name) {
+    const std::string body = R"({"listOnly":true,"source":{"uri":")" + uri(name) + "\"}}";
+    return call("POST", "/v1/digest", body);
+  };
+  write_adapter(folder.path() + "/big", {.rank = 64});
+  EXPECT_EQ(list_only("big").first, 200);
+  EXPECT_THAT(list_only("none").second, HasSubstr(R"("reason":"SourceNotFound")"));
+  EXPECT_THAT(*store->cache().list(), IsEmpty());
+}
+
 TEST_F(PlacementRoutesTest, RefusesBadCalls) {
   EXPECT_EQ(call("POST", "/v1/resolve", "{bad").first, 400);
   EXPECT_EQ(call("POST", "/v1/resolve", "{}").first, 422);

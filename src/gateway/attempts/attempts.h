@@ -65,6 +65,7 @@ class Attempts {
 
   [[nodiscard]] Answer accept(Attempt attempt);
   void extend_hold(const AttemptOrShortage& attempt, SteadyTime began);
+  void read_for_folder(Attempt& attempt);
   void note_failure(Attempt attempt);
   void extend_hold_for_waking();
   [[nodiscard]] ApiError hold_error() const;
@@ -91,6 +92,8 @@ class Attempts {
   std::optional<SteadyTime> stranded_since_;
   Duration queued_ = {};       // The request has waited this long for its turn.
   bool lacks_memory_ = false;  // An agent has had no memory for it since the last pause.
+  // The target is from a folder, and an agent has found its version overwritten or deleted.
+  bool is_outdated_ = false;
   // The next attempt avoids these workers. The first `spent_` have answered with an error, and stay
   // excluded until the version changes. The others are tried again after a pause. A worker that
   // refused for overload is also tried again, after a pause or another kind of failure.

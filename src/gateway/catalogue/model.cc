@@ -135,7 +135,10 @@ void read_folder_state(const json::object& object, Model& model) {
     if (condition == nullptr) continue;
     const std::string_view reason = text_in(*condition, "reason");
     if (reason == kinds::Reason::kSourceNotFound) model.is_source_missing = true;
-    if (model.is_accepted || model.failure != reason) continue;
+    const bool is_of_update = text_in(*condition, "type") == kinds::kFetchFailedCondition &&
+                              kinds::find_reason(reason).link == kinds::Link::kAdapter;
+    if (is_of_update) model.update_failure = reason;
+    if (!is_of_update && (model.is_accepted || model.failure != reason)) continue;
     model.failure_message = without_location(std::string(text_in(*condition, "message")),
                                              text_at(object, "spec.source.uri"), model.name);
   }

@@ -52,7 +52,10 @@ struct Model {
   Text uri = {};
   Text terms = {};    // the value of placement::kTermsHeader; "" if there are none
   Text failure = {};  // the reason why no worker has loaded it, if waiting will not help
-  Text failure_message = {};  // It is read only for a model from a folder.
+  // These two are read only for a model from a folder. The first is the reason why its newer files
+  // are not usable. The message explains that, or `failure` if no version is accepted.
+  Text update_failure = {};
+  Text failure_message = {};
   // It is null unless the operator has accepted a canary. An intrusive_ptr takes half the space of
   // a shared_ptr.
   boost::intrusive_ptr<const Canary> canary = {};

@@ -116,22 +116,23 @@ void FolderModels::start() {
   tasks_.spawn("review the models of folders", review());
 }
 
-LookupResult FolderModels::look_up(const Target& placeholder, const Tenant* tenant,
+LookupResult FolderModels::look_up(const Target& target, const Tenant* tenant,
                                    const std::string& connection, SteadyTime now) {
-  if (placeholder.base->usable() == 0) return {.cause = "no worker is ready to look for it"};
-  const Lookup lookup{tenant != nullptr ? tenant->name : "", placeholder.name(), connection};
+  if (target.base->usable() == 0) return {.cause = "no worker is ready to look for it"};
+  const Model& model = *target.model;
+  const Lookup lookup{tenant != nullptr ? tenant->name : "", model.name, connection};
   std::optional<LookupResult> result;
   {
     const std::scoped_lock lock(mutex_);
     result = lookups_.ask(lookup, now);
   }
-  if (!result) {
-    net::post(context_.executor, [changed = lookups_changed_] { changed->notify_all(); });
-    return {.cause = "its folder has not been read yet"};
-  }
-  if (result->error && result->error->status == 404) {
+  if (!result) net::post(context_.executor, [wake = lookups_changed_] { wake->notify_all(); });
+  if (!model.update_failure.empty())
+    return {unusable_folder(model.name, model.update_failure, model.failure_message)};
+  if (!result) return {.cause = "its folder has not been read yet"};
+  if (model.is_placeholder() && result->error && result->error->status == 404) {
     // This error suggests a similar name.
-    const auto known = find_allowed(shared_.router, tenant, lookup.name);
+    const auto known = find_allowed(shared_.router, tenant, model.name);
     return known ? LookupResult() : LookupResult{known.error()};
   }
   return *std::move(result);
@@ -151,55 +152,56 @@ Async<> FolderModels::start_lookups() {
 
 Async<> FolderModels::run_lookup(Lookup lookup) {
   const std::optional<FolderAdapter> adapter = find_adapter(shared_, lookup.name);
-  std::optional<LookupResult> result = LookupResult();
-  if (adapter && adapter->base) result = co_await list_directory(*adapter);
-  const char* outcome = "found";
-  if (result) outcome = result->error && result->error->status == 404 ? "missing" : "failed";
+  std::expected<std::string, LookupResult> revision = std::unexpected(LookupResult());
+  if (adapter && adapter->base) revision = co_await list_directory(*adapter);
+  LookupResult result = revision ? LookupResult() : revision.error();
+  const char* outcome = revision ? "found" : "failed";
+  if (result.error && result.error->status == 404) outcome = "missing";
   context_.metrics
       .counter("dynamod_gateway_folder_lookups_total",
                "Names that were looked up under --adapters-from.", {{"result", outcome}})
       .add();
-  if (!result) result = co_await create(*adapter);
-  const bool has_error = result->error.has_value();
+  const std::optional<Target> known = shared_.router.find(lookup.name);
+  if (revision && !known) result = co_await create(*adapter);
+  if (revision && known && known->model) co_await request_update(known->model, *revision);
+  const bool has_error = result.error.has_value();
   {
     const std::scoped_lock lock(mutex_);
-    lookups_.finish(lookup, *std::move(result), context_.clock.now());
+    lookups_.finish(lookup, std::move(result), context_.clock.now());
   }
   if (has_error) shared_.router.held().wake(lookup.name);
   lookups_changed_->notify_all();
   co_return Result<>();
 }
 
-Task<std::optional<LookupResult>> FolderModels::list_directory(FolderAdapter adapter) {
+Task<std::expected<std::string, LookupResult>> FolderModels::list_directory(FolderAdapter adapter) {
   const std::vector<Keeper> workers = listing_workers(*adapter.base);
   if (workers.empty() && adapter.base->usable() > 0) {
-    co_return LookupResult{folder_misconfigured(
-        adapter.name, "the workers' agents are older than release 0.3.0. Upgrade them")};
+    co_return std::unexpected(LookupResult{folder_misconfigured(
+        adapter.name, "the workers' agents are older than release 0.3.0. Upgrade them")});
   }
   for (const WorkerPtr& worker : likely_keepers(workers, adapter.name)) {
     auto calling = upstream_.call_worker(worker, listing_request(adapter));
     const Result<Answer> answer =
         co_await with_timeout(context_.clock, kListingCallLimit, "", std::move(calling));
-    if (answer && answer->response.status == 200) co_return std::nullopt;
-    const Result<json::value> body = decode_json(answer ? answer->start : "");
-    if (!body || !body->is_object()) continue;
-    const kinds::ReasonTraits& reason = kinds::find_reason(text_in(body->get_object(), "reason"));
+    const json::value body = decode_json(answer ? answer->start : "").value_or(nullptr);
+    if (answer && answer->response.status == 200) co_return string_at(body, "revision");
+    const kinds::ReasonTraits& reason = kinds::find_reason(string_at(body, "reason"));
     if (!reason.is_failure()) continue;
-    const std::string message = lora::worker_text(text_in(body->get_object(), "message"));
+    const std::string message = lora::worker_text(string_at(body, "message"));
     if (reason.word != kinds::Reason::kSourceNotFound) {
       context_.log.warning(
           "Failed to read an adapter of a folder",
           {{"model", adapter.name}, {"reason", std::string(reason.word)}, {"error", message}});
     }
-    co_return LookupResult{unusable_folder(adapter.name, reason.word,
-                                           without_location(message, adapter.uri, adapter.name))};
+    co_return std::unexpected(LookupResult{unusable_folder(
+        adapter.name, reason.word, without_location(message, adapter.uri, adapter.name))});
   }
-  co_return LookupResult{.cause = "no worker has answered whether its folder has it"};
+  co_return std::unexpected(
+      LookupResult{.cause = "no worker has answered whether its folder has it"});
 }
 
 Task<LookupResult> FolderModels::create(FolderAdapter adapter) {
-  const LookupResult pending{.cause = "its DynamoModel has not appeared yet"};
-  if (shared_.router.find(adapter.name)) co_return pending;
   // The model counts from now on, so that simultaneous lookups each make room of their own.
   created_at_[adapter.name] = context_.clock.now();
   Result<> done = co_await make_room();
@@ -211,16 +213,30 @@ Task<LookupResult> FolderModels::create(FolderAdapter adapter) {
     if (!stored) done = std::unexpected(stored.error());
   }
   // Another gateway was faster, or the name's last model is still being deleted.
-  if (done || done.error().kind == Error::Kind::kAlreadyExists) co_return pending;
+  if (done || done.error().kind == Error::Kind::kAlreadyExists)
+    co_return LookupResult{.cause = "its DynamoModel has not appeared yet"};
   created_at_.erase(adapter.name);
+  const Error& error = done.error();
   context_.log.warning("Failed to create the model of a folder",
-                       {{"model", adapter.name}, {"error", done.error().message}});
-  if (done.error().kind == Error::Kind::kTooLarge)
-    co_return LookupResult{.cause = done.error().message};
-  if (is_worth_repeating(done.error()))
-    co_return LookupResult{.cause = "Kubernetes' API has failed"};
+                       {{"model", adapter.name}, {"error", error.message}});
+  if (error.kind == Error::Kind::kTooLarge) co_return LookupResult{.cause = error.message};
+  if (is_worth_repeating(error)) co_return LookupResult{.cause = "Kubernetes' API has failed"};
   co_return LookupResult{folder_misconfigured(
       adapter.name, "the cluster has refused its DynamoModel. The gateway's log has the cause")};
+}
+
+// All gateways write the same value for one change of the files, so it counts as one request. If
+// the write fails, the interval finds the files.
+Task<> FolderModels::request_update(ModelPtr model, std::string revision) {
+  if (!model->is_from_folder || !model->is_accepted || revision == model->version.revision)
+    co_return;
+  const kube::ObjectKey key{shared_.options.name_space, model->object.str()};
+  const json::object annotations{
+      {kinds::kReconcileAnnotation, model->version.revision + ".." + revision}};
+  json::value change{{"metadata", json::object{{"annotations", annotations}}}};
+  const client::PatchOptions options{.uid = model->version.uid};
+  auto writing = client_.merge_patch<kinds::DynamoModel>(key, std::move(change), options);
+  (void)co_await with_timeout(context_.clock, kFolderWriteLimit, "the API", std::move(writing));
 }
 
 Async<> FolderModels::make_room() {

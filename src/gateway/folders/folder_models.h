@@ -2,6 +2,7 @@
 //
 // A lookup has an agent list the adapter's directory, and creates the model if the files are there.
 // The operator then checks and accepts it like a declared one, and its interval notices new files.
+// If a request finds the accepted files overwritten, a lookup tells the operator at once.
 // All lasting state is in the models, and the API server decides between gateways that race.
 //
 // A model is deleted when it has expired, when another needs its room, when its directory stays
@@ -10,10 +11,10 @@
 
 #include <chrono>
 #include <cstddef>
+#include <expected>
 #include <map>
 #include <memory>
 #include <mutex>
-#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -44,17 +45,20 @@ class FolderModels {
 
   Task<> stop() { return tasks_.stop(); }
 
-  // Has a placeholder's name looked up if a worker is usable, and returns at once with what is
-  // known. The router wakes the name's held requests when there is more. Any thread may call it.
-  [[nodiscard]] LookupResult look_up(const Target& placeholder, const Tenant* tenant,
+  // Has the name looked up if a worker is usable, and returns at once with what is known. The
+  // router wakes the name's held requests when there is more. `target` is a placeholder, or a model
+  // whose accepted files no worker can get any more. Any thread may call it.
+  [[nodiscard]] LookupResult look_up(const Target& target, const Tenant* tenant,
                                      const std::string& connection, SteadyTime now);
 
  private:
   Async<> start_lookups();
   Async<> run_lookup(Lookup lookup);
-  // Returns nothing if the directory has an adapter's files.
-  Task<std::optional<LookupResult>> list_directory(FolderAdapter adapter);
+  // Returns the revision of the adapter's files, which is "" if a listing does not show it.
+  Task<std::expected<std::string, LookupResult>> list_directory(FolderAdapter adapter);
   Task<LookupResult> create(FolderAdapter adapter);
+  // Asks the operator to look at the files now, if `revision` is not the accepted one.
+  Task<> request_update(ModelPtr model, std::string revision);
   // Deletes one unused model if there are too many. Fails with kTooLarge if all are in use.
   Async<> make_room();
   Async<> review();

@@ -226,6 +226,8 @@ Task<std::expected<std::string, Attempt>> FrontendDispatcher::ensure(WorkerPtr w
   }
   Answer refused{respond(exchange_.api(), error_of_refusal(exchange_.target, *refusal))};
   refused.response.headers.set(placement::kRefusalHeader, std::string(refusal->word()));
+  if (refusal->kind == placement::Refusal::Kind::kFailed)
+    refused.response.headers.set(placement::kReasonHeader, std::string(to_string(refusal->reason)));
   // A canary that has no other holder falls back to the stable version.
   const bool may_fall_back = exchange_.target.choice == VersionChoice::kCanary;
   co_return std::unexpected(

@@ -1,0 +1,71 @@
+#include "controllers/model/calls/resolver.h"
+
+#include <chrono>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <gmock/gmock.h>
+
+#include "base/document/json_fields.h"
+#include "testing/sim_loop.h"
+#include "testing/sim_net.h"
+
+namespace dynamod::controllers::model {
+namespace {
+
+// One agent takes five seconds for each resolve, as it does while a store is down.
+class ResolverTest : public ::testing::Test, public http::Handler {
+ protected:
+  ResolverTest() {
+    net_.listen("10.0.0.1:9090", *this);
+    WorkerView worker;
+    worker.address = parse_url("http://10.0.0.1:9090").value();
+    worker.callable = worker.listed_once = worker.traits.resolves = true;
+    resolver_.set_workers("fleet", {worker});
+  }
+
+  ~ResolverTest() override { loop_.await(resolver_.stop()); }
+
+  Async<http::Response> handle(http::Request request) override {
+    CO_TRY(const std::string body, co_await http::read_all(std::move(request.body), SIZE_MAX));
+    asked_.push_back(string_at(decode_json(body).value(), "source.uri"));
+    co_await loop_.sleep_for(std::chrono::seconds(5));
+    co_return http::json_response(200, R"({"status":"success","revision":"r1"})");
+  }
+
+  void submit(const std::string& name, int observed_generation) {
+    kinds::DynamoModel model;
+    model.metadata.name = model.metadata.uid = name;
+    model.metadata.generation = 1;
+    model.status.observed_generation = observed_generation;
+    const ResolveCall call{.version = {.uri = name}, .interval = std::chrono::seconds(30)};
+    (void)resolver_.find(model, call.track, call.version, call.interval);
+    resolver_.submit("fleet", model, call);
+  }
+
+  dynamod::testing::SimLoop loop_;
+  dynamod::testing::SimNet net_{loop_};
+  Log log_{loop_, LogLevel::kError, [](std::string_view) {}};
+  Metrics metrics_;
+  worker::WorkerClient client_{net_};
+  Resolver resolver_{
+      {loop_.executor(), loop_, loop_.rng(), log_, metrics_}, client_, [](const auto&) {}};
+  std::vector<std::string> asked_;
+};
+
+TEST_F(ResolverTest, NewModelsDoNotWaitForPolls) {
+  for (int count = 0; count < 100; ++count) submit("polled-" + std::to_string(count), 1);
+  loop_.run_for(std::chrono::seconds(1));
+  asked_.clear();
+  for (const char* name : {"a", "b", "c"}) submit(name, 0);
+  loop_.run_for(std::chrono::seconds(1));
+  EXPECT_THAT(asked_, ::testing::UnorderedElementsAre("a", "b"));
+  loop_.run_for(std::chrono::minutes(2));
+  EXPECT_EQ(asked_.at(2), "c");
+  EXPECT_FALSE(resolver_.is_busy("fleet"));
+}
+
+}  // namespace
+}  // namespace dynamod::controllers::model

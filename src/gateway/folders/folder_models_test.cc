@@ -1,0 +1,434 @@
+// Requests for names under a folder, in virtual time. The test takes the part of the operator.
+#include "gateway/folders/folder_models.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/document/json_fields.h"
+#include "base/text/timestamp.h"
+#include "gateway/gateway_fixture.h"
+
+namespace dynamod::gateway {
+namespace {
+
+using std::chrono::minutes;
+
+class FolderModelsTest : public GatewayTest {
+ protected:
+  FolderModelsTest() {
+    options_.folders = {parse_folder("acme/=s3://b/acme/").value()};
+    options_.base_models = {"base"};
+  }
+
+  ScriptedAgent& add_lister() {
+    ScriptedAgent& agent = add_worker();
+    agent.state.capabilities.emplace_back("publish");
+    return agent;
+  }
+
+  void start_with_worker() {
+    add_lister();
+    start();
+  }
+
+  static Reply failed_listing(const char* reason, const char* message = "why") {
+    return {.status = 500,
+            .pieces = {encode_json(json::object{{"reason", reason}, {"message", message}})}};
+  }
+
+  [[nodiscard]] std::ptrdiff_t listings() const {
+    return std::ranges::count(agents_[0].seen, placement::kDigestPath,
+                              &ScriptedAgent::Seen::target);
+  }
+
+  [[nodiscard]] std::string object_of(const std::string& name) {
+    return find_adapter(gateway_->shared(), name).value().object();
+  }
+
+  [[nodiscard]] bool exists(const std::string& name) {
+    return api.find("dynamomodels", "ns", object_of(name)).has_value();
+  }
+
+  void write_status(const std::string& name, json::object status) {
+    status["observedGeneration"] = 1;
+    api.patch("dynamomodels", "ns", object_of(name), json::object{{"status", std::move(status)}});
+  }
+
+  static json::object accepted(const std::string& name) {
+    return {{"modelName", name}, {"sourceHash", sha256_hex("s3://b/" + name)}, {"revision", "r1"}};
+  }
+
+  void accept(const std::string& name) { write_status(name, {{"accepted", accepted(name)}}); }
+
+  void report(const char* name, const char* type, const char* reason, const char* message = "") {
+    const json::object condition{{"type", type},
+                                 {"status", type == std::string("Ready") ? "False" : "True"},
+                                 {"reason", reason},
+                                 {"message", message}};
+    write_status(name, {{"conditions", json::array{condition}}});
+  }
+
+  ClientCall& begin_and_wait(http::Request request) {
+    ClientCall& call = begin(std::move(request));
+    propagate();
+    return call;
+  }
+
+  void serve_first(const std::string& name) {
+    ClientCall& call = begin_and_wait(chat(name));
+    accept(name);
+    ASSERT_EQ(finish(call).status, 200) << call.body;
+  }
+
+  // Stores an accepted model, as another gateway and the operator would have.
+  void put_model(const std::string& name, WallTime used, const std::string& object) {
+    const json::object metadata{
+        {"name", object},
+        {"labels", json::object{{"dynamod.dev/from-folder", "true"}}},
+        {"annotations", json::object{{"dynamod.dev/used-at", format_time(used)}}}};
+    declare(name, {{"metadata", metadata},
+                   {"spec", json::object{{"source", json::object{{"uri", "s3://b/" + name}}}}},
+                   {"status", json::object{{"accepted", accepted(name)}}}});
+  }
+
+  static http::Request with_key(const char* key, const std::string& name) {
+    http::Request request = chat(name);
+    request.headers.add("x-api-key", key);
+    request.peer = key;
+    return request;
+  }
+
+  [[nodiscard]] BaseDemand& demand() {
+    return gateway_->shared().router.find_base("base")->demand();
+  }
+};
+
+TEST_F(FolderModelsTest, ManyFirstRequestsCreateOneModel) {
+  start_with_worker();
+  std::vector<ClientCall*> calls(100);
+  for (ClientCall*& call : calls) call = &begin(chat("acme/x"));
+  propagate();
+  const json::value model = api.all("dynamomodels").at(0);
+  EXPECT_TRUE(equal_json(model.at("spec"), parsed(R"({"modelName":"acme/x","baseModelName":"base",
+    "modelType":"lora","placement":{"policy":"OnDemand"},
+    "source":{"uri":"s3://b/acme/x","interval":"30s","within":["s3://b/acme/"]}})")))
+      << encode_json(model);
+  EXPECT_THAT(agents_[0].seen.at(0).body, HasSubstr(R"("within":["s3://b/acme/"])"));
+  accept("acme/x");
+  for (ClientCall* call : calls) EXPECT_EQ(finish(*call).status, 200);
+  EXPECT_EQ(send(chat("acme/x")).status, 200);
+  EXPECT_EQ(listings(), 1);
+  EXPECT_EQ(api.count("create dynamomodels"), 1);
+  EXPECT_THAT(send({.target = "/v1/models"}).body, HasSubstr("acme/x"));
+  EXPECT_THAT(scrape(), HasSubstr(R"(folder_lookups_total{result="found"} 1)"));
+  EXPECT_THAT(gateway_->shared().router.published(""), ::testing::IsEmpty());
+}
+
+TEST_F(FolderModelsTest, AcceptanceWakesTheRequestAtOnce) {
+  start_with_worker();
+  for (int wait = 100; wait < 400; wait += 7) {
+    const std::string name = "acme/" + std::to_string(wait);
+    ClientCall& call = begin(chat(name));
+    loop.run_for(milliseconds(wait));
+    accept(name);
+    EXPECT_LT(finish(call).took, milliseconds(wait + 20));
+  }
+}
+
+TEST_F(FolderModelsTest, AFailedListingLeavesNoObject) {
+  start_with_worker();
+
+  const struct {
+    const char* reason;
+    int status;
+    const char* text;
+  } cases[] = {{"SourceNotFound", 404, "does not exist"},
+               {"SourceUnavailable", 503, "the source cannot be read"},
+               {"SourceDenied", 502, "access to the source is denied"},
+               {"InvalidAdapter", 502, "InvalidAdapter: acme/x has no weights"}};
+
+  for (const auto& one : cases) {
+    agents_[0].usual = failed_listing(one.reason, "s3://b/acme/x has no weights");
+    const ClientCall& call = send(chat("acme/x"));
+    EXPECT_EQ(call.status, one.status);
+    EXPECT_THAT(call.error("message"), HasSubstr(one.text));
+    EXPECT_LT(call.took, milliseconds(100));
+    EXPECT_EQ(send(chat("acme/x")).status, one.status);
+    loop.run_for(kMissMemory);
+  }
+  EXPECT_EQ(listings(), 4);
+  EXPECT_EQ(api.count("create dynamomodels"), 0);
+}
+
+TEST_F(FolderModelsTest, TheOperatorsRefusalReachesTheClient) {
+  start_with_worker();
+  ClientCall& call = begin_and_wait(chat("acme/x"));
+  report("acme/x", "Ready", "RankTooHigh", "s3://b/acme/x has rank 64");
+  EXPECT_EQ(finish(call).status, 502);
+  EXPECT_THAT(call.error("message"), HasSubstr("RankTooHigh: acme/x has rank 64"));
+  report("acme/x", "Ready", "SourceUnavailable");
+  propagate();
+  EXPECT_EQ(send(chat("acme/x")).status, 503);
+  report("acme/x", "Ready", "SourceNotFound");
+  propagate();
+  EXPECT_EQ(send(chat("acme/x")).status, 404);
+  loop.run_for(seconds(3));
+  EXPECT_FALSE(exists("acme/x"));
+}
+
+TEST_F(FolderModelsTest, OnlyAnAllowedValidNameCausesAReadOrDemand) {
+  declare("acme/declared", parsed(R"({"metadata":{"name":"d"}})"));
+  start_with_worker();
+  ASSERT_TRUE(gateway_->shared().keys.replace(R"(version: 1
+tenants:
+  - {name: named, keys: [named], models: [acme/n-*]}
+  - {name: team, keys: [team], selector: team=acme}
+  - {name: all, keys: [all], selector: dynamod.dev/from-folder=true})"));
+  EXPECT_EQ(send(with_key("wrong", "acme/n-1")).status, 401);
+  EXPECT_EQ(send(with_key("named", "acme/x")).status, 404);
+  EXPECT_EQ(send(with_key("named", "acme/n-1/../x")).status, 404);
+  EXPECT_EQ(send(with_key("team", "acme/x")).status, 404);
+  EXPECT_EQ(send(with_key("all", "acme/declared")).status, 404);
+  EXPECT_EQ(send({.target = "/v1/models/acme/n-1", .headers = {{"x-api-key", "named"}}}).status,
+            404);
+  EXPECT_EQ(listings(), 0);
+  EXPECT_EQ(demand().requests, 0);
+  for (const auto& [key, name] : {std::pair("named", "acme/n-1"), std::pair("all", "acme/x")}) {
+    ClientCall& call = begin_and_wait(with_key(key, name));
+    accept(name);
+    EXPECT_EQ(finish(call).status, 200);
+  }
+}
+
+TEST_F(FolderModelsTest, ARequestIsDemandWhileItWaitsForAWorker) {
+  start();
+  ClientCall& call = begin(chat("acme/x"));
+  loop.run_for(seconds(10));
+  EXPECT_EQ(demand().in_flight, 1);
+  EXPECT_EQ(demand().held, 1);
+  add_lister();
+  loop.run_for(seconds(1));
+  accept("acme/x");
+  EXPECT_EQ(finish(call).status, 200);
+  EXPECT_EQ(demand().requests, 1);
+}
+
+TEST_F(FolderModelsTest, AFloodIsBoundedAndDelaysNoOtherClient) {
+  start_with_worker();
+  agents_[0].usual = failed_listing("SourceNotFound");
+  agents_[0].usual.delay = milliseconds(20);
+  for (int count = 0; count < 500; ++count)
+    begin(with_key("flood", "acme/wrong-" + std::to_string(count)));
+  loop.run_for(milliseconds(900));
+  EXPECT_EQ(demand().in_flight, 0);
+  EXPECT_LT(listings(), 130);
+  EXPECT_THAT(scrape(), Not(HasSubstr("wrong-")));
+  EXPECT_EQ(api.count("create dynamomodels"), 0);
+  agents_[0].usual = Reply();
+  serve_first("acme/x");
+}
+
+TEST_F(FolderModelsTest, WrongNamesLeaveTheRoomForHeldRequests) {
+  start();
+  for (std::size_t count = 0; count < placement::kQueuedRequestsMax; ++count) begin(chat("acme/x"));
+  loop.run_for(milliseconds(5));
+  EXPECT_EQ(send(chat("acme/y")).status, 429);
+  const ClientCall& call = begin(chat("base"));
+  loop.run_for(milliseconds(5));
+  EXPECT_FALSE(call.is_done) << call.body;
+}
+
+TEST_F(FolderModelsTest, OutlastsASilentWorkerAndAFailedWrite) {
+  add_lister().replies = {{.delay = kNever}};
+  start();
+  api.add_fault({.verb = "create", .status = 500});
+  ClientCall& call = begin(chat("acme/x"));
+  ASSERT_TRUE(loop.run_until([this] { return exists("acme/x"); }, seconds(20)));
+  accept("acme/x");
+  EXPECT_EQ(finish(call).status, 200);
+}
+
+TEST_F(FolderModelsTest, SaysWhyItCannotCreateAModel) {
+  start_with_worker();
+  api.add_fault({.verb = "create", .status = 403});
+  EXPECT_THAT(send(chat("acme/x")).error("message"), HasSubstr("the cluster has refused"));
+  api.add_fault({.verb = "create", .times = 1000, .status = 500});
+  const ClientCall& call = send(chat("acme/y"));
+  EXPECT_EQ(call.status, 503);
+  EXPECT_THAT(call.error("message"), HasSubstr("Kubernetes' API has failed"));
+}
+
+TEST_F(FolderModelsTest, NeedsOneBaseModelAndAgentsThatEnforceThePrefix) {
+  options_.base_models = {};
+  start();
+  EXPECT_EQ(send(chat("acme/x")).status, 503);
+  add_worker();
+  propagate();
+  EXPECT_THAT(send(chat("acme/x")).error("message"), HasSubstr("Upgrade them"));
+  add_worker(json::object(), "other");
+  propagate();
+  EXPECT_THAT(send(chat("acme/x")).error("message"), HasSubstr("several base models"));
+  EXPECT_EQ(listings(), 0);
+}
+
+TEST_F(FolderModelsTest, OnlyADirectoryThatStaysMissingEndsItsModel) {
+  start_with_worker();
+  serve_first("acme/x");
+  for (const char* reason : {"SourceUnavailable", "InvalidAdapter", "SourceUnavailable"}) {
+    report("acme/x", "FetchFailed", "SourceNotFound");
+    loop.run_for(kFolderInterval);
+    report("acme/x", "FetchFailed", reason);
+    loop.run_for(3 * kFolderInterval);
+    EXPECT_EQ(send(chat("acme/x")).status, 200) << reason;
+  }
+  report("acme/x", "FetchFailed", "SourceNotFound");
+  agents_[0].usual = failed_listing("SourceNotFound");
+  loop.run_for(2 * kFolderInterval);
+  EXPECT_FALSE(exists("acme/x"));
+  EXPECT_EQ(send(chat("acme/x")).status, 404);
+}
+
+Reply failed_load(const char* reason) {
+  Reply reply = refusal(502, std::string(placement::kRefusalFailed));
+  reply.headers.add(std::string(placement::kReasonHeader), reason);
+  return reply;
+}
+
+TEST_F(FolderModelsTest, ARequestWaitsForTheFilesThatReplacedItsVersion) {
+  start_with_worker();
+  serve_first("acme/x");
+  loop.run_for(seconds(1));
+  agents_[0].replies = {failed_load("SourceChanged")};
+  agents_[0].usual.pieces = {R"({"revision":"r2"})"};
+  ClientCall& call = begin_and_wait(chat("acme/x"));
+  EXPECT_FALSE(call.is_done) << call.body;
+  EXPECT_THAT(encode_json(api.all("dynamomodels").at(0)),
+              HasSubstr(R"("dynamod.dev/reconcile":"r1..r2")"));
+  write_status("acme/x", {{"accepted", json::object{{"revision", "r2"}}}});
+  EXPECT_EQ(finish(call).status, 200);
+  EXPECT_EQ(agents_[0].seen.back().headers.get(placement::kRevisionHeader), "r2");
+
+  agents_[0].replies = {failed_load("SourceChanged")};
+  ClientCall& next = begin_and_wait(chat("acme/x"));
+  report("acme/x", "FetchFailed", "InvalidAdapter", "the weights are cut");
+  EXPECT_THAT(finish(next).error("message"), HasSubstr("InvalidAdapter: the weights are cut"));
+}
+
+TEST_F(FolderModelsTest, AColdLoadFailsAsAFirstRequestWould) {
+  start_with_worker();
+  serve_first("acme/x");
+  for (const auto& [reason, status] :
+       {std::pair("SourceUnavailable", 503), std::pair("SourceNotFound", 404)}) {
+    agents_[0].usual = failed_load(reason);
+    EXPECT_EQ(send(chat("acme/x")).status, status);
+  }
+}
+
+TEST_F(FolderModelsTest, AModelThatIsDeclaredLaterWins) {
+  start_with_worker();
+  serve_first("acme/x");
+  declare("acme/x", parsed(R"({"metadata":{"name":"d"},"status":{"accepted":null}})"));
+  propagate();
+  ClientCall& call = begin_and_wait(chat("acme/x"));
+  EXPECT_FALSE(call.is_done);
+  const json::object version{
+      {"modelName", "acme/x"}, {"sourceHash", sha256_hex(uri_of("acme/x"))}, {"revision", "r1"}};
+  api.patch("dynamomodels", "ns", "d",
+            json::object{{"status", json::object{{"accepted", version}}}});
+  EXPECT_EQ(finish(call).status, 200);
+  loop.run_for(seconds(3));
+  ASSERT_EQ(api.all("dynamomodels").size(), 1);
+  EXPECT_EQ(agents_[0].seen.back().headers.get(placement::kUidHeader),
+            string_at(api.find("dynamomodels", "ns", "d").value(), "metadata.uid"));
+}
+
+TEST_F(FolderModelsTest, AHeldRequestOutlivesTheDeletionOfItsModel) {
+  start_with_worker();
+  serve_first("acme/x");
+  agents_[0].state.is_ready = false;
+  propagate();
+  ClientCall& call = begin_and_wait(chat("acme/x"));
+  api.remove("dynamomodels", "ns", object_of("acme/x"));
+  propagate();
+  agents_[0].state.is_ready = true;
+  loop.run_for(seconds(1));
+  accept("acme/x");
+  EXPECT_EQ(finish(call).status, 200);
+}
+
+TEST_F(FolderModelsTest, TheLongestUnusedModelMakesRoom) {
+  start_with_worker();
+  const auto name_of = [](std::size_t index) { return "acme/" + std::to_string(index); };
+  for (std::size_t index = 0; index < kFolderModelsMax; ++index)
+    put_model(name_of(index), loop.wall() - seconds(kFolderModelsMax - index),
+              object_of(name_of(index)));
+  // Another gateway uses the second model, which only the worker's copy shows.
+  const json::value second = api.find("dynamomodels", "ns", object_of("acme/1")).value();
+  agents_[0].state.copies = {
+      {.version = {string_at(second, "metadata.uid"), sha256_hex("s3://b/acme/1"), "r1"},
+       .name = "acme/1"}};
+  propagate();
+  agents_[0].replies = {{.delay = kNever}};
+  begin_and_wait(chat("acme/0"));
+  begin(chat("acme/x"));
+  begin_and_wait(chat("acme/y"));
+  EXPECT_EQ(api.all("dynamomodels").size(), kFolderModelsMax);
+  for (const char* name : {"acme/0", "acme/1", "acme/4", "acme/x", "acme/y"})
+    EXPECT_TRUE(exists(name)) << name;
+  put_model("acme/z", loop.wall(), object_of("acme/z"));
+  loop.run_for(seconds(3));
+  EXPECT_FALSE(exists("acme/4"));
+  EXPECT_EQ(api.all("dynamomodels").size(), kFolderModelsMax);
+}
+
+TEST_F(FolderModelsTest, ExpiresAfterItsLastUseWithFewCalls) {
+  declare("declared");
+  start_with_worker();
+  serve_first("acme/x");
+  for (int count = 0; count < 4; ++count) {
+    loop.run_for(minutes(6));
+    EXPECT_EQ(send(chat("acme/x")).status, 200);
+  }
+  loop.run_for(kFolderExpiry);
+  EXPECT_EQ(api.count("patch dynamomodels"), 1);
+  EXPECT_EQ(api.count("get dynamomodels"), 1);
+  EXPECT_EQ(
+      api.find("dynamomodels", "ns", object_of("acme/x")).value().at("metadata").at("generation"),
+      1);
+  api.reset_counts();
+  loop.run_for(kFolderExpiry * 3 / 2);
+  EXPECT_FALSE(exists("acme/x"));
+  EXPECT_EQ(api.count("delete dynamomodels"), 1);
+}
+
+TEST_F(FolderModelsTest, ReplacesTheModelOfAnEarlierFlag) {
+  put_model("acme/x", loop.wall(), "of-another-uri");
+  put_model("other/x", loop.wall(), "of-another-gateway");
+  start_with_worker();
+  loop.run_for(2 * kFolderInterval);
+  ASSERT_EQ(api.all("dynamomodels").size(), 1);
+  EXPECT_EQ(string_at(api.all("dynamomodels").at(0), "metadata.name"), "of-another-gateway");
+}
+
+TEST_F(FolderModelsTest, ATrainerMayPublishOverAFolder) {
+  options_.publish.sources = {parse_publish_source("/run").value()};
+  add_lister().state.capabilities.emplace_back("versioned-names");
+  start();
+  serve_first("acme/x");
+  agents_[0].usual.pieces = {R"({"digest":"sha256:)" + std::string(64, '1') + "\"}"};
+  http::Request load =
+      post(R"({"lora_name":"acme/x","lora_path":"/run/a"})", "/v1/load_lora_adapter");
+  load.peer = "127.0.0.1:1";
+  const ClientCall& call = begin(std::move(load));
+  loop.run_for(seconds(3));
+  EXPECT_FALSE(call.is_done) << call.body;
+  EXPECT_FALSE(exists("acme/x"));
+  EXPECT_EQ(gateway_->shared().router.published("").size(), 1);
+}
+
+}  // namespace
+}  // namespace dynamod::gateway

@@ -1,0 +1,194 @@
+// The pure parts of --adapters-from: names, base models, errors and the order of lookups.
+#include "gateway/folders/folder.h"
+
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <gmock/gmock.h>
+
+#include "gateway/folders/folder_target.h"
+#include "gateway/folders/lookup_errors.h"
+#include "gateway/folders/lookup_queue.h"
+
+namespace dynamod::gateway {
+namespace {
+
+TEST(ParseFolder, TakesEachSourceThatHasDirectories) {
+  for (const std::string text :
+       {"acme/=s3://loras/acme/", "=gs://b", "a-=az://account/container", "a/=hf://org",
+        "a/=hf://org/repo/loras@v1", "a/=https://host/loras", "org/base:=oci://registry/loras",
+        "a/=file:///mnt/x=y"}) {
+    EXPECT_EQ(parse_folder(text).value_or(Folder()).text(), text);
+  }
+  EXPECT_EQ(parse_folder("a/=/mnt/x/../loras/").value().uri, "file:///mnt/loras");
+}
+
+TEST(ParseFolder, RefusesWhatNamesNoDirectory) {
+  for (const char* text :
+       {"", "acme/", "s3://b/x", "s3://b/x=y", "a/=", "a/=loras", "a/=/", "a/=s3://", "a/=https://",
+        "a/=ftp://host/x", "a/=s3://b/../x", "a/=https://host/x?key=1", "a/=https://u:p@host/x",
+        "a/=oci://registry/x:v1", "a/*=s3://b/x", "a b=s3://b/x"}) {
+    EXPECT_FALSE(parse_folder(text)) << text;
+  }
+}
+
+TEST(AdapterUri, AppendsTheRestOfTheName) {
+  const struct {
+    const char* folder;
+    const char* name;
+    const char* uri;
+  } cases[] = {
+      {"acme/=s3://b/acme/", "acme/support", "s3://b/acme/support"},
+      {"acme/=s3://b/acme", "acme/team_1/v1.2-b", "s3://b/acme/team_1/v1.2-b"},
+      {"=/mnt", "x", "file:///mnt/x"},
+      {"a-=hf://org/repo@v1", "a-x", "hf://org/repo/x@v1"},
+      {"a/=hf://org/", "a/repo", "hf://org/repo"},
+  };
+
+  for (const auto& one : cases)
+    EXPECT_EQ(adapter_uri(parse_folder(one.folder).value(), one.name), one.uri);
+}
+
+TEST(AdapterUri, NeverLeavesTheFolder) {
+  std::vector<std::string> rests = {
+      "",    ".",    "..",   "../x",  "x/..",     "x/../../y",   "/x",
+      "x/",  "x//y", ".x",   "x.",    "%2e%2e",   "%252e%252e",  "x%2fy",
+      "x?y", "x#y",  "x@v2", "x:tag", "..\\x",    "x\\y",        "x y",
+      "x\n", "x;y",  "*",    "x/*",   "\xc0\xae", "s3://other/x"};
+  rests.emplace_back("x\0y", 3);
+  rests.emplace_back(255, 'x');
+  for (const char* text :
+       {"a/=s3://b/p", "a/=/p", "a/=https://h/p", "a/=hf://o/r", "a/=oci://h/p"}) {
+    const Folder folder = parse_folder(text).value();
+    for (const std::string& rest : rests)
+      EXPECT_EQ(adapter_uri(folder, "a/" + rest), std::nullopt) << text << " " << rest;
+    EXPECT_EQ(adapter_uri(folder, "b/x"), std::nullopt);
+  }
+}
+
+TEST(FindFolder, TheLongestPrefixWins) {
+  const std::vector<Folder> folders{{"a/", "s3://1"}, {"a/b/", "s3://2"}, {"a", "s3://3"}};
+  EXPECT_EQ(find_folder(folders, "a/b/c"), &folders[1]);
+  EXPECT_EQ(find_folder(folders, "a/bc"), &folders.front());
+  EXPECT_EQ(find_folder(folders, "b"), nullptr);
+}
+
+TEST(BaseOfFolder, IsTheOnlyOneOrTheOneThatThePrefixNames) {
+  const struct {
+    std::vector<std::string> bases;
+    const char* prefix;
+    const char* chosen;
+  } cases[] = {{{}, "a/", ""},
+               {{"q"}, "a/", "q"},
+               {{"q", "l"}, "a/", ""},
+               {{"q", "l"}, "l:", "l"},
+               {{"q", "q-chat"}, "q-chat/", "q-chat"}};
+
+  for (const auto& one : cases) {
+    std::vector<BasePtr> bases;
+    bases.reserve(one.bases.size());
+    for (const std::string& name : one.bases)
+      bases.push_back(std::make_shared<BaseWorkers>(name, Upstream::kAgents));
+    const BasePtr base = base_of_folder({one.prefix, "s3://b"}, bases);
+    EXPECT_EQ(base ? base->name() : "", one.chosen) << one.prefix;
+  }
+}
+
+TEST(UnusableFolder, ShowsTheMessageOnlyIfTheFilesAreAtFault) {
+  const struct {
+    const char* reason;
+    int status;
+    bool shows_message;
+  } cases[] = {{"SourceNotFound", 404, false},
+               {"SourceUnavailable", 503, false},
+               {"SourceDenied", 502, false},
+               {"InvalidAdapter", 502, true},
+               {"RankTooHigh", 502, true}};
+
+  for (const auto& one : cases) {
+    const inference::ApiError error = unusable_folder("a/x", one.reason, "the details");
+    EXPECT_EQ(error.status, one.status) << one.reason;
+    EXPECT_EQ(error.message.contains("the details"), one.shows_message) << one.reason;
+  }
+}
+
+TEST(WithoutLocation, ReplacesTheUriAndThePath) {
+  EXPECT_EQ(without_location("s3://b/x has no s3://b/x/w", "s3://b/x", "a/x"), "a/x has no a/x/w");
+  EXPECT_EQ(without_location("/p/x is empty", "file:///p/x", "n/x"), "n/x is empty");
+}
+
+class LookupQueueTest : public ::testing::Test {
+ protected:
+  // Returns the status of a lookup whose store answers with `status`.
+  int look_up(const char* tenant, const std::string& connection, int status = 404) {
+    const Lookup lookup{tenant, std::to_string(++names_), connection};
+    if (const auto refused = queue_.ask(lookup, now_)) return refused->error->status;
+    queue_.finish(queue_.start_next(now_).value(), {inference::ApiError{status}}, now_);
+    return queue_.ask(lookup, now_).value().error->status;
+  }
+
+  void queue_names(const char* tenant, std::size_t count) {
+    for (; count > 0; --count)
+      ASSERT_FALSE(queue_.ask({tenant, std::to_string(++names_), "c"}, now_));
+  }
+
+  LookupQueue queue_;
+  SteadyTime now_ = SteadyTime() + std::chrono::hours(1);
+  int names_ = 0;
+};
+
+TEST_F(LookupQueueTest, OneLookupServesAllRequestsUntilItsResultIsOld) {
+  const Lookup lookup{"t", "x", "c"};
+  for (int count = 0; count < 3; ++count) EXPECT_FALSE(queue_.ask(lookup, now_));
+  ASSERT_TRUE(queue_.start_next(now_));
+  EXPECT_FALSE(queue_.ask(lookup, now_));
+  EXPECT_FALSE(queue_.start_next(now_));
+  queue_.finish(lookup, {inference::ApiError{404}}, now_);
+  EXPECT_TRUE(queue_.ask(lookup, now_ + (kMissMemory / 2)));
+  EXPECT_FALSE(queue_.ask(lookup, now_ + kMissMemory));
+  EXPECT_TRUE(queue_.start_next(now_ + kMissMemory));
+}
+
+TEST_F(LookupQueueTest, AFloodLeavesRoomForOtherConnectionsAndTenants) {
+  for (int count = 0; count < kMissBurst / 2; ++count) ASSERT_EQ(look_up("t", "flood"), 404);
+  EXPECT_EQ(look_up("t", "flood"), 429);
+  for (int count = 0; count < kMissBurst / 2; ++count)
+    ASSERT_EQ(look_up("t", std::to_string(count)), 404);
+  EXPECT_EQ(look_up("t", "new"), 429);
+  EXPECT_EQ(look_up("other", "another"), 404);
+  now_ += kMissCost;
+  EXPECT_EQ(look_up("t", "newer"), 404);
+}
+
+TEST_F(LookupQueueTest, AnOutageCostsNoBudget) {
+  for (int count = 0; count < 2 * kMissBurst; ++count) ASSERT_EQ(look_up("t", "c", 503), 503);
+}
+
+TEST_F(LookupQueueTest, QueuedNamesAreRefusedOnceTheBudgetIsSpent) {
+  queue_names("t", kTenantWaitingLookupsMax);
+  EXPECT_EQ(look_up("t", "c"), 429);
+  int reads = 0;
+  for (; const auto lookup = queue_.start_next(now_); ++reads)
+    queue_.finish(*lookup, {inference::ApiError{404}}, now_);
+  EXPECT_EQ(reads, kMissBurst / 2);
+  EXPECT_EQ(queue_.ask({"t", "1000", "c"}, now_).value().error->status, 429);
+}
+
+TEST_F(LookupQueueTest, AFreeSlotGoesToTheTenantWithTheFewest) {
+  queue_names("a", 20);
+  std::vector<Lookup> running;
+  while (const auto lookup = queue_.start_next(now_)) running.push_back(*lookup);
+  EXPECT_EQ(running.size(), kTenantRunningLookupsMax);
+  for (const char* tenant : {"b", "c", "d", "e"}) queue_names(tenant, 20);
+  while (const auto lookup = queue_.start_next(now_)) running.push_back(*lookup);
+  EXPECT_EQ(running.size(), kRunningLookupsMax);
+  queue_names("z", 1);
+  queue_.finish(running.front(), {}, now_);
+  EXPECT_EQ(queue_.start_next(now_).value().tenant, "z");
+}
+
+}  // namespace
+}  // namespace dynamod::gateway

@@ -5,7 +5,7 @@ SHELL := /bin/bash
 .PHONY: help help-all core test-core run run-kubernetes install package image image-root test test-all test-up test-serve test-kubernetes test-cluster test-packages \
   test-demo test-gateway test-dynamo test-oracles test-sources test-engines test-engine-rules test-clients test-openapi test-differential test-kill test-streams soak fuzz lint format \
   test-browser test-monitoring test-monitoring-go test-traces test-trainers test-standalone test-sim test-threads test-upgrade test-cluster-ipv6 test-cluster-users \
-  bench bench-apiserver bench-engines bench-fetch bench-gateway bench-placement bench-publishing clean configure-dev dev release release-for-tests \
+  bench bench-apiserver bench-engines bench-fetch bench-folders bench-gateway bench-placement bench-publishing clean configure-dev dev release release-for-tests \
   dist test-cluster-upgrade test-cluster-weights deb portable portable-root image-root-arm64 test-arm64 test-multinode test-kubernetes-lws docs \
   test-local test-combinations test-slice test-rebuilds test-go test-root test-real-engines test-dist test-generations test-dynamo-vllm
 MAKEFLAGS += --no-print-directory
@@ -138,7 +138,7 @@ SEEDS := 200
 test-sim: ## Simulate the operator, the agent and the gateway with SEEDS (200) seeds, on the libraries of the release build
 	@tools/bootstrap build
 	@cmake --preset $(RELEASE_PRESET) --log-level=WARNING
-	@cmake --build $(RELEASE) --target sim_test agent_sim_test gateway_sim_test oracle_sim_test weights_sim_test
+	@cmake --build $(RELEASE) --target sim_test agent_sim_test gateway_sim_test graph_sim_test oracle_sim_test weights_sim_test
 	@DYNAMOD_SIM_SEEDS=$(SEEDS) $(PYTHON) tools/run-ctest $(RELEASE) --tests-regex '^seeds/' --parallel $$(nproc)
 
 test-threads: release-for-tests ## Run the gateway on four threads and its agents under ThreadSanitizer, with load and faults
@@ -152,7 +152,7 @@ test-upgrade: release-for-tests ## Upgrade from the previous release under traff
 	@tests/e2e/upgrade/run
 
 # These files of tests/e2e/up have a target of their own, so that CI can run them beside the others.
-SERVE_TESTS := front_door_test.py retraining_test.py serve_test.py served_names_test.py warnings_test.py
+SERVE_TESTS := front_door_test.py retraining_test.py serve_folders_test.py serve_test.py served_names_test.py warnings_test.py
 test-up: release-for-tests ## Run `dynamod up` with unmodified kubectl: the quick start, and what people do next
 	@tests/e2e/up/run $(addprefix --ignore=,$(SERVE_TESTS))
 
@@ -319,6 +319,9 @@ bench-placement: release-for-tests ## Measure the first token and misses on simu
 	@tools/bootstrap plot
 	@cmake --build $(RELEASE) --target ttft_sim model_load bare_client
 	@bench/placement/run --plot build/placement.svg --first-token-plot build/first-token.svg $(if $(TRACES),--traces $(TRACES))
+
+bench-folders: release-for-tests ## Measure the adapters of a folder beside declared ones, with 10,000 folders (2 minutes)
+	@bench/folders/run
 
 bench-publishing: release-for-tests ## Measure a publishing call beside loads into real vLLM (6 GB of packages, 8 GB of memory; 10 minutes)
 	@bench/publishing/run

@@ -64,6 +64,7 @@ nav:
           - Retrain into the same directory: retraining.md
           - QLoRA and chat templates: qlora.md
           - Follow a trainer: publishing.md
+          - Serve a folder of adapters: folders.md
           - Thousands of adapters: placement.md
       - Manage base models:
           - Base weights: base-weights.md
@@ -82,6 +83,7 @@ nav:
           - API keys and tenants: tenants.md
           - Update and drain workers: operations.md
           - Autoscaling: autoscaling.md
+          - Stop idle workers: idle.md
           - Monitoring: monitoring.md
           - Security: security.md
           - Upgrades and backups: upgrading.md

@@ -9,7 +9,7 @@
 - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [get, list, watch]}
 - {apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch]}
 {{- if include "dynamod.graphs" . }}
-{{- /* Only to grant them to a graph's gateway that publishes. */}}
+{{- /* Only to grant them to a graph's gateway that creates models. */}}
 - {apiGroups: [nvidia.com], resources: [dynamomodels], verbs: [create, delete]}
 - {apiGroups: [nvidia.com], resources: [dynamographdeployments], verbs: [get, list, watch, update, patch]}
 - {apiGroups: [nvidia.com], resources: [dynamocomponentdeployments], verbs: [get, list, watch, create, patch, delete]}

@@ -28,7 +28,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {{- toYaml $metadata | nindent 2 }}
 rules:
-{{- if hasKey $flags "--publish-from" }}
+{{- if or (hasKey $flags "--publish-from") (hasKey $flags "--adapters-from") }}
 - {apiGroups: [nvidia.com], resources: [dynamomodels], verbs: [get, list, watch, create, patch, delete]}
 {{- else }}
 - {apiGroups: [nvidia.com], resources: [dynamomodels], verbs: [list, watch]}

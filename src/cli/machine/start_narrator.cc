@@ -10,6 +10,7 @@
 #include "install/install_names.h"
 #include "kinds/gateway_pod.h"
 #include "kinds/graph/graph_component.h"
+#include "kinds/graph/graph_component_deployment.h"
 #include "kinds/names.h"
 #include "local/serve/engine_phase.h"
 
@@ -78,6 +79,9 @@ Async<std::string> StartNarrator::phase(OneMachine& machine) {
       .ns = std::string(kDefaultNamespace),
       .label_selector = fmt::format("{}={}", kinds::kGraphDeploymentLabel, graph_.name)};
   CO_TRY(const std::vector<kube::Pod> pods, co_await machine.client().list<kube::Pod>(query));
+  // The state is read after the pods, because it is written before they stop.
+  CO_TRY(const kinds::IdleState state, co_await follow_idle_state(&machine));
+  if (state == kinds::IdleState::kIdle || state == kinds::IdleState::kWaking) co_return "";
   const kube::Pod* unready = nullptr;
   int ready = 0;
   bool has_gateway = false;
@@ -108,6 +112,24 @@ Async<std::string> StartNarrator::phase(OneMachine& machine) {
   if (!frontends_.empty() && !has_frontend) co_return "The frontend is starting";
   if (graph_.has_gateway && !has_gateway) co_return "The gateway is starting";
   co_return is_serving_ ? "" : "Loading the adapters";
+}
+
+Async<kinds::IdleState> StartNarrator::follow_idle_state(OneMachine* machine) {
+  const client::ListQuery query{
+      .ns = std::string(kDefaultNamespace),
+      .label_selector = fmt::format("{}={}", kinds::kGraphDeploymentLabel, graph_.name)};
+  CO_TRY(const auto components,
+         co_await machine->client().list<kinds::DynamoComponentDeployment>(query));
+  kinds::IdleState state = kinds::IdleState::kAwake;
+  for (const auto& component : components)
+    state = std::max(state, kinds::idle_state_of(component.metadata));
+  const bool is_idle = state == kinds::IdleState::kIdle;
+  if (std::exchange(is_idle_, is_idle) != is_idle) {
+    runs_.clear();
+    screen_.say(is_idle ? "The engine is idle, so it stops. The next request starts it again."
+                        : "The engine is starting again.");
+  }
+  co_return state;
 }
 
 StartNarrator::EngineRun& StartNarrator::run_of(const kube::Pod& worker) {

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "kinds/worker/idle_state.h"
 #include "kube/pod.h"
 #include "local/serve/serve_manifests.h"
 #include "local/up/instance_screen.h"
@@ -48,6 +49,9 @@ class StartNarrator {
 
   Async<> show_phases();
   Async<std::string> phase(OneMachine& machine);
+  // Returns the workers' state, and prints a line if they have stopped or woken since the last
+  // call.
+  Async<kinds::IdleState> follow_idle_state(OneMachine* machine);
   [[nodiscard]] std::string part_name(const std::string& pod, const std::string& container) const;
   EngineRun& run_of(const kube::Pod& worker);
   Task<std::string> worker_phase(OneMachine& machine, kube::Pod worker);
@@ -59,6 +63,7 @@ class StartNarrator {
   std::map<std::string, EngineRun> runs_;  // The key is the pod's name.
   std::set<std::string> frontends_;        // These are the names of pods.
   bool is_serving_ = false;
+  bool is_idle_ = false;
 };
 
 }  // namespace dynamod::cli

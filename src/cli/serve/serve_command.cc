@@ -18,10 +18,13 @@
 #include "cli/serve/running_engine.h"
 #include "cli/serve/serve_directory.h"
 #include "cli/serve/serve_guide.h"
+#include "cli/services/folder_flag.h"
 #include "cli/services/publish_flags.h"
 #include "gateway/tenants/client_keys.h"
 #include "gateway/tenants/keys_file.h"
 #include "http/server/listener.h"
+#include "kinds/model/snapshots.h"
+#include "kinds/worker/idle_state.h"
 #include "local/up/launch.h"
 #include "ui/console.h"
 #include "ui/plugin/output_text.h"
@@ -55,7 +58,11 @@ void add_serve_flags(Command& command, ServeOptions& options) {
       .excludes("--dry-run");
   add_option(command, "--fresh", options.fresh,
              "forget the adapters, canaries and history of earlier runs with this base model");
+  add_folder_flag(command, options.folders);
   add_publish_flags(command, options.publish);
+  add_option(command, "--idle-after", options.idle_after,
+             "stop the engine after this long without a request, such as 15m; the next request "
+             "starts it again");
   add_option(command, "--workers", options.workers, "number of engines, each with its own GPUs")
       .between(1, kServeWorkersMax);
   add_option(command, "--engine", options.engine,
@@ -92,8 +99,16 @@ Result<serve::ServePlan> read_options(ServeOptions& options, const Env& env) {
     return refuse("a running engine takes no flags after --: restart it with them");
   if (!options.output.empty() && (has_engine || options.engine != "vllm"))
     return refuse("manifests for a cluster start vLLM: leave out --engine and --engine-url");
+  if (has_engine && !options.idle_after.empty())
+    return refuse(
+        "--idle-after can stop only an engine that dynamod starts: leave out --engine-url");
+  if (const auto time = kinds::parse_idle_after(options.idle_after);
+      !time && !options.idle_after.empty())
+    return std::unexpected(Error(time.error()).within("--idle-after"));
   serve::ServePlan plan{.engine = engines::find_engine(options.engine)->kind,
-                        .workers = options.workers};
+                        .workers = options.workers,
+                        .idle_after = options.idle_after};
+  for (const gateway::Folder& folder : options.folders) plan.folders.push_back(folder.text());
   TRY(plan.engine_flags, serve::read_engine_flags(options.engine_flags));
   CHECK_OK(check_publish_flags(options.publish, !options.api_keys_file.empty()));
   plan.publish_flags = publish_arguments(options.publish);
@@ -188,6 +203,10 @@ Result<> print_cluster_manifests(const ServeOptions& options, const ServeSetup& 
     print_warning(
         "a cluster's workers cannot read this machine's directories: upload each adapter with "
         "`dynamod push DIRECTORY oci://REGISTRY/NAME`, and name that URI");
+  for (const gateway::Folder& folder : options.folders) {
+    if (const std::string path = kinds::local_path(folder.uri); !path.empty())
+      print_warning("the workers need a volume with the adapters at " + path);
+  }
   if (!plan.api_keys_file.empty()) {
     print_warning(
         "the gateway needs the keys: " +
@@ -291,6 +310,7 @@ Command serve_command(const Env& env) {
       .examples = {"Qwen/Qwen3-0.6B ./adapters support=hf://acme/support -- --max-model-len 8192",
                    "./output", "Qwen/Qwen3-0.6B ./checkpoints --watch",
                    "Qwen/Qwen3-0.6B --publish-from ./run",
+                   "Qwen/Qwen3-0.6B --adapters-from acme/=s3://loras/acme/ --idle-after 15m",
                    "--engine-url localhost:8000 ./adapters"}};
   const auto options = std::make_shared<ServeOptions>();
   add_serve_flags(command, *options);

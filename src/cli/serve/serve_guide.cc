@@ -15,8 +15,11 @@
 #include "cli/serve/served_models.h"
 #include "install/install_names.h"
 #include "kinds/model/assessment.h"
+#include "kinds/model/folder_model.h"
+#include "kinds/model/snapshots.h"
 #include "kinds/names.h"
 #include "local/demo/client_examples.h"
+#include "protocol/lora/source_uri.h"
 #include "ui/shell_command.h"
 #include "ui/terminal_text.h"
 
@@ -32,10 +35,18 @@ constexpr Duration kAddressLimit = std::chrono::seconds(30);
 constexpr Duration kKeptModelLimit = std::chrono::seconds(30);
 constexpr std::size_t kNamedModelsMax = 16;
 
-// A refused adapter's model is suspended too.
+// A refused adapter's model is suspended too. A folder's model is no part of the start.
 bool is_inactive(const DynamoModel& model) {
   return model.spec.suspend || model.metadata.deleting() ||
-         model.spec.model_type != kinds::ModelType::kLora;
+         model.spec.model_type != kinds::ModelType::kLora || kinds::is_folder_model(model.metadata);
+}
+
+std::string folder_line(const gateway::Folder& folder, const Files& files) {
+  const std::string path = kinds::local_path(folder.uri);
+  return fmt::format(
+      "  Each adapter NAME in {} is served as {}NAME.{}",
+      path.empty() ? lora::source_text(folder.uri) : path, folder.name_prefix,
+      path.empty() || files.exists(path) ? "" : " The directory does not exist yet.");
 }
 
 bool is_named(const DynamoModel& model, const serve::LastStart& command_line) {
@@ -106,12 +117,16 @@ Async<> ServeGuide::report_serving() {
        std::span(setup_.refused_updates)
            .first(std::min(setup_.refused_updates.size(), kNamedModelsMax)))
     screen_.say("  NOT UPDATED: " + ui::terminal_line(refusal));
+  for (const gateway::Folder& folder : options_.folders)
+    screen_.say(ui::terminal_line(folder_line(folder, *doors_->files)));
   if (options_.watch) screen_.say("  New and changed checkpoints are served as they are saved.");
   for (const gateway::PublishSource& source : options_.publish.sources)
     screen_.say(ui::terminal_line("  Trainers may publish from " +
                                   (source.path.empty() ? source.prefix : source.path)));
   if (const std::uint16_t port = options_.publish.trainer_port; port != 0)
     screen_.say(fmt::format("  They need no key on port {}.", port));
+  if (!options_.idle_after.empty())
+    screen_.say(fmt::format("  The engine stops after {} without a request.", options_.idle_after));
   screen_.say(
       "For kubectl:\n  export KUBECONFIG=" + ui::shell_quote(machine_.plane().kubeconfig()) + "\n");
   if (follower_) screen_.spawn("follow checkpoints", follower_->run(machine_, screen_));

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "gateway/folders/folder.h"
 #include "gateway/publishing/sources.h"
 #include "local/up/machine_settings.h"
 
@@ -23,6 +24,8 @@ struct ServeOptions {
   std::uint16_t port = 0;  // 0 until one is chosen
   std::string api_keys_file;
   gateway::PublishOptions publish;
+  std::vector<gateway::Folder> folders;
+  std::string idle_after;
   bool watch = false;
   bool fresh = false;
   bool dry_run = false;

@@ -102,7 +102,7 @@ Async<> ServePreparation::plan(ServeSetup* setup) {
   if (!plan.engine_url.empty()) limits.slots.has_template_flag = true;
   CO_CHECK(co_await check_adapters(setup));
   if (derives_rank) {
-    const bool gets_more = options_.watch || !plan.publish_flags.empty();
+    const bool gets_more = options_.watch || !plan.publish_flags.empty() || !plan.folders.empty();
     plan.rank_limit =
         serve::rank_limit_for(std::max(needed_.rank, gets_more ? kWatchedRankLimit : 0));
   }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/text/hash.h"
+#include "kinds/model/folder_model.h"
 #include "kinds/names.h"
 
 namespace dynamod::serve {
@@ -60,6 +61,8 @@ Recalled recall(std::vector<RememberedModel> stored, const RecallFor& start) {
   for (RememberedModel& one : stored) {
     const kinds::DynamoModel& model = one.model;
     if (model.metadata.deleting() || is_placeholder(model)) continue;
+    // The folder may have left the command line. If it has not, a request creates the model again.
+    if (kinds::is_folder_model(model.metadata)) continue;
     if (model.spec.base_model_name != start.base_name ||
         start.other_base_paths.contains(one.base_path)) {
       recalled.of_other_bases.push_back(std::move(one));

@@ -7,6 +7,7 @@
 #include <gmock/gmock.h>
 
 #include "base/text/hash.h"
+#include "kinds/model/folder_model.h"
 
 namespace dynamod::serve {
 namespace {
@@ -36,6 +37,8 @@ TEST(Recall, ReturnsTheModelsOfThisBaseAndDeletesNoOthers) {
   const kinds::DynamoModel plain = stored_model();
   kinds::DynamoModel published = plain;
   published.metadata.annotations[std::string(kinds::kPublisherAnnotation)] = "trainer";
+  kinds::DynamoModel from_folder = plain;
+  from_folder.metadata.labels[std::string(kinds::kFromFolderLabel)] = "true";
   kinds::DynamoModel deleted = plain;
   deleted.metadata.deletion_timestamp = WallTime();
   kinds::DynamoModel suspended = plain;
@@ -53,6 +56,8 @@ TEST(Recall, ReturnsTheModelsOfThisBaseAndDeletesNoOthers) {
            {"published", published, {"base"}, "unpublished"},
            {"--publish-from", published, {.base_name = "base", .publishes = true}, "live"},
            {"published, --fresh", published, {.base_name = "base", .is_fresh = true}, "forgotten"},
+           {"from a folder", from_folder, {"base"}, ""},
+           {"from a folder, another base", from_folder, {"other"}, ""},
            {"being deleted", deleted, {"base"}, ""},
            {"only the report of a refusal", placeholder, {"base"}, ""}}) {
     const Recalled found = recall({{.model = model}}, start);

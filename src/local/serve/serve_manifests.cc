@@ -10,6 +10,7 @@
 #include "base/text/hash.h"
 #include "kinds/model/dynamo_model_validation.h"
 #include "kinds/names.h"
+#include "kinds/worker/idle_state.h"
 #include "kube/validation.h"
 #include "protocol/engines/polled_paths.h"
 #include "protocol/engines/slot_rules.h"
@@ -24,18 +25,20 @@ constexpr std::size_t kDerivedNameMax = 200;
 
 json::object graph_annotations(const ServePlan& plan) {
   json::object annotations{{kinds::kGatewayAnnotation, "true"}};
-  const json::array publish(plan.publish_flags.begin(), plan.publish_flags.end());
+  if (!plan.idle_after.empty()) annotations[kinds::kIdleAfterAnnotation] = plan.idle_after;
+  json::array sources(plan.publish_flags.begin(), plan.publish_flags.end());
+  for (const std::string& folder : plan.folders) sources.emplace_back("--adapters-from=" + folder);
   if (!plan.machine) {
     if (!plan.api_keys_file.empty())
       annotations["dynamod.dev/gateway-api-keys-secret"] = api_keys_secret(plan);
-    if (!publish.empty()) annotations["dynamod.dev/gateway-args"] = encode_json(publish);
+    if (!sources.empty()) annotations["dynamod.dev/gateway-args"] = encode_json(sources);
     return annotations;
   }
   json::array flags{
       "--extra-address=" + plan.machine->address, fmt::format("--port={}", kGatewayPodPort),
       fmt::format("--metrics-port={}", kGatewayMetricsPort), "--drain-delay=0s", "--await-models"};
   if (!plan.api_keys_file.empty()) flags.emplace_back("--api-keys-file=" + plan.api_keys_file);
-  flags.insert(flags.end(), publish.begin(), publish.end());
+  flags.insert(flags.end(), sources.begin(), sources.end());
   annotations["dynamod.dev/gateway-args"] = encode_json(flags);
   annotations["dynamod.dev/gateway-replicas"] = "1";
   return annotations;

@@ -69,6 +69,19 @@ TEST(ServeGraph, KeepsTheUsersRankLimitAndNamesADirectory) {
               ElementsAre("/x/m", "--served-model-name=m", "--max-lora-rank", "8"));
 }
 
+TEST(ServeGraph, HasItsFoldersAndIdleTimeOnThisMachineAndOnACluster) {
+  for (const bool is_local : {false, true}) {
+    ServePlan plan{.base_name = "base", .folders = {"a/=s3://b/", "=/x"}, .idle_after = "15m"};
+    if (is_local) plan.machine.emplace();
+    const json::object annotations = object_at(graph_manifest(plan), "metadata.annotations");
+    EXPECT_EQ(text_in(annotations, "dynamod.dev/idle-after"), "15m");
+    EXPECT_THAT(std::string(text_in(annotations, "dynamod.dev/gateway-args")),
+                HasSubstr(R"("--adapters-from=a/=s3://b/","--adapters-from==/x"])"));
+    // Only trainers need vLLM's development mode.
+    EXPECT_FALSE(engine_of(plan).contains("env"));
+  }
+}
+
 TEST(ServeGraph, HasAValidNameForAnyModel) {
   EXPECT_EQ(graph_name("Qwen/Qwen3-0.6B"), "qwen3-0-6b");
   EXPECT_EQ(graph_name("o/7B"), "model-7b");

@@ -262,6 +262,13 @@ def test_gateway_pod_follows_its_extra_flags():
     assert "terminationGracePeriodSeconds" not in container["livenessProbe"]
 
 
+@pytest.mark.parametrize("flags", [["--publish-from=/run"], ["--adapters-from", "acme/=s3://loras/acme/"]])
+def test_a_gateway_that_creates_models_may_write_them(flags):
+    rules = gateway_objects({"extraArgs": flags})["Role"]["rules"]
+    verbs = {verb for _, resource, _, verb in permissions(rules) if resource == "dynamomodels"}
+    assert verbs == {"get", "list", "watch", "create", "patch", "delete"}
+
+
 def test_gateway_waits_for_long_answers_but_not_after_a_failed_probe():
     pod = gateway_objects({})["Deployment"]["spec"]["template"]
     [container] = pod["spec"]["containers"]

@@ -192,7 +192,7 @@ def test_the_prefix_also_binds_the_operators_loads(fleet):
 
 def test_only_a_gateway_with_the_flag_may_write(machine):
     (machine.folder / "graphs").mkdir()
-    for name, flags in (("plain", ""), ("open", "--publish-from=/run")):
+    for name, flags in (("plain", ""), ("open", "--publish-from=/run"), ("folder", "--adapters-from=a/=/run")):
         main = {"name": "main", "image": "dynamod", "args": ["agent", "--engine=mock"]}
         worker = {"name": "Worker", "type": "worker", "replicas": 0, "modelRef": {"name": name}}
         annotations = {"dynamod.dev/gateway": "true", "dynamod.dev/gateway-args": flags}
@@ -209,9 +209,9 @@ def test_only_a_gateway_with_the_flag_may_write(machine):
         role = machine.kubectl("get", "role", f"{name}-gateway-role", "--ignore-not-found", "-o=json")
         return {verb for rule in json.loads(role or "{}").get("rules", []) for verb in rule["verbs"]}
 
-    eventually(lambda: verbs("plain") and verbs("open"), "the roles")
+    eventually(lambda: verbs("plain") and verbs("open") and verbs("folder"), "the roles")
     assert verbs("plain") == {"list", "watch"}
-    assert {"create", "patch", "delete"} <= verbs("open")
+    assert {"create", "patch", "delete"} <= verbs("open") == verbs("folder")
     machine.kubectl("annotate", "dgd", "open", "dynamod.dev/gateway-args-")
     eventually(lambda: verbs("open") == {"list", "watch"}, "the role without the flag")
 

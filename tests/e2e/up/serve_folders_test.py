@@ -1,0 +1,128 @@
+"""`dynamod serve` with --adapters-from and --idle-after, on the stand-in for vLLM.
+
+tests/e2e/gateway has the cases of folders that take minutes, and tests/e2e/trainers has the real engine.
+"""
+
+import http.client
+import json
+import os
+import urllib.request
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from conftest import START_SECONDS, command_line, eventually
+from harness.folder_fleet import FolderStore
+from harness.mock_fleet import post
+from harness.publishing_fleet import LOAD
+from serve_test import WEIGHTS, served, vllm_runtime  # noqa: F401 (these two are fixtures)
+
+STOPS = "The engine is idle, so it stops. The next request starts it again."
+WAKES = "The engine is starting again."
+
+
+def engines(instance):
+    return [line for line in map(command_line, instance.processes()) if b"plain_vllm.py\0" in line]
+
+
+def listed(instance):
+    with urllib.request.urlopen(f"http://127.0.0.1:{instance.port}/v1/models", timeout=START_SECONDS) as answer:
+        return {model["id"] for model in json.load(answer)["data"]}
+
+
+def wait_until_idle(instance, times):
+    eventually(lambda: instance.printed().count(STOPS) == times and not engines(instance), "the engine's end")
+
+
+@pytest.mark.usefixtures("vllm_runtime")
+def test_a_bucket_and_a_directory_are_served_by_name_and_a_restart_forgets_their_models(served, monkeypatch):  # noqa: F811
+    remote, local = served.save("upload", rank=64), served.save("own/team/legal", seed=2)
+    served.save("own/cut")
+    os.truncate(served.folder / "own/cut" / WEIGHTS, 5000)
+    with FolderStore() as store:
+        store.put("acme/support", {file.name: file.read_bytes() for file in (served.folder / "upload").iterdir()})
+        for name, value in store.variables().items():
+            monkeypatch.setenv(name, value)
+        served.serve("base", "--adapters-from", "acme/=s3://loras/acme/", "--adapters-from", "my/=own")
+
+        assert "Each adapter NAME in s3://loras/acme/ is served as acme/NAME.\n" in served.printed()
+        assert (listed(served), store.reads) == ({"base"}, [])
+        assert (served.ask("acme/support"), served.ask("my/team/legal")) == (remote, local)
+        assert [served.ask(name) for name in ("acme/none", "my/../upload")] == ["404", "404"]
+        assert listed(served) == {"base", "acme/support", "my/team/legal"}
+        assert len(served.get("dynamomodels")["items"]) == 2
+        assert served.ask("my/cut") == "502"
+        assert served.stop() == 0
+
+    served.serve("base", "--adapters-from", "my/=own")
+    assert listed(served) == {"base"}
+    assert "NOT SERVED" not in served.printed()
+    assert (served.ask("acme/support"), served.ask("my/team/legal")) == ("404", local)
+
+
+@pytest.mark.usefixtures("vllm_runtime")
+def test_checkpoints_trainers_and_folders_wake_the_engine_and_serve_ends_in_each_state(served):  # noqa: F811
+    served.before_engine("while [ -e slow ]; do touch waiting; sleep 0.1; done")
+    served.save("watched/support")
+    in_folder, published = served.save("own/legal", seed=2), served.save("run/step", seed=3)
+    words = "base", "watched", "--watch", "--adapters-from=my/=own", "--publish-from=run", "--idle-after=5s"
+    served.serve(*words)
+
+    wait_until_idle(served, 1)
+    retrained = served.save("watched/support", seed=4)
+    served.wait_printed("support: served")
+    assert served.ask("support") == retrained
+
+    wait_until_idle(served, 2)
+    connection = http.client.HTTPConnection("127.0.0.1", served.port, timeout=START_SECONDS)
+    answer = post(connection, {"lora_name": "policy", "lora_path": str(served.folder / "run/step")}, LOAD)
+    assert answer.status == 200, answer.body
+    (served.folder / "run/step" / WEIGHTS).unlink()
+
+    wait_until_idle(served, 3)
+    assert served.health() == 200
+    assert served.stop() == 0
+    after_start = served.printed().partition("Ctrl-C stops everything\n")[2].splitlines()
+    assert [line for line in after_start[:-1] if not line.startswith("support: ")] == [STOPS, WAKES] * 2 + [STOPS]
+
+    served.serve(*words)
+    assert (served.ask("support"), served.ask("policy")) == (retrained, published)
+    wait_until_idle(served, 1)
+    (served.folder / "slow").touch()
+    with ThreadPoolExecutor() as pool:
+        held = pool.submit(served.ask, "my/legal")
+        eventually((served.folder / "waiting").exists, "the engine's start")
+        assert served.stop() == 0
+        assert held.result() == "503"
+    served.assert_no_pod_runs()
+
+    (served.folder / "slow").unlink()
+    served.serve(*words)
+    assert served.ask("my/legal") == in_folder
+
+
+def test_the_manifests_for_a_cluster_have_both_settings(served):  # noqa: F811
+    folders = "--adapters-from=acme/=s3://loras/acme/", "--adapters-from=my/=/mnt/own"
+    done = served.run("org/base", *folders, "--idle-after=15m", "--dry-run", "-o", "json")
+    [graph] = json.loads(done.stdout)["items"]
+    annotations = graph["metadata"]["annotations"]
+    assert json.loads(annotations["dynamod.dev/gateway-args"]) == [folders[0], "--adapters-from=my/=file:///mnt/own"]
+    assert annotations["dynamod.dev/idle-after"] == "15m"
+    assert "--max-lora-rank=64" in graph["spec"]["components"][0]["podTemplate"]["spec"]["containers"][0]["args"]
+    assert "the workers need a volume with the adapters at /mnt/own" in done.stderr
+
+
+@pytest.mark.parametrize(
+    ("words", "advice"),
+    [
+        (["--idle-after=15m", "--engine-url=127.0.0.1:1"], "only an engine that dynamod starts"),
+        (["--idle-after=15"], "such as 15m"),
+        (["--idle-after=1s"], "from 5s"),
+        (["--adapters-from=s3://loras/acme/"], "write NAME_PREFIX=URI"),
+        (["--adapters-from=a/=x", "--adapters-from=a/=y"], "only once"),
+    ],
+)
+def test_what_cannot_work_is_refused_before_the_start(served, words, advice):  # noqa: F811
+    done = served.run("org/base", *words)
+    assert (done.returncode, advice in done.stderr) == (2, True), done.stderr
+    assert not served.data.exists()

@@ -1,11 +1,14 @@
 #include "kinds/worker/pod_reading.h"
 
+#include <string>
 #include <utility>
 
+#include "base/text/number.h"
 #include "kinds/worker/container_reading.h"
 #include "kinds/worker/dynamo_pod.h"
 #include "protocol/engines/dynamo_runtime.h"
 #include "protocol/engines/engine_slots.h"
+#include "protocol/engines/slot_rules.h"
 
 namespace dynamod::kinds {
 
@@ -65,6 +68,23 @@ PodReading::Dynamo read_dynamo(const kube::PodSpec& spec) {
   return dynamo;
 }
 
+std::string read_adapter_settings(const kube::PodSpec& spec) {
+  std::string settings;
+  for (const kube::Container& container : spec.containers) {
+    settings += container.image;
+    for (const auto* words : {&container.command, &container.args}) {
+      bool counts = true;
+      for (const std::string& word : *words) {
+        if (word.starts_with("--"))
+          counts =
+              word.contains("lora") || word.starts_with("--model") || word.contains("revision");
+        if (counts) settings.append(" ").append(word);
+      }
+    }
+  }
+  return settings;
+}
+
 }  // namespace
 
 bool PodReading::has_one_batch_slot() const {
@@ -75,8 +95,24 @@ std::uint32_t PodReading::stated_host_slots() const {
   return engine ? engines::stated_slots(engine->line).host : 0;
 }
 
+std::int32_t PodReading::rank_limit() const {
+  for (const kube::Container* container :
+       {engine ? engine->container : nullptr, agent ? agent->container : nullptr}) {
+    if (container == nullptr) continue;
+    const auto word =
+        engines::read_flag(container_fields(*container), {"--max-lora-rank", "--max_lora_rank"});
+    if (word) return word->is_known ? parse_number<std::int32_t>(word->text).value_or(0) : 0;
+  }
+  const bool has_default = engine && engine->line.engine == engines::EngineKind::kVllm &&
+                           engine->line.is_complete() &&
+                           engine->line.launcher != engines::Launcher::kUnnamed;
+  return has_default ? static_cast<std::int32_t>(engines::kDefaultRankLimit) : 0;
+}
+
 PodReading read_pod(const kube::PodSpec& spec) {
-  PodReading reading{.agent = read_agent(spec), .dynamo = read_dynamo(spec)};
+  PodReading reading{.agent = read_agent(spec),
+                     .dynamo = read_dynamo(spec),
+                     .adapter_settings = read_adapter_settings(spec)};
   reading.engine = read_engine(spec, reading.agent ? reading.agent->engine : std::nullopt);
   return reading;
 }

@@ -41,11 +41,15 @@ struct PodReading {
   // the stronger evidence, because an engine's package also has tools. The first of equals wins.
   std::optional<Engine> engine = {};
   Dynamo dynamo = {};  // All of its members are empty in a pod without Dynamo.
+  // This has the images, the model arguments and the flags for LoRA. It is only for comparing pods.
+  std::string adapter_settings = {};
 
   // Returns true only if it is certain that the engine runs one adapter per batch.
   [[nodiscard]] bool has_one_batch_slot() const;
   // Returns the host slots that the engine's command line states, or 0 if it states none.
   [[nodiscard]] std::uint32_t stated_host_slots() const;
+  // Returns the highest rank that the engine takes, or 0 if that is unknown.
+  [[nodiscard]] std::int32_t rank_limit() const;
 };
 
 // The result points into `spec`. Every command line is parsed, so a caller that visits many

@@ -54,6 +54,21 @@ TEST(IsAgent, GivesOneVerdictOnATemplateAndOnItsPod) {
   }
 }
 
+TEST(ReadPod, FindsTheRankLimit) {
+  const std::pair<std::string, int> rows[] = {
+      {"{name: a, command: [vllm, serve, m]}", 16},
+      {"{name: a, command: [vllm, serve, m, --max-lora-rank, '64']}", 64},
+      {"{name: a, command: [sh, -c, 'python3 -m dynamo.vllm --max-lora-rank $RANK']}", 0},
+      {"{name: a, command: [vllm, serve, m, --config, c.yaml]}", 0},
+      {"{name: a, command: [python3, -m, sglang.launch_server, --enable-lora]}", 0},
+      {"{name: a, command: [/start]}, {name: b, args: [agent, --engine=vllm, --max-lora-rank=8]}",
+       8}};
+  for (const auto& [containers, expected] : rows) {
+    const kube::PodSpec spec = spec_of("containers: [" + containers + "]");
+    EXPECT_EQ(read_pod(spec).rank_limit(), expected) << containers;
+  }
+}
+
 TEST(IsAgent, TrustsTheBareArgumentOnlyInARunningPod) {
   const std::string fields = "image: dynamod/other, args: [agent]";
   EXPECT_FALSE(is_agent_container(container_of(fields)));

@@ -5,14 +5,12 @@
 
 #include <fmt/format.h>
 
-#include "base/text/number.h"
 #include "kinds/group_pod.h"
 #include "kinds/model/reasons.h"
 #include "kinds/model/serving.h"
 #include "kinds/worker/dynamo_pod.h"
 #include "kinds/worker/next_to_stop.h"
-#include "protocol/engines/command_line.h"
-#include "protocol/engines/dynamo_runtime.h"
+#include "kinds/worker/pod_reading.h"
 #include "protocol/placement/version.h"
 #include "protocol/weights/pod_contract.h"
 
@@ -34,43 +32,6 @@ kinds::MissingCopy explain(const Failure& failure) {
           failure.reason};
 }
 
-// Returns 0 if the pod's limit is unknown.
-std::int32_t rank_limit(const kube::PodSpec& spec) {
-  constexpr std::int32_t kVllmDefault = 16;
-  std::int32_t limit = 0;
-  for (const auto* containers : {&spec.containers, &spec.init_containers}) {
-    for (const kube::Container& container : *containers) {
-      const json::object fields = kinds::container_fields(container);
-      if (const auto word = engines::read_flag(fields, {"--max-lora-rank", "--max_lora_rank"}))
-        return word->is_known ? parse_number<std::int32_t>(word->text).value_or(0) : 0;
-      const auto line = engines::read_command_line(fields, engines::EngineKind::kVllm);
-      if (line.engine == engines::EngineKind::kVllm && line.is_complete() &&
-          line.launcher != engines::Launcher::kUnnamed)
-        limit = kVllmDefault;
-    }
-  }
-  return limit;
-}
-
-// Pods with the same result find the same adapters invalid. It has the images, the base weights and
-// the flags for LoRA.
-std::string adapter_settings(const kube::Pod& pod) {
-  std::string settings(pod.metadata.annotation(weights::kAnnotation));
-  for (const kube::Container& container : pod.spec.containers) {
-    settings += container.image;
-    for (const auto* words : {&container.command, &container.args}) {
-      bool counts = true;
-      for (const std::string& word : *words) {
-        if (word.starts_with("--"))
-          counts =
-              word.contains("lora") || word.starts_with("--model") || word.contains("revision");
-        if (counts) settings.append(" ").append(word);
-      }
-    }
-  }
-  return settings;
-}
-
 // Returns whether missing credentials, a missing mount or an outage could cause the failure.
 bool may_lack_access(lora::Reason reason, std::string_view access) {
   return reason == lora::Reason::kSourceDenied || reason == lora::Reason::kSourceUnavailable ||
@@ -90,7 +51,7 @@ struct ServedAdapters::Worker {
   const kube::Pod& pod;
   WorkerContact contact;
   std::int32_t rank_max = 0;
-  std::string settings = {};  // See adapter_settings().
+  std::string settings = {};  // Workers with equal settings find the same adapters invalid.
 };
 
 struct ServedAdapters::Finding {
@@ -142,7 +103,10 @@ std::optional<kinds::AdapterFacts> ServedAdapters::find(const kinds::Pods& worke
                             !contact.lacks_lora() &&
                             services_.clock.now() < created_at_ + kSourceLimit;
     if (is_unknown || (!contact.contact && !contact.listed_once)) return std::nullopt;
-    members.push_back({*pod, contact, rank_limit(pod->spec), adapter_settings(*pod)});
+    const kinds::PodReading reading = kinds::read_pod(pod->spec);
+    members.push_back(
+        {*pod, contact, reading.rank_limit(),
+         std::string(pod->metadata.annotation(weights::kAnnotation)) + reading.adapter_settings});
   }
   const SteadyTime now = services_.clock.now();
   std::erase_if(graphs_,

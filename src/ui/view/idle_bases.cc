@@ -29,11 +29,16 @@ namespace {
 using kinds::IdleState;
 using BasesByName = std::map<kube::ObjectKey, Base>;
 
+std::string with_period(const std::string& text) {
+  return text.ends_with('.') ? text : text + '.';
+}
+
 // Returns the message of the graph's condition Idle, or "" if there is none.
 std::string idle_message(const Observation& observation, const kube::ObjectKey& key) {
   for (const auto& graph : observation.graphs.value_or(Graphs())) {
     const auto* idle = kube::find_condition(graph->status.conditions, kinds::kIdleCondition);
-    if (idle != nullptr && graph->metadata.key() == key) return message_text(idle->message);
+    if (idle != nullptr && graph->metadata.key() == key)
+      return with_period(message_text(idle->message));
   }
   return "";
 }
@@ -62,7 +67,8 @@ std::string awaited_by(const std::vector<Worker*>& workers) {
   if (workers.empty()) return "their pods to be created";
   for (const Worker* worker : workers) {
     if (!worker->is_ready && worker->node.empty())
-      return "a node with a free GPU" + (worker->problem.empty() ? "" : ": " + worker->problem);
+      return "a free GPU or a suitable node" +
+             (worker->problem.empty() ? "" : ": " + worker->problem);
   }
   const auto lacks_weights = [](const Worker* worker) { return !worker->weights_reason.empty(); };
   if (std::ranges::any_of(workers, lacks_weights)) return "their base weights";
@@ -88,8 +94,7 @@ std::vector<Base> find_idle_bases(const Observation& observation, std::vector<Wo
       base.idle_text = idle_message(observation, {key.ns, base.idle_graph});
     } else {
       base.idle_state = IdleState::kWaking;
-      base.idle_text = "are waking, and wait for " + awaited_by(own);
-      if (!base.idle_text.ends_with('.')) base.idle_text += '.';
+      base.idle_text = with_period("are waking, and wait for " + awaited_by(own));
       for (Worker* worker : own) worker->is_waking = !worker->is_ready && worker->restarts == 0;
     }
     if (base.is_idle_or_waking())

@@ -171,7 +171,7 @@ TEST_F(IdleView, SaysWhatWakingWorkersWaitFor) {
     expect_wait("their pods to be created.");
     add_pod("", false).status.conditions.push_back(
         {.type = "PodScheduled", .status = kFalse, .message = "Insufficient nvidia.com/gpu"});
-    expect_wait("a node with a free GPU: ");
+    expect_wait("a free GPU or a suitable node: ");
     add_pod("node", false);
     expect_wait("the engine to start.");
     add_pod("node", true);

@@ -19,7 +19,7 @@ from harness.base_models import WEIGHTS, ModelSource, base_model, commit_of, dig
 from harness.cluster import Cluster
 from harness.mock_fleet import post
 from harness.namespace import GATEWAY
-from harness.publishing_fleet import HELLO, LOAD, TRAINER_PORT
+from harness.publishing_fleet import LOAD, TRAINER_PORT
 from node import Node
 from traffic import Gateway, Traffic
 from workloads import BASE_ANSWER, BASE_MODEL
@@ -28,7 +28,6 @@ GRAPH, PLAIN = TEAMS = "graph", "plain"
 UNMANAGED = "unmanaged"
 WORKERS = 2
 PUBLISHED = "policy"
-ADAPTER_FILE = "adapter_model.safetensors"
 PINNED_FILES, LATER_FILES = (sharded_model(seed, shards=8, shard_bytes=100_000) for seed in (1, 2))
 OLD_IMAGE = f"localhost/dynamod:{releases.version_of(releases.PREVIOUS)}"
 GATEWAY_PODS = "nvidia.com/dynamo-component-type=gateway"
@@ -60,7 +59,7 @@ def test_from_the_previous_release(
     unused = declare(store, "unused", "OnDemand")
     for name, answer in expected.items():
         wait_for_answer(gateways, name, answer)
-    expected[PUBLISHED] = save(store, "step-1")
+    expected[PUBLISHED] = workloads.save_adapter(store, "step-1")
     publish(gateways, store, "step-1")
 
     with Traffic(gateways[0], expected) as to_graph, Traffic(gateways[1], expected) as to_plain:
@@ -70,7 +69,7 @@ def test_from_the_previous_release(
             to_plain.check()
 
         def check_publishing(step: str) -> None:
-            answer = save(store, step)
+            answer = workloads.save_adapter(store, step)
             with to_graph.changing(PUBLISHED, answer), to_plain.changing(PUBLISHED, answer):
                 publish(gateways, store, step)
             check_traffic()
@@ -190,15 +189,6 @@ def check_base_weights(pinned: dict[str, Object]) -> None:
             assert json.loads(kubectl("exec", *engine, "--", "python3", "-c", PRINT_ENGINE_FILES)) == files
 
 
-def save(store: ModelSource, name: str) -> str:
-    """Stores an adapter with weights of its own, and returns its answer."""
-    files = {path.name: path.read_bytes() for path in HELLO.glob("adapter_*")}
-    weights = bytearray(files[ADAPTER_FILE])
-    weights[-4] = len(store.latest)  # the low bits of a number
-    store.publish(name, files | {ADAPTER_FILE: bytes(weights)})
-    return f"My weights are {hashlib.sha256(weights).hexdigest()[:8]}."
-
-
 def publish(gateways: list[Gateway], store: ModelSource, step: str) -> None:
     """Loads a saved adapter through each gateway, as a trainer does, without a retry."""
     for gateway in gateways:
@@ -210,7 +200,7 @@ def publish(gateways: list[Gateway], store: ModelSource, step: str) -> None:
 
 def declare(store: ModelSource, name: str, policy: str) -> str:
     """Creates a model with weights of its own behind both gateways, and returns its answer."""
-    answer = save(store, name)
+    answer = workloads.save_adapter(store, name)
     model = workloads.model()
     model["metadata"]["name"] = name
     model["spec"] |= {

@@ -6,6 +6,7 @@ import images
 import installation
 import variant
 from commands import TIMEOUT, Object, apply, dynamod, eventually, get, kubectl
+from harness.base_models import ModelSource
 from harness.metadata import NO_METADATA
 from harness.paths import REPOSITORY
 
@@ -137,6 +138,15 @@ def model() -> Object:
             "source": {"uri": "s3://my-bucket/loras/my-lora"},
         },
     }
+
+
+def save_adapter(store: ModelSource, name: str) -> str:
+    """Stores an adapter with weights of its own, and returns its answer."""
+    files = {path.name: path.read_bytes() for path in _WEIGHTS.parent.glob("adapter_*")}
+    weights = bytearray(files[_WEIGHTS.name])
+    weights[-4] = len(store.latest)  # the low bits of a number
+    store.publish(name, files | {_WEIGHTS.name: bytes(weights)})
+    return f"My weights are {hashlib.sha256(weights).hexdigest()[:8]}."
 
 
 def create(namespace: str, *objects: Object) -> None:

@@ -59,7 +59,11 @@ data:
     end
     local paused = conditions.UpdatePaused
     if paused and paused.status == "True" then return {status = "Degraded", message = paused.message} end
-    if ready.status == "True" then return {status = "Healthy", message = ready.message} end
+    local idle = conditions.Idle
+    if idle and idle.reason == "WakeFailed" then return {status = "Degraded", message = idle.message} end
+    if ready.status == "True" then
+      return {status = "Healthy", message = idle and idle.status == "True" and idle.message or ready.message}
+    end
     if status.state == "failed" or (conflict and conflict.status == "True") then
       return {status = "Degraded", message = ready.message}
     end
@@ -73,6 +77,10 @@ data:
     end
 
     if obj.metadata.deletionTimestamp then return {status = "Progressing", message = "Being deleted"} end
+    -- The operator changes the replicas to idle and wake the workers, which is no deployment.
+    local idle = (obj.metadata.annotations or {})["dynamod.dev/idle-state"]
+    if idle == "Idle" or idle == "Waking" then return {status = "Healthy", message = idle} end
+    if idle == "WakeFailed" then return {status = "Degraded", message = available and available.message or idle} end
     if not available or (available.observedGeneration or status.observedGeneration) ~= obj.metadata.generation then
       return {status = "Progressing", message = "Waiting for the operator to observe the spec"}
     end

@@ -137,10 +137,21 @@ groups:
       summary: Gateways avoid a worker.
       description: The worker {{ $labels.worker }} in {{ $labels.namespace }} is sick, with the reason {{ $labels.reason }}.
       runbook_url: docs/troubleshooting.md#dynamodworkersick
-  # An agent that cannot be scraped counts as not ready.
+  # The range bridges the moments in which the workers try again.
+  - alert: DynamodWakeFailed
+    expr: max by (namespace, graph, base_model) (max_over_time(dynamod_idle_base_model{job="dynamod-operator",state="WakeFailed"}[3m])) > 0
+    for: 5m
+    labels: {severity: critical}
+    annotations:
+      summary: Idle workers cannot start again.
+      description: The workers of {{ $labels.base_model }} in the graph {{ $labels.graph }} in {{ $labels.namespace }} cannot wake, so their requests fail.
+      runbook_url: docs/troubleshooting.md#dynamodwakefailed
+  # An agent that cannot be scraped counts as not ready. Idle workers may take long to stop, and waking ones to start.
   - alert: DynamodWorkersDown
     expr: |
       avg by (namespace, base_model) (dynamod_agent_ready{job="dynamod-agent"} or up{job="dynamod-agent"} == 0) < 0.5
+      unless
+      max by (namespace, base_model) (dynamod_idle_base_model{job="dynamod-operator",state=~"Idle|Waking"}) > 0
     for: 15m
     labels: {severity: critical}
     annotations:

@@ -90,6 +90,24 @@ def test_a_warning_appears_wherever_ready_does(page, bare, start_dashboard):
     expect(page.locator("main .banner.warn")).to_have_count(0)
 
 
+def test_idle_workers_are_calm(page, bare, start_dashboard):
+    bare.install_crd()
+    idle = status_of({})
+    idle["conditions"][0]["reason"] = "Idle"
+    dashboard = start_dashboard(bare.account("idle", "dynamomodels", "pods"), "--namespace=idle")
+    bare.add_model("idle", model("night", "s3://loras/night"), idle)
+    dashboard.open(page)
+    expect(page.get_by_role("note").filter(has_text="The next request starts them")).to_be_visible()
+    expect(page.get_by_role("heading", name="Nothing needs attention")).to_be_visible()
+    expect(card(page, "Base models")).to_contain_text("Idle")
+    expect(card(page, "Base models")).to_contain_text("1 of 1")
+    check_appearance(page, "idle")
+    page.goto(f"{dashboard.origin}/#/adapters?view=list&state=idle")
+    expect(row(page, "night")).to_contain_text("When called")
+    page.goto(f"{dashboard.origin}/#/playground?model=idle/night")
+    expect(page.get_by_role("main")).to_contain_text("An answer begins once they have started")
+
+
 def test_names_and_messages_stay_text(page, bare, start_dashboard):
     bare.install_crd()
     kubeconfig = bare.account("odd", "dynamomodels", "events")

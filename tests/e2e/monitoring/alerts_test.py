@@ -63,6 +63,10 @@ def failing(state: str, **reasons: str) -> dict[str, str]:
     }
 
 
+def idle(state: str, values: str) -> dict[str, str]:
+    return {f'dynamod_idle_base_model{{{OPERATOR},graph="g",base_model="b",state="{state}"}}': values}
+
+
 STAYS, DROPS, VANISHES = gauge(1, 1), gauge(1, 0), gauge(1, "stale")
 
 # The alert, the series of its incident, and the description that it has then.
@@ -142,6 +146,16 @@ INCIDENTS = {
         | pods("dynamod_agent_ready", AGENT, STAYS, DROPS, DROPS, VANISHES),
         "25% of the workers of b in team are ready.",
     ),
+    "workers cannot wake": (
+        "DynamodWakeFailed",
+        idle("WakeFailed", gauge(0, 1)) | idle("Idle", DROPS),
+        "The workers of b in the graph g in team cannot wake, so their requests fail.",
+    ),
+    "awake workers of a graph that may idle are down": (
+        "DynamodWorkersDown",
+        pods("dynamod_agent_ready", AGENT, DROPS) | idle("Idle", gauge(0, 0)) | idle("Waking", gauge(0, 0)),
+        "0% of the workers of b in team are ready.",
+    ),
     "sick worker": (
         "DynamodWorkerSick",
         pods("dynamod_gateway_sick_worker", SICK, gauge("stale", 1)),
@@ -163,6 +177,9 @@ NOISE = {
     "some users press stop": ("DynamodModelRequestsFail", recent(all=100, abandoned=15, failed=1)),
     "one gateway of two": ("DynamodGatewayDown", pods("up", GATEWAY, STAYS, DROPS)),
     "a short ejection": ("DynamodWorkerSick", pods("dynamod_gateway_sick_worker", SICK, gauge("stale", 1, BEGINS + 3))),
+    "a slow wake": ("DynamodWorkersDown", pods("dynamod_agent_ready", AGENT, DROPS) | idle("Waking", gauge(0, 1))),
+    "an idle night": ("DynamodWakeFailed", idle("Idle", gauge(0, 1)) | idle("WakeFailed", gauge(0, 0))),
+    "a wake that fails once": ("DynamodWakeFailed", idle("WakeFailed", gauge(0, 1, ends=BEGINS + 1))),
     "one worker of two": ("DynamodWorkersDown", pods("dynamod_agent_ready", AGENT, STAYS, DROPS)),
 }
 
@@ -186,7 +203,7 @@ def test_an_alert_fires_and_clears(tmp_path, rendered, incident):
     rules = chart.rule_file(rendered)
     rule = chart.alerts(rules)[name]
     values = {"namespace": "team", "resource_type": "DynamoModel", "model": "m", "gateway": "g", "base_model": "b"}
-    values |= {"worker": "w", "reason": "errors", "file": "keys"}
+    values |= {"worker": "w", "reason": "errors", "file": "keys", "graph": "g"}
     named = {
         label: value for label, value in values.items() if f"$labels.{label} " in rule["annotations"]["description"]
     }

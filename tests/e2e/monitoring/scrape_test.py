@@ -58,6 +58,18 @@ def add_idle_pods(machine: demo.Api, rendered: list[dict]) -> None:
         machine.patch(f"pod/{name}", {"status": status}, "--subresource=status", "--namespace", namespace)
 
 
+def graph_that_may_idle() -> dict:
+    """Returns a graph without pods, whose base model has the series of the idle states."""
+    pod = {"containers": [{"name": "main", "image": "none"}]}
+    worker = {"name": "Worker", "type": "worker", "replicas": 0, "modelRef": {"name": "night"}}
+    return {
+        "apiVersion": "nvidia.com/v1beta1",
+        "kind": "DynamoGraphDeployment",
+        "metadata": {"name": "night", "annotations": {"dynamod.dev/idle-after": "15m"}},
+        "spec": {"components": [worker | {"podTemplate": {"spec": pod}}]},
+    }
+
+
 def send_requests(url: str, stop: threading.Event) -> None:
     """Asks for both versions of one adapter, and for another adapter that has to be loaded."""
     for number in itertools.cycle(range(1, 1001)):
@@ -74,6 +86,7 @@ def machine(tmp_path_factory, rendered):
     arguments = ["demo", "--engine=mock", "--on-demand", f"--metrics-bind-address={OPERATOR_IP}:8080"]
     with demo.start(tmp_path_factory.mktemp("demo"), arguments, "Ctrl-C stops everything") as machine:
         machine.create(demo.model("shop", demo.PIRATE, canary=demo.canary(demo.ROBOT)))
+        machine.create(graph_that_may_idle())
         add_idle_pods(machine, rendered)
         for condition in ("Ready", "CanaryReady"):
             machine.kubectl(

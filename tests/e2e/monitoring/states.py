@@ -81,6 +81,35 @@ def _record_paused_graph(recorder: _Recorder) -> None:
     recorder.record("graph-update-paused", "dgd/paused", "UpdatePaused=True:ModelNotServed")
 
 
+def _record_idle_graph(recorder: _Recorder) -> None:
+    machine = recorder.machine
+    graph = _graph("night", "night", "0s")
+    graph["metadata"]["annotations"]["dynamod.dev/idle-after"] = "5s"
+    # The worker needs this ConfigMap to start, and the node's label to be scheduled.
+    pod = graph["spec"]["components"][0]["podTemplate"]["spec"]
+    pod["containers"][0]["envFrom"] = [{"configMapRef": {"name": "night"}}]
+    pod["nodeSelector"] = {"night": "yes"}
+    machine.create({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "night"}})
+    machine.kubectl("label", "nodes", "--all", "night=yes")
+    machine.create(demo.model("owl", demo.PIRATE, baseModelName="night"))
+    machine.create(graph)
+    recorder.record("model-idle", "dm/owl", " Ready=True:Idle")
+    recorder.record("graph-idle", "dgd/night", " Ready=True", " Idle=True:Idle")
+    recorder.record("component-idle", "dcd/night-worker", "Available=")
+
+    machine.kubectl("label", "nodes", "--all", "night-")
+    machine.create(demo.model("late", demo.ROBOT, baseModelName="night"))
+    recorder.record("model-new-while-idle", "dm/late", " Ready=False:Waking")
+    recorder.record("model-waking", "dm/owl", " Ready=True:Waking")
+    recorder.record("graph-waking", "dgd/night", " Ready=True", ":Waking:")
+    recorder.record("component-waking", "dcd/night-worker", "Available=False")
+
+    machine.kubectl("delete", "configmap/night")
+    machine.kubectl("label", "nodes", "--all", "night=yes")
+    recorder.record("graph-wake-failed", "dgd/night", ":WakeFailed:")
+    recorder.record("component-wake-failed", "dcd/night-worker", "Available=False")
+
+
 def _record_models(recorder: _Recorder) -> None:
     machine = recorder.machine
     machine.create(demo.model("shop", demo.PIRATE))
@@ -143,6 +172,7 @@ def record(directory: Path, scratch: Path) -> None:
         recorder.wait("dgd/fleet", " Ready=True")
         _record_models(recorder)
         _record_paused_graph(recorder)
+        _record_idle_graph(recorder)
 
         parts = {"component": machine.get("dcd/fleet-worker"), "scaling-adapter": machine.get("dgdsa/fleet-worker")}
 

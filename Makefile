@@ -231,7 +231,7 @@ test-monitoring-go: release-for-tests ## Judge statuses with Flux's kstatus, and
 test-traces: release-for-tests ## Send traces to a real OpenTelemetry collector, also from vLLM (Go 1.26 in PATH, 6 GB of packages)
 	@tests/e2e/traces/run
 
-test-trainers: release-for-tests ## Publish with TRL's client, and publish and retrain with PEFT on real vLLM (12 GB of packages)
+test-trainers: release-for-tests ## Publish with TRL's client, and publish and retrain with PEFT on real vLLM (12 GB of packages; Go 1.26 in PATH)
 	@tests/e2e/trainers/run
 
 test-engines: release-for-tests ## Load adapters into vLLM, SGLang and a Dynamo worker on this machine's CPUs (9 GB of packages, 8 GB of memory)

@@ -5,9 +5,9 @@ import subprocess
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from harness import environments, programs
+from harness import environments
 from harness.metadata import NO_METADATA
-from harness.paths import CACHE, DYNAMOD
+from harness.paths import DYNAMOD
 from stores import Request, Stores
 
 HERE = Path(__file__).resolve().parent
@@ -19,14 +19,6 @@ def official_python() -> Path:
 
 def signing_tools() -> Path:
     return environments.ensure_environment("model-signing", HERE / "signing-requirements.txt") / "bin"
-
-
-def versitygw() -> Path:
-    target = CACHE / "versitygw-1.8.0" / "versitygw"
-    with programs.locked(target.parent / ".lock"):
-        if not target.exists():
-            programs.build_module(HERE / "build" / "versitygw", "github.com/versity/versitygw/cmd/versitygw", target)
-    return target
 
 
 class OfficialClient:

@@ -15,12 +15,13 @@ import pytest
 
 HERE = Path(__file__).resolve().parent
 
-from clients import official_python, versitygw
+from clients import official_python
 from harness import tiny_model, workers
 from harness.metadata import NO_METADATA
 from harness.paths import CACHE, DYNAMOD, HARNESS
 from harness.ports import free_port
 from harness.process import Process
+from harness.real_s3 import versitygw
 
 KEYS = {"AWS_ACCESS_KEY_ID": "AKIDEXAMPLE", "AWS_SECRET_ACCESS_KEY": "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY",
         "AWS_REGION": "us-east-1"}

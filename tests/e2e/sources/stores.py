@@ -135,13 +135,19 @@ class Stores(http.server.ThreadingHTTPServer):
         path = urllib.parse.unquote(request.path)
         if found := re.search(r"/resolve/\w+/(.+)", path):
             data = self.repository[found[1]]
-            return 200, {"ETag": f'"{blob_id(data)}"', "X-Repo-Commit": COMMIT}, data
+            headers = {"ETag": f'"{blob_id(data)}"', "X-Repo-Commit": COMMIT}
+            if wanted := re.fullmatch(r"bytes=(\d+)-(\d+)", request.headers.get("Range", "")):
+                first, part = int(wanted[1]), data[int(wanted[1]) : int(wanted[2]) + 1]
+                return 206, headers | {"Content-Range": f"bytes {first}-{first + len(part) - 1}/{len(data)}"}, part
+            return 200, headers, data
         if found := re.search(r"/tree/\w+/?(.*)", path):
             entries = [
                 {"type": "file", "path": name, "size": len(data), "oid": blob_id(data)}
                 for name, data in self.repository.items()
                 if request.form.get("recursive", "").lower() == "true" or name.rpartition("/")[0] == found[1]
             ]
+            if not any(name.startswith(found[1]) for name in self.repository):
+                return 404, {"X-Error-Code": "EntryNotFound"}, ""
             return 200, {}, json.dumps(entries)
         return 200, {}, json.dumps({"id": "org/model", "sha": COMMIT})
 

@@ -58,8 +58,9 @@ class Terminal:
                 return self.expect(own, version)
         return self.expect(own, version)
 
-    def expect(self, own, version="stable"):
-        body = {"model": "support", "prompt": own["prompt"], "max_tokens": len(own["tokens"]), "temperature": 0}
+    def expect(self, own, version="stable", model="support"):
+        """Returns the headers of the answer."""
+        body = {"model": model, "prompt": own["prompt"], "max_tokens": len(own["tokens"]), "temperature": 0}
         body |= {"logprobs": 0, "ignore_eos": True, "return_tokens_as_token_ids": True}
         headers = {"Content-Type": "application/json", "x-dynamod-version": version}
         url = f"http://127.0.0.1:{self.port}/v1/completions"
@@ -69,6 +70,7 @@ class Terminal:
             answer = json.load(reply)["choices"][0]["logprobs"]
         assert answer["tokens"] == [f"token_id:{token}" for token in own["tokens"]]
         assert answer["token_logprobs"] == pytest.approx(own["logprobs"], abs=0.002)
+        return reply.headers
 
 
 @pytest.fixture

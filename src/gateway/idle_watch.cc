@@ -1,6 +1,5 @@
 #include "gateway/idle_watch.h"
 
-#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -51,14 +50,14 @@ bool IdleWatch::has_answer() const {
 void IdleWatch::review(const std::string& base_name) {
   const BasePtr base = router_.find_base(base_name);
   if (!base) return;
-  kinds::IdleState state = kinds::IdleState::kAwake;
+  kinds::GraphStates graphs;
   std::vector<std::string> names;
   for (const auto& component : components_.by_index(kByBase, base_name)) {
-    const kinds::IdleState own = kinds::idle_state_of(component->metadata);
-    state = std::max(state, own);
-    if (own != kinds::IdleState::kAwake) add_stated_names(component->spec, names);
+    graphs.add(component->metadata);
+    if (kinds::idle_state_of(component->metadata) != kinds::IdleState::kAwake)
+      add_stated_names(component->spec, names);
   }
-  base->demand().idle_state = state;
+  base->demand().idle_state = graphs.combined();
   // A gateway that starts while the workers are stopped has heard no name from their engines.
   router_.presume_aliases(*base, std::move(names));
 }

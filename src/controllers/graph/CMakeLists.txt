@@ -16,7 +16,7 @@ dynamod_layer(controllers/graph
     generations/compatibility.cc generations/edit_review.cc generations/generation_plan.cc generations/observed_workers.cc
     generations/pacing.cc generations/suffix.cc injection/data_mounts.cc
     generations/frontend_evidence.cc generations/handover.cc generations/update_plan.cc generations/updated_role.cc
-    idle/demand_watch.cc idle/idle_gauges.cc idle/idle_plan.cc idle/idle_step.cc status/update_report.cc
+    idle/demand_watch.cc idle/idle_gauges.cc idle/idle_plan.cc idle/idle_step.cc idle/role_start.cc status/update_report.cc
     multinode/group_pod.cc multinode/group_templates.cc multinode/launch_plan.cc multinode/parallelism.cc
     gateway/gateway_applier.cc gateway/gateway_args.cc gateway/dynamo_gateway.cc gateway/gateway_plan.cc gateway/render_gateway.cc
     render/disruption_budget.cc render/dynamo_settings.cc status/outdated_pods.cc
@@ -33,6 +33,6 @@ dynamod_layer(controllers/graph
     multinode/group_templates_test.cc multinode/real_shell_test.cc
     workload/workload_test.cc render/dynamo_settings_test.cc day_two_test.cc weights/weights_test.cc weights/base_weights_change_test.cc
     idle/idle_review_test.cc
-    idle/demand_watch_test.cc idle/idle_step_test.cc
+    idle/demand_watch_test.cc idle/idle_step_test.cc idle/role_start_test.cc
   TEST_USES local/apiserver testing
   TEST_LIBRARIES rapidcheck)

@@ -116,7 +116,8 @@ Async<runtime::Requeue> GraphController::bring_about(GraphPtr graph) {
   ObservedGraph observed = observe_graph(services_.caches, *graph, past, context);
   const Pods gateway_pods = services_.caches.children.pods.by_index(
       kByComponent, gateway_key(graph->metadata.key()).text());
-  const IdlePlan idling = plan_idling(*graph, observed, gateway_pods, serving_facts_, demand_);
+  const IdlePlan idling = plan_idling(
+      *graph, observed, {gateway_pods, serving_facts_, demand_, services_.clock.wall()});
   const GenerationPlan plan =
       plan_generation(*graph, observed, serving_facts_, services_.clock.wall());
   context.generation = plan.generation;

@@ -30,7 +30,9 @@ std::expected<void, ApiError> find_stored_response(const Router& router, Exchang
   } else if (const WorkerPtr worker = router.find_response_tag(tag)) {
     exchange.target = {nullptr, router.find_base(worker->pod.base)};
   }
-  if (!exchange.target.base) return std::unexpected(unknown_response(given));
+  // Stopped workers have lost their responses.
+  if (!exchange.target.base || exchange.target.base->demand().idle_state == kinds::IdleState::kIdle)
+    return std::unexpected(unknown_response(given));
   exchange.response_tag = tag;
   exchange.request.target.replace(inference::kStoredResponsePrefix.size(), given.size(), id);
   return {};

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/text/duration.h"
+#include "kinds/names.h"
 #include "kube/validation.h"
 
 namespace dynamod::kinds {
@@ -28,6 +29,22 @@ IdleState idle_state_of(const kube::ObjectMeta& component_deployment) {
       std::ranges::find(kStates, component_deployment.annotation(kIdleStateAnnotation));
   return found == kStates.end() ? IdleState::kAwake
                                 : static_cast<IdleState>(found - kStates.begin());
+}
+
+void GraphStates::add(const kube::ObjectMeta& component_deployment) {
+  const IdleState state = idle_state_of(component_deployment);
+  if (state == IdleState::kAwake) return;
+  IdleState& known = by_graph_[component_deployment.label(kGraphDeploymentLabel)];
+  known = std::max(known, state == IdleState::kStarting ? IdleState::kWaking : state);
+}
+
+IdleState GraphStates::combined() const {
+  using enum IdleState;
+  for (const IdleState state : {kWaking, kIdle, kWakeFailed}) {
+    if (std::ranges::any_of(by_graph_, [&](const auto& graph) { return graph.second == state; }))
+      return state;
+  }
+  return kAwake;
 }
 
 Result<Duration> parse_idle_after(std::string_view text) {

@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <string_view>
 
 #include "base/result.h"
@@ -34,6 +35,23 @@ enum class IdleState : std::uint8_t {
 [[nodiscard]] std::string_view to_string(IdleState state);
 // An unknown value gives kAwake.
 [[nodiscard]] IdleState idle_state_of(const kube::ObjectMeta& component_deployment);
+
+// Collects the states of one base model's components, which may belong to several graphs. It
+// refers to the metadata that it is given.
+class GraphStates {
+ public:
+  void add(const kube::ObjectMeta& component_deployment);
+
+  // Returns whether the graph has workers that are not awake.
+  [[nodiscard]] bool has(std::string_view graph) const { return by_graph_.contains(graph); }
+
+  // Returns the state of the one among those graphs that will answer soonest, or kAwake if there
+  // is none. kStarting is returned as kWaking.
+  [[nodiscard]] IdleState combined() const;
+
+ private:
+  std::map<std::string_view, IdleState> by_graph_;
+};
 
 // Parses the value of kIdleAfterAnnotation. Fails with kInvalid, and says what is allowed.
 [[nodiscard]] Result<Duration> parse_idle_after(std::string_view text);

@@ -2,6 +2,7 @@
 // adapters, and which workers Dynamo's frontends use. The model controller supplies both.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -18,6 +19,9 @@
 namespace dynamod::kinds {
 
 using Pods = std::vector<std::shared_ptr<const kube::Pod>>;
+
+// Without evidence, a frontend gets this long to build the route to a new worker or copy.
+inline constexpr Duration kDiscoveryTime = std::chrono::seconds(3);
 
 // A copy that a pod is to have, and does not have yet.
 struct MissingCopy {

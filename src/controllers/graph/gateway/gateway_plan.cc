@@ -235,7 +235,6 @@ Result<std::optional<GatewayPlan>> plan_gateway(const kinds::DynamoGraphDeployme
   CHECK_OK(read_gateway_settings(graph.metadata, plan));
   CHECK_OK(read_gateway_workers(graph, members, plan));
   plan.watches_idling = graph.metadata.annotations.contains(kinds::kIdleAfterAnnotation);
-  if (plan.watches_idling) plan.variables.emplace("DYNAMOD_WATCH_IDLING", "true");
   const json::array* env = graph.spec.env.if_array();
   TRY(plan.trace_variables, trace_variables(graph.metadata.annotation(kTracesEndpoint),
                                             env != nullptr ? *env : json::array()));

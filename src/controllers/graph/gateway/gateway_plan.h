@@ -22,7 +22,7 @@ struct GatewayPlan {
   kube::Labels variables = {};
   bool has_generations = false;      // Its workers have a minted suffix.
   bool has_versioned_names = false;  // Dynamo's workers use versioned names.
-  bool watches_idling = false;       // The graph has kIdleAfterAnnotation.
+  bool watches_idling = false;       // Its workers can be idle or waking.
   json::array trace_variables = {};
   std::optional<std::int32_t> replicas = {};  // empty leaves them to an autoscaler
   std::string tls_secret = {};

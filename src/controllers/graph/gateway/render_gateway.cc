@@ -97,6 +97,10 @@ json::object gateway_container(const GatewayPlan& plan, const std::string& image
       {"terminationMessagePolicy", "FallbackToLogsOnError"}};
   for (const auto& [name, value] : plan.variables)
     make_array(container, "env").push_back(json::object{{"name", name}, {"value", value}});
+  if (plan.watches_idling) {
+    make_array(container, "env")
+        .push_back(json::object{{"name", "DYNAMOD_WATCH_IDLING"}, {"value", "true"}});
+  }
   for (const json::value& variable : plan.trace_variables)
     make_array(container, "env").push_back(variable);
   normalize_quantities(container);

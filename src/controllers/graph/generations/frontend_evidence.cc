@@ -16,8 +16,6 @@ namespace {
 using State = FrontendVerdict::State;
 using Reply = kinds::FrontendReply::Kind;
 
-// Without evidence, a frontend gets this long to build the route to a new worker.
-constexpr Duration kDiscoveryTime = std::chrono::seconds(3);
 // A frontend may first have to download the tokenizer. It goes on being asked after this limit.
 constexpr Duration kRejectionLimit = std::chrono::seconds(20);
 // After this long, a frontend that counts no old worker is not merely behind.
@@ -96,7 +94,7 @@ FrontendVerdict FrontendEvidence::judge(const kube::Pod& pod, const UpdatedRole&
   FrontendVerdict verdict;
   if (worker.name_space.empty() || role.wanted.multinode) return verdict;
   if (!expects_frontend_ || worker.model.empty()) {
-    if (now_ < ready_since(pod) + kDiscoveryTime) verdict.state = State::kDiscovering;
+    if (now_ < ready_since(pod) + kinds::kDiscoveryTime) verdict.state = State::kDiscovering;
     return verdict;
   }
   if (frontends_.empty()) verdict.state = State::kUnanswered;
@@ -115,7 +113,7 @@ FrontendVerdict FrontendEvidence::judge(const kube::Pod& pod, const UpdatedRole&
 
 FrontendVerdict FrontendEvidence::ask(const kube::Pod& frontend, const Worker& worker) const {
   WallTime since = std::max(ready_since(*worker.pod), ready_since(frontend));
-  const State by_timer = now_ >= since + kDiscoveryTime ? State::kAccepted : State::kDiscovering;
+  const State by_timer = now_ >= since + kinds::kDiscoveryTime ? State::kAccepted : State::kDiscovering;
   const kinds::FrontendReply reply = facts_.frontend(frontend, worker.model, epoch_);
   if (reply.kind == Reply::kCannotBeAsked && !was_rejected_) return {by_timer};
   if (reply.kind != Reply::kCounts) return {State::kUnanswered};

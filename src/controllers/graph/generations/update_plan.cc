@@ -12,6 +12,7 @@
 #include "controllers/graph/generations/handover.h"
 #include "controllers/graph/render/dynamo_settings.h"
 #include "controllers/graph/weights/base_weights_change.h"
+#include "controllers/graph/workload/workload.h"
 #include "kinds/graph/pod_template.h"
 #include "kinds/worker/next_to_stop.h"
 #include "protocol/lora/base_model.h"
@@ -50,11 +51,8 @@ std::optional<WallTime> lacks_room_since(const UpdatedRole& role) {
           pod->metadata.creation_timestamp.value_or(WallTime())));
   }
   if (!role.has_newest_template) return since;
-  for (const json::value& condition : array_in(fields_of(role.workload->status), "conditions")) {
-    const json::object& fields = fields_of(condition);
-    if (text_in(fields, "type") == "ReplicaFailure" && text_in(fields, "status") == "True")
-      note(parse_time(text_in(fields, "lastTransitionTime")).value_or(WallTime()));
-  }
+  if (const json::object* refusal = pod_refusal(*role.workload))
+    note(parse_time(text_in(*refusal, "lastTransitionTime")).value_or(WallTime()));
   return since;
 }
 

@@ -44,8 +44,12 @@ worker::RequestCounts counts_of(const worker::GatewayDemand& demand, const std::
 
 }  // namespace
 
-void DemandWatch::follow(const kube::ObjectKey& graph, const kinds::Pods& gateways) {
+void DemandWatch::follow(const kube::ObjectKey& graph, const kinds::Pods& gateways,
+                         const std::set<std::string>& bases) {
   Graph& known = graphs_[graph];
+  std::erase_if(known.bases, [&](const auto& base) { return !bases.contains(base.first); });
+  for (const std::string& name : bases)
+    known.bases.try_emplace(name, Base{.quiet_from = clock_.now(), .woken_at = clock_.now()});
   std::map<std::string, Gateway> before = std::exchange(known.gateways, {});
   for (const auto& pod : gateways) {
     std::optional<Url> address = metrics_address(*pod);
@@ -67,15 +71,15 @@ void DemandWatch::follow(const kube::ObjectKey& graph, const kinds::Pods& gatewa
 }
 
 void DemandWatch::describe(const kube::ObjectKey& graph, const std::string& base,
-                           IdleScene& scene) {
-  Graph& known = graphs_.at(graph);
+                           IdleScene& scene) const {
+  const Graph& known = graphs_.at(graph);
   const SteadyTime now = clock_.now();
-  const Base& past =
-      known.bases.try_emplace(base, Base{.quiet_from = now, .woken_at = now}).first->second;
+  const Base& past = known.bases.at(base);
   scene.now = now;
   scene.woken_at = past.woken_at;
   DemandFacts& facts = scene.demand;
-  facts = {.last_request = past.last_request, .quiet_from = past.quiet_from, .quiet_until = now};
+  facts = {
+      .has_had_request = past.has_had_request, .quiet_from = past.quiet_from, .quiet_until = now};
   if (known.gateways.empty()) facts.doubt = "no pod of the gateway is running";
   for (const auto& [id, gateway] : known.gateways) {
     facts.quiet_until = std::min(facts.quiet_until, gateway.answered_for);
@@ -94,8 +98,9 @@ void DemandWatch::note_step(const kube::ObjectKey& graph, const std::string& bas
                             const IdleStep& step) {
   Base& past = graphs_.at(graph).bases.at(base);
   if (step.restarts_quiet_time) past.quiet_from = clock_.now();
-  if (std::exchange(past.is_idle, step.state == kinds::IdleState::kIdle))
-    past.woken_at = clock_.now();
+  if (past.is_idle) past.woken_at = clock_.now();
+  past.is_idle = step.state == kinds::IdleState::kIdle;
+  if (past.is_idle) past.has_had_request = false;
 }
 
 DemandWatch::Gateway* DemandWatch::find(const kube::ObjectKey& graph, const std::string& id,
@@ -137,7 +142,7 @@ bool DemandWatch::note_answer(Graph& graph, Gateway& gateway, worker::GatewayDem
     const worker::RequestCounts before = gateway.counts ? counts_of(*gateway.counts, name) : now;
     const bool had_request = now.open > 0 || before.open > 0 || now.begun > before.begun;
     if (had_request || !gateway.counts || now.begun < before.begun) base.quiet_from = clock_.now();
-    if (had_request) base.last_request = clock_.now();
+    base.has_had_request |= had_request;
     wakes |= had_request && base.is_idle;
   }
   gateway.counts = std::move(counts);

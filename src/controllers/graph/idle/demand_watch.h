@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -27,13 +28,14 @@ class DemandWatch {
         reconcile_(std::move(reconcile)),
         tasks_(context.executor) {}
 
-  // From now on, polls these pods of the graph's gateway and no others.
-  void follow(const kube::ObjectKey& graph, const kinds::Pods& gateways);
+  // From now on, polls these pods of the graph's gateway and no others, for these base models.
+  void follow(const kube::ObjectKey& graph, const kinds::Pods& gateways,
+              const std::set<std::string>& bases);
 
   void forget(const kube::ObjectKey& graph) { graphs_.erase(graph); }
 
-  // Fills in the scene's `demand`, `woken_at` and `now`. The graph must be followed.
-  void describe(const kube::ObjectKey& graph, const std::string& base, IdleScene& scene);
+  // Fills in the scene's `demand`, `woken_at` and `now`. The base model must be followed.
+  void describe(const kube::ObjectKey& graph, const std::string& base, IdleScene& scene) const;
   // Notes what was decided from that scene. Gateways of stopped workers are polled more often.
   void note_step(const kube::ObjectKey& graph, const std::string& base, const IdleStep& step);
 
@@ -54,7 +56,7 @@ class DemandWatch {
   struct Base {
     SteadyTime quiet_from = {};
     SteadyTime woken_at = {};
-    std::optional<SteadyTime> last_request = {};
+    bool has_had_request = false;
     bool is_idle = false;
   };
 

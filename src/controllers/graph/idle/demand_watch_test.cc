@@ -33,8 +33,7 @@ class DemandWatchTest : public runtime::RuntimeTest {
   DemandWatchTest() {
     net.listen("10.0.0.1:8080", first_);
     net.listen("10.0.0.2:8080", second_);
-    watch_.follow(graph_, {pod(1), pod(2)});
-    (void)facts_after({});
+    watch_.follow(graph_, {pod(1), pod(2)}, {"m"});
     loop.run_for(minutes(1));
   }
 
@@ -86,21 +85,23 @@ TEST_F(DemandWatchTest, TheQuietTimeStartsWhenTheLastAnswerEnds) {
 }
 
 TEST_F(DemandWatchTest, ARequestBetweenTwoPollsWakesStoppedWorkers) {
-  watch_.note_step(graph_, "m", {.state = kinds::IdleState::kIdle});
-  EXPECT_FALSE(facts_after(minutes(1)).last_request);
   first_.counts.begun = 1;
-  EXPECT_TRUE(facts_after(milliseconds(400)).last_request);
+  loop.run_for(minutes(1));
+  watch_.note_step(graph_, "m", {.state = kinds::IdleState::kIdle});
+  EXPECT_FALSE(facts_after(minutes(1)).has_had_request);
+  first_.counts.begun = 2;
+  EXPECT_TRUE(facts_after(milliseconds(400)).has_had_request);
   EXPECT_EQ(reconciles_, 1);
 }
 
 TEST_F(DemandWatchTest, ARestartedOrRemovedGatewayRestartsTheTimeAndIsNoRequest) {
-  watch_.follow(graph_, {pod(1, 1), pod(2)});
+  watch_.follow(graph_, {pod(1, 1), pod(2)}, {"m"});
   EXPECT_LT(quiet(facts_after(seconds(2))), seconds(3));
   EXPECT_GT(quiet(facts_after(minutes(1))), seconds(59));
-  watch_.follow(graph_, {pod(2)});
+  watch_.follow(graph_, {pod(2)}, {"m"});
   const DemandFacts facts = facts_after(seconds(2));
   EXPECT_LT(quiet(facts), seconds(3));
-  EXPECT_FALSE(facts.last_request);
+  EXPECT_FALSE(facts.has_had_request);
 }
 
 TEST_F(DemandWatchTest, OnlyAReadyGatewayThatStaysSilentMayHoldRequests) {
@@ -109,13 +110,13 @@ TEST_F(DemandWatchTest, OnlyAReadyGatewayThatStaysSilentMayHoldRequests) {
   EXPECT_TRUE(facts.doubt.contains("g2")) << facts.doubt;
   EXPECT_FALSE(facts.may_hold_unseen);
   EXPECT_TRUE(facts_after(seconds(15)).may_hold_unseen);
-  watch_.follow(graph_, {pod(1), pod(2, 0, false)});
+  watch_.follow(graph_, {pod(1), pod(2, 0, false)}, {"m"});
   EXPECT_FALSE(facts_after(minutes(5)).may_hold_unseen);
-  watch_.follow(graph_, {pod(1), pod(2)});
+  watch_.follow(graph_, {pod(1), pod(2)}, {"m"});
   EXPECT_FALSE(facts_after({}).may_hold_unseen);
   second_.has_route = true;
   EXPECT_EQ(facts_after(seconds(2)).doubt, "");
-  watch_.follow(graph_, {});
+  watch_.follow(graph_, {}, {"m"});
   EXPECT_NE(facts_after({}).doubt, "");
 }
 

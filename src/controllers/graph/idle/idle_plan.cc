@@ -2,15 +2,17 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstddef>
 #include <map>
+#include <ranges>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "base/document/json_fields.h"
 #include "controllers/graph/idle/idle_review.h"
+#include "controllers/graph/idle/role_start.h"
 #include "controllers/graph/injection/agent_role.h"
-#include "controllers/graph/status/pod_trouble.h"
 #include "controllers/graph/status/rolling_update.h"
 
 namespace dynamod::controllers::graph {
@@ -21,8 +23,6 @@ using kinds::IdleState;
 
 constexpr Duration kRestingRecheck = std::chrono::seconds(5);
 constexpr Duration kWakingRecheck = std::chrono::seconds(1);
-// An engine may crash once or twice because the GPU's last user is still ending.
-constexpr std::int32_t kToleratedCrashes = 2;
 
 // Maps each base model behind the gateway to the indexes of its workers. A role without a modelRef
 // belongs to the graph's only base model.
@@ -43,39 +43,8 @@ std::map<std::string, std::vector<std::size_t>> workers_by_base(const ObservedGr
   return bases;
 }
 
-bool has_failed(const std::shared_ptr<const kube::Pod>& pod) {
-  const auto has_attempts_left = [](const kube::ContainerStatus& container) {
-    return !container.ready && container.restart_count < kToleratedCrashes &&
-           (container.state.terminated || container.last_state.terminated);
-  };
-  return !pod_trouble({pod}).empty() &&
-         std::ranges::none_of(pod->status.container_statuses, has_attempts_left);
-}
-
-PodProgress progress_of(const kinds::Component& wanted, const ObservedComponent& role) {
-  std::int32_t ready = 0;
-  std::int32_t starting = 0;
-  std::int32_t failed = 0;
-  for (const auto& pod : role.pods) {
-    if (pod->metadata.deleting() || kube::ended(*pod) || pod->spec.node_name.empty()) continue;
-    ++(kube::is_ready(*pod) ? ready : has_failed(pod) ? failed : starting);
-  }
-  if (!role.stored || starting > 0 ||
-      role.stored->status.observed_generation != role.stored->metadata.generation)
-    return PodProgress::kStarting;
-  if (ready == 0) return failed > 0 ? PodProgress::kHopeless : PodProgress::kAwaitRoom;
-  if (failed > 0) return PodProgress::kSomeFail;
-  // The graph's Ready would flicker if waking ended before the workload has counted its pods.
-  const bool is_counted = serves({.deployment = role.stored, .current = true});
-  const bool is_complete = !wanted.multinode && ready == wanted.replicas.value_or(1);
-  return is_complete && !is_counted ? PodProgress::kStarting : PodProgress::kServing;
-}
-
 IdleScene scene_of_graph(const kinds::DynamoGraphDeployment& graph) {
-  IdleScene scene{.has_gateway = false,
-                  .wants_replicas = false,
-                  .is_updating = is_under_way(graph.status.rolling_update),
-                  .cache_outlives_pods = true};
+  IdleScene scene{.has_gateway = false, .wants_replicas = false, .cache_outlives_pods = true};
   if (graph.metadata.annotations.contains(kinds::kIdleAfterAnnotation))
     scene.idle_after =
         kinds::parse_idle_after(graph.metadata.annotation(kinds::kIdleAfterAnnotation));
@@ -83,18 +52,22 @@ IdleScene scene_of_graph(const kinds::DynamoGraphDeployment& graph) {
 }
 
 void add_role(const kinds::DynamoGraphDeployment& graph, const kinds::Component& wanted,
-              const ObservedComponent& role, IdleScene& scene) {
+              const ObservedComponent& role, WallTime now, IdleScene& scene) {
   if (role.stored) scene.state = std::max(scene.state, kinds::idle_state_of(role.stored->metadata));
   if (wanted.replicas == 0) return;
   scene.wants_replicas = true;
   scene.has_gateway |= wants_gateway(graph) && serves_gateway(agent_role(wanted));
   scene.is_edited |= !role.stored || role.is_edited ||
                      role.restarted_by != past_of(graph, *role.stored).restarted_by;
-  scene.is_updating |= role.stored && role.stored->metadata.annotations.contains(kReleasedPods);
-  scene.cache_outlives_pods &= !wanted.model_ref || cache_outlives_pods(wanted);
-  const PodProgress progress = progress_of(wanted, role);
-  scene.pods = std::min(scene.pods, progress);
-  if (progress == PodProgress::kHopeless) scene.pod_trouble = pod_trouble(role.pods);
+  // An update of another base model may be waiting for this one's GPU.
+  const auto& update = graph.status.rolling_update;
+  scene.is_updating |=
+      is_under_way(update) && std::ranges::count(update->updated_components, wanted.name) == 0;
+  scene.cache_outlives_pods &= !wanted.model_ref || cache_outlives_pods(graph, wanted);
+  RoleStart start = judge_start(wanted, role, now);
+  if (start.progress >= scene.pods) return;
+  scene.pods = start.progress;
+  scene.pod_trouble = std::move(start.trouble);
 }
 
 Duration recheck_after(const IdleScene& scene, const IdleStep& step) {
@@ -132,7 +105,8 @@ std::optional<kube::Condition> IdlePlan::condition() const {
 }
 
 IdlePlan plan_idling(const kinds::DynamoGraphDeployment& graph, ObservedGraph& observed,
-                     const Pods& gateways, const kinds::ServingFacts& facts, DemandWatch& demand) {
+                     const IdleSources& sources) {
+  DemandWatch& demand = sources.demand;
   const kube::ObjectKey key = graph.metadata.key();
   const auto has_state = [](const ObservedComponent& role) {
     return role.stored && kinds::idle_state_of(role.stored->metadata) != IdleState::kAwake;
@@ -142,13 +116,15 @@ IdlePlan plan_idling(const kinds::DynamoGraphDeployment& graph, ObservedGraph& o
     demand.forget(key);
     return {};
   }
-  demand.follow(key, gateways);
+  const auto bases = workers_by_base(observed);
+  const auto names = std::views::keys(bases);
+  demand.follow(key, sources.gateways, {names.begin(), names.end()});
   IdlePlan plan{.recheck_after = kRestingRecheck};
-  for (const auto& [name, roles] : workers_by_base(observed)) {
+  for (const auto& [name, roles] : bases) {
     IdleScene scene = scene_of_graph(graph);
     for (const std::size_t i : roles)
-      add_role(graph, observed.components[i], observed.states[i], scene);
-    scene.models = facts.needs(key.ns, name);
+      add_role(graph, observed.components[i], observed.states[i], sources.now, scene);
+    scene.models = sources.facts.needs(key.ns, name);
     demand.describe(key, name, scene);
     IdlePlan::Base base{.name = name, .before = scene.state, .step = next_idle_step(scene)};
     demand.note_step(key, name, base.step);
@@ -165,6 +141,8 @@ IdlePlan plan_idling(const kinds::DynamoGraphDeployment& graph, ObservedGraph& o
 
 void follow_idle_plan(const IdlePlan& plan, RenderedGraph& rendered) {
   if (plan.bases.empty()) return;
+  // This outlasts the annotation, so that requests wait for the last start too.
+  if (rendered.gateway && *rendered.gateway) (*rendered.gateway)->watches_idling = true;
   for (RenderedComponent& component : rendered.components) {
     const IdleState state = plan.state_of(component.name);
     json::object& object = component.object.object;

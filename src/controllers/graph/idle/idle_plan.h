@@ -2,14 +2,12 @@
 // and writes the result into the rendered component deployments and the graph's status.
 #pragma once
 
-#include <cstddef>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "controllers/graph/generations/observed_workers.h"
 #include "controllers/graph/idle/demand_watch.h"
-#include "controllers/graph/status/report_graph.h"
 
 namespace dynamod::controllers::graph {
 
@@ -33,11 +31,16 @@ struct IdlePlan {
   [[nodiscard]] std::optional<kube::Condition> condition() const;
 };
 
-// `gateways` are the pods of the graph's gateway. The stopped workers get zero replicas in
-// `observed`, so that no update is planned for them.
+struct IdleSources {
+  Pods gateways;  // These are the pods of the graph's gateway.
+  const kinds::ServingFacts& facts;
+  DemandWatch& demand;
+  WallTime now;
+};
+
+// The stopped workers get zero replicas in `observed`, so that no update is planned for them.
 [[nodiscard]] IdlePlan plan_idling(const kinds::DynamoGraphDeployment& graph,
-                                   ObservedGraph& observed, const Pods& gateways,
-                                   const kinds::ServingFacts& facts, DemandWatch& demand);
+                                   ObservedGraph& observed, const IdleSources& sources);
 
 // Gives the rendered workers their state, and the stopped ones zero replicas. It comes after
 // rendering, so that a new scaling adapter still starts at the graph's count.

@@ -30,8 +30,10 @@ IdleStep waking(IdleState state, const IdleScene& scene) {
   const bool lacks_room = scene.state != IdleState::kIdle &&
                           scene.pods == PodProgress::kAwaitRoom &&
                           scene.now - scene.woken_at >= kWakingMin;
+  if (!lacks_room) return {state, IdleReason::kWaking, "are waking", true};
   return {state, IdleReason::kWaking,
-          lacks_room ? "are waking, and wait for a node with room" : "are waking", !lacks_room};
+          fmt::format("are waking, and wait for a node with room{}{}",
+                      scene.pod_trouble.empty() ? "" : ": ", scene.pod_trouble)};
 }
 
 std::string_view kept_text(kinds::ModelNeeds::Kept kept) {
@@ -86,7 +88,9 @@ std::optional<IdleStep> obstacle(const IdleScene& scene) {
   if (demand.quiet_until - demand.quiet_from < *scene.idle_after ||
       scene.now - demand.quiet_until > kAnswerAgeMax)
     return IdleStep{.message = "stop once they have had no request for the idle time"};
-  const std::string& busy = models.edited.empty() ? models.loading : models.edited;
+  // While no worker can run, every model awaits its load.
+  const bool may_load = models.edited.empty() && scene.pods != PodProgress::kAwaitRoom;
+  const std::string& busy = may_load ? models.loading : models.edited;
   if (busy.empty()) return std::nullopt;
   return stay(IdleReason::kUpdating, fmt::format("the model {} is being updated", busy));
 }
@@ -101,10 +105,8 @@ IdleStep step_while_awake(const IdleScene& scene) {
 IdleStep step_while_idle(const IdleScene& scene) {
   if (scene.is_edited) return waking(IdleState::kStarting, scene);
   const DemandFacts& demand = scene.demand;
-  const bool is_needed =
-      unusable_setting(scene) || demand.may_hold_unseen ||
-      (demand.last_request && scene.now - *demand.last_request < *scene.idle_after) ||
-      (scene.models && !scene.models->edited.empty());
+  const bool is_needed = unusable_setting(scene) || demand.may_hold_unseen ||
+                         demand.has_had_request || (scene.models && !scene.models->edited.empty());
   return is_needed ? waking(IdleState::kWaking, scene) : idle();
 }
 
@@ -115,7 +117,12 @@ IdleStep step_while_waking(const IdleScene& scene) {
             true};
   const bool is_proven = scene.state == IdleState::kWaking;
   // Otherwise two base models could each keep a part of the GPUs that the other needs.
-  if (is_proven && scene.pods == PodProgress::kAwaitRoom && !obstacle(scene)) return idle();
+  if (is_proven && scene.pods == PodProgress::kAwaitRoom) {
+    // Every model counts as loading until there are workers.
+    IdleScene unloaded = scene;
+    if (unloaded.models) unloaded.models->loading.clear();
+    if (!obstacle(unloaded)) return idle();
+  }
   const bool is_done = scene.pods >= PodProgress::kSomeFail && scene.models &&
                        scene.models->loading.empty() && scene.now - scene.woken_at >= kWakingMin;
   if (!is_done) return waking(is_proven ? IdleState::kWaking : IdleState::kStarting, scene);

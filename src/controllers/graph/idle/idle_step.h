@@ -21,16 +21,16 @@ namespace dynamod::controllers::graph {
 
 // Summarises the pods of all roles of a base model. The first that applies holds.
 enum class PodProgress : std::uint8_t {
-  kHopeless,   // A role has failing pods, and none that is ready or starting.
+  kHopeless,   // A role has no ready or starting pod, and its pods fail or are refused.
   kStarting,   // A pod has a node and is not ready, or a workload has yet to act on its replicas.
-  kAwaitRoom,  // A role has no pod with a node.
+  kAwaitRoom,  // A role lacks the nodes or the quota for one whole worker.
   kSomeFail,   // Each role has a ready pod, and another pod fails.
   kServing,
 };
 
 // What the graph's gateways have reported about one base model.
 struct DemandFacts {
-  std::optional<SteadyTime> last_request = {};  // A request was last seen open, or to have begun.
+  bool has_had_request = false;  // One was seen since the workers last stopped.
   // Nothing has happened between these two times. A gateway's or the operator's restart counts.
   SteadyTime quiet_from = {};
   SteadyTime quiet_until = {};
@@ -47,7 +47,7 @@ struct IdleScene {
   bool is_updating = false;
   bool cache_outlives_pods = false;
   PodProgress pods = PodProgress::kServing;
-  std::string pod_trouble = {};
+  std::string pod_trouble = {};  // It explains kHopeless and kAwaitRoom, if a cause is known.
   std::optional<kinds::ModelNeeds> models = kinds::ModelNeeds();  // It is empty until known.
   DemandFacts demand = {};
   SteadyTime woken_at = {};

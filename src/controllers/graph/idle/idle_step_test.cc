@@ -19,9 +19,7 @@ IdleScene quiet_scene(IdleState state) {
   const SteadyTime now = SteadyTime() + std::chrono::hours(1);
   return {.state = state,
           .idle_after = minutes(15),
-          .demand = {.last_request = now - minutes(15),
-                     .quiet_from = now - minutes(15),
-                     .quiet_until = now},
+          .demand = {.quiet_from = now - minutes(15), .quiet_until = now},
           .woken_at = now - minutes(20),
           .now = now};
 }
@@ -46,7 +44,8 @@ void expect_rows(IdleState from, const std::vector<Row>& rows) {
 void nothing(IdleScene& /*scene*/) {}
 
 void request(IdleScene& scene) {
-  scene.demand.last_request = scene.demand.quiet_from = scene.now - seconds(1);
+  scene.demand.has_had_request = true;
+  scene.demand.quiet_from = scene.now - seconds(1);
 }
 
 auto pods(PodProgress progress) {
@@ -127,7 +126,18 @@ TEST(NextIdleStep, WakingLastsUntilThePodsServeTheirAdapters) {
           s.pods = PodProgress::kAwaitRoom;
         },
         kWaking, kWakes},
-       {"no request waits for it", pods(PodProgress::kAwaitRoom), kIdle, IdleReason::kIdle},
+       {"no request waits for it",
+        [](auto& s) {
+          s.pods = PodProgress::kAwaitRoom;
+          s.models->loading = "a";
+        },
+        kIdle, IdleReason::kIdle},
+       {"only the models wait for it",
+        [](auto& s) {
+          s.models->loading = "a";
+          s.pods = PodProgress::kAwaitRoom;
+        },
+        kIdle, IdleReason::kIdle},
        {"edited", [](auto& s) { s.is_edited = true; }, kStarting, kWakes},
        {"failing", pods(PodProgress::kHopeless), kWakeFailed, IdleReason::kWakeFailed}});
 }

@@ -107,7 +107,7 @@ std::string stuck_update_remedy(const Child& workload, const std::vector<PodPtr>
   const bool has_old_pods = integer_in(status, "replicas") > integer_in(status, "updatedReplicas");
   const auto lacks_room = [](const PodPtr& pod) {
     const kube::PodCondition* scheduled = failed_scheduling(*pod);
-    return scheduled != nullptr && 
+    return scheduled != nullptr &&
            (scheduled->message.contains("Insufficient") || scheduled->reason == "SchedulingGated");
   };
   // A stopping pod is about to make room, and so is one that the user already lets go.
@@ -116,12 +116,9 @@ std::string stuck_update_remedy(const Child& workload, const std::vector<PodPtr>
        unavailable_pods_max(desired, "", workload.metadata.annotation(kMaxUnavailable)) > 0))
     return "";
   // A quota refuses the pod itself.
-  std::string refusal;
-  for (const json::value& condition : array_in(status, "conditions")) {
-    if (string_at(condition, "type") == "ReplicaFailure" &&
-        string_at(condition, "message").contains("exceeded quota"))
-      refusal = string_at(condition, "message");
-  }
+  const json::object* failure = pod_refusal(workload);
+  const std::string_view refusal =
+      failure != nullptr && is_for_quota(*failure) ? text_in(*failure, "message") : "";
   if (!has_old_pods || integer_in(status, "readyReplicas") < desired ||
       (refusal.empty() && std::ranges::none_of(pods, lacks_room)))
     return "";

@@ -113,8 +113,8 @@ std::optional<std::string> unready_deployment(const Child& deployment) {
   if (true_in(spec, "paused") && !holds_old_pods(spec)) return "it is paused";
   if (observed && all_new && says_so) return std::nullopt;
   // Why no pod can be made at all, or that it took too long.
-  if (std::string text = message_if(condition_of(status, "ReplicaFailure"), "True"); !text.empty())
-    return text;
+  if (const json::object* refusal = pod_refusal(deployment))
+    return std::string(text_in(*refusal, "message"));
   return message_if(condition_of(status, "Progressing"), "False");
 }
 

@@ -3,9 +3,11 @@
 
 #include <algorithm>
 
+#include "base/document/json_fields.h"
 #include "base/text/ascii.h"
 #include "base/text/number.h"
 #include "controllers/graph/names.h"
+#include "controllers/graph/render/pod_parts.h"
 
 namespace dynamod::controllers::graph {
 
@@ -50,6 +52,19 @@ std::span<const std::string_view> pod_template_paths(const kube::ResourceType& t
   if (type == kLeaderWorkerSets) return kSetTemplates;
   if (type == kDeployments) return kDeploymentTemplates;
   return {};
+}
+
+const json::object* pod_refusal(const Child& workload) {
+  for (const json::value& condition : array_in(fields_of(workload.status), "conditions")) {
+    const json::object& fields = fields_of(condition);
+    if (text_in(fields, "type") == "ReplicaFailure" && text_in(fields, "status") == "True")
+      return &fields;
+  }
+  return nullptr;
+}
+
+bool is_for_quota(const json::object& refusal) {
+  return text_in(refusal, "message").contains("exceeded quota");
 }
 
 json::value pods_or_percent(std::string_view text) {

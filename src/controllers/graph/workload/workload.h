@@ -26,6 +26,11 @@ namespace dynamod::controllers::graph {
 [[nodiscard]] kube::ObjectKey workload_key(const kinds::DynamoComponentDeployment& component,
                                            const std::vector<ChildPtr>& owned_sets = {});
 
+// Returns the condition that says why the workload's pods cannot be created, or null.
+[[nodiscard]] const json::object* pod_refusal(const Child& workload);
+// Only Kubernetes' message tells a quota from other refusals.
+[[nodiscard]] bool is_for_quota(const json::object& refusal);
+
 // "2" is a number of pods, "25%" a part of them.
 [[nodiscard]] json::value pods_or_percent(std::string_view text);
 

@@ -19,7 +19,6 @@ namespace {
 
 using Cause = kinds::MissingCopy::Cause;
 
-constexpr Duration kDiscoveryTime = std::chrono::seconds(3);
 constexpr Duration kMemoryLifetime = std::chrono::minutes(1);
 
 kinds::MissingCopy explain(const Failure& failure) {
@@ -308,7 +307,7 @@ void ServedAdapters::add_findings(std::vector<Finding> findings, std::span<const
     }
     if (is_overdue && !has_cause(Cause::kWorker)) continue;
     finding.adapter.has_new_holder =
-        !finding.adapter.frontend_names.empty() && now < known.gained_holder_at + kDiscoveryTime;
+        !finding.adapter.frontend_names.empty() && now < known.gained_holder_at + kinds::kDiscoveryTime;
     facts.adapters.push_back(std::move(finding.adapter));
   }
 }

@@ -226,6 +226,18 @@ TEST_P(IdleModelsSim, AnEditWakesEvenAfterARestart) {
   EXPECT_EQ(needs().edited, "");
 }
 
+TEST_P(IdleModelsSim, AnEditOfABaseModelWakesOnce) {
+  cluster.run_for(5s);
+  stop_workers();
+  edit("base", {{"source", json::object{{"uri", "s3://models/qwen"}}}});
+  cluster.run_for(1s);
+  EXPECT_EQ(needs().edited, "base");
+  wake_workers();
+  stop_workers();
+  EXPECT_EQ(ready("base"), "True Idle");
+  EXPECT_EQ(needs().edited, "");
+}
+
 TEST_P(IdleModelsSim, AReconcileRequestAndANewCanaryWake) {
   add_model("m", "All");
   cluster.run_for(10s);
@@ -282,17 +294,24 @@ TEST_P(IdleModelsSim, WhatNeedsNoWorkerDoesNotWake) {
   place("scaled", "Replicas", 0);
   edit("suspended", {{"suspend", true}});
   cluster.edit_uri("invalid", "nonsense");
-  cluster.api.put(
-      json::object{{"apiVersion", "nvidia.com/v1alpha1"},
-                   {"kind", "DynamoModel"},
-                   {"metadata", json::object{{"namespace", kNamespace}, {"name", "draft"}}},
-                   {"spec", json::object{{"modelName", "draft"}, {"baseModelName", "draft"}}}});
   EXPECT_FALSE(cluster.run_until([this] { return !needs().edited.empty(); }, 3s));
   EXPECT_FALSE(cluster.model("deleted"));
   EXPECT_EQ(ready("scaled"), "False ScaledToZero");
   EXPECT_EQ(ready("suspended"), "False Suspended");
   EXPECT_EQ(ready("invalid"), "False InvalidSpec");
-  EXPECT_EQ(ready("draft"), "True Idle");
+}
+
+// The workers name it in dynamod.dev/weights, and serve another base model.
+TEST_P(IdleModelsSim, ANewDraftModelWakesItsWorkers) {
+  stop_workers();
+  cluster.api.put(
+      json::object{{"apiVersion", "nvidia.com/v1alpha1"},
+                   {"kind", "DynamoModel"},
+                   {"metadata", json::object{{"namespace", kNamespace}, {"name", "draft"}}},
+                   {"spec", json::object{{"modelName", "draft"}, {"baseModelName", "draft"}}}});
+  cluster.run_for(2s);
+  EXPECT_EQ(ready("draft"), "False Waking");
+  EXPECT_EQ(needs().edited, "draft");
 }
 
 TEST_P(IdleModelsSim, WorkersThatCannotStartShowTheirFailure) {

@@ -65,9 +65,16 @@ bool is_served_on_one_machine(const kinds::DynamoGraphDeployment& graph) {
 
 }  // namespace
 
-bool cache_outlives_pods(const kinds::Component& inherited_worker) {
+bool cache_outlives_pods(const kinds::DynamoGraphDeployment& graph,
+                         const kinds::Component& inherited_worker) {
   const json::object& pod = kinds::template_spec(inherited_worker.pod_template);
-  const json::array& volumes = array_in(pod, "volumes");
+  json::array volumes = array_in(pod, "volumes");
+  // The pod may wake on another node, and an autoscaler removes the empty one.
+  const bool has_one_node = is_served_on_one_machine(graph) || !text_in(pod, "nodeName").empty() ||
+                            object_in(pod, "nodeSelector").contains("kubernetes.io/hostname");
+  for (json::value& volume : volumes) {
+    if (!has_one_node && volume.is_object()) volume.get_object().erase("hostPath");
+  }
   for (const char* list : {"containers", "initContainers"}) {
     for (const json::value& entry : array_in(pod, list)) {
       const json::object& agent = fields_of(entry);

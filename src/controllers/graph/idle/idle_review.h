@@ -11,9 +11,9 @@
 namespace dynamod::controllers::graph {
 
 // Returns whether the agent's adapter cache is on storage that new pods get again. A hostPath
-// counts, although a new pod may start on another node. The worker is one of
-// inherited_components().
-[[nodiscard]] bool cache_outlives_pods(const kinds::Component& inherited_worker);
+// counts only if the pod cannot start on another node. The worker is one of inherited_components().
+[[nodiscard]] bool cache_outlives_pods(const kinds::DynamoGraphDeployment& graph,
+                                       const kinds::Component& inherited_worker);
 
 // Returns why the graph's kinds::kIdleAfterAnnotation has no effect, and what to do. Returns
 // nothing if it is absent or usable.

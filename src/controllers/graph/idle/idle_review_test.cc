@@ -71,7 +71,7 @@ TEST(IdleReview, KnowsWhichCachesOutliveTheirPods) {
       {engine, "{name: dynamod-adapters}", false},
       {engine, "{name: dynamod-adapters, emptyDir: {sizeLimit: 1Gi}}", false},
       {engine, "{name: dynamod-adapters, ephemeral: {volumeClaimTemplate: {}}}", false},
-      {engine, "{name: dynamod-adapters, hostPath: {path: /c}}", true},
+      {engine, "{name: dynamod-adapters, hostPath: {path: /c}}", false},
       {engine, claim, true},
       {engine, "{name: other, hostPath: {path: /c}}", false},
       {hub_engine_with("volumeMounts: [{name: dynamod-adapters, mountPath: /c}]"), "", false},
@@ -92,9 +92,23 @@ TEST(IdleReview, KnowsWhichCachesOutliveTheirPods) {
 
   for (const auto& [main, volumes, outlives] : rows) {
     const auto graph = idling_graph(idling_manifest(main, volumes));
-    EXPECT_EQ(cache_outlives_pods(inherited_components(graph).front()), outlives)
+    EXPECT_EQ(cache_outlives_pods(graph, inherited_components(graph).front()), outlives)
         << main << " " << volumes;
   }
+}
+
+TEST(IdleReview, AHostPathOutlivesOnlyPodsThatStayOnTheirNode) {
+  const auto outlives = [](std::string_view annotations, const json::object& fields) {
+    auto graph = idling_graph(
+        idling_manifest(kHubEngine, "{name: dynamod-adapters, hostPath: {path: /c}}", annotations));
+    json::object& pod = graph.spec.components.front().pod_template.at("spec").as_object();
+    for (const auto& [name, value] : fields) pod[name] = value;
+    return cache_outlives_pods(graph, inherited_components(graph).front());
+  };
+  EXPECT_TRUE(outlives("dynamod.dev/gateway-args: '--extra-address=127.0.0.1:8000'", {}));
+  EXPECT_TRUE(outlives("", {{"nodeName", "n"}}));
+  EXPECT_TRUE(outlives("", {{"nodeSelector", json::object{{"kubernetes.io/hostname", "n"}}}}));
+  EXPECT_FALSE(outlives("", {{"nodeSelector", json::object{{"gpu", "h100"}}}}));
 }
 
 TEST(IdleReview, SaysWhyTheAnnotationHasNoEffect) {
@@ -168,7 +182,9 @@ TEST(IdleReview, WarningsReachAdmissionAndEvents) {
       if (addition.is_warning && addition.reason == "CheckIdling")
         events.push_back(addition.message);
     }
-    EXPECT_THAT(events, ::testing::ElementsAre(HasSubstr(text)));
+    // The condition Idle reports an annotation that has no effect.
+    EXPECT_EQ(events.size(), annotations == kIdlingAnnotations ? 1 : 0);
+    EXPECT_THAT(events, ::testing::Each(HasSubstr(text)));
   }
 }
 

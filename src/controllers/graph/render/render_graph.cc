@@ -168,10 +168,8 @@ RenderedComponent render_one(const Component& written, const Shared& shared,
   if (auto warning = review_runtime(spec)) result.additions.push_back(*std::move(warning));
   if (auto warning = review_dynamo_worker(graph, spec))
     result.additions.push_back(*std::move(warning));
-  for (const auto& warning : {idle_setting_warning(graph), idle_download_warning(graph, spec)}) {
-    if (warning && kinds::is_worker_type(spec.type))
-      result.additions.push_back({"CheckIdling", *warning, true});
-  }
+  if (auto warning = idle_download_warning(graph, spec))
+    result.additions.push_back({"CheckIdling", *std::move(warning), true});
   if (const auto ignored = text_in(leftovers, "dynamoNamespace"); !ignored.empty())
     result.additions.push_back(
         {"FieldIgnored",

@@ -3,7 +3,9 @@
 
 #include <span>
 #include <string>
+#include <vector>
 
+#include "controllers/model/state/world.h"
 #include "controllers/model/watch/caches.h"
 #include "controllers/model/workers/members.h"
 #include "kinds/model/dynamo_model.h"
@@ -24,5 +26,9 @@ namespace dynamod::controllers::model {
 // model serve another base model than its own.
 [[nodiscard]] kinds::IdleState idle_state_of_weights(const Caches& caches,
                                                      const kinds::DynamoModel& model);
+
+// Returns the models of the base model with this key, and the weights that its components name.
+// Those that are being deleted are left out.
+[[nodiscard]] std::vector<ModelPtr> dependent_models(const Caches& caches, const std::string& key);
 
 }  // namespace dynamod::controllers::model

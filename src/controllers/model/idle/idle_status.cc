@@ -74,8 +74,13 @@ Readiness resting_readiness(const ModelWorld& world, const kinds::Assessment& be
                   kube::ConditionStatus::kTrue};
   if (world.idle == IdleState::kIdle)
     ready.cause = {word_of(Reason::kIdle), "The workers are idle, and a request starts them"};
-  const Readiness untried{{word_of(Reason::kWaking), "The workers are starting, to load it"}};
-  if (!world.is_lora()) return ready;
+  const Readiness untried{
+      {word_of(Reason::kWaking), "The workers are starting, to act on its spec"}};
+  if (!world.is_lora()) {
+    const bool is_untried =
+        has_untried_change(world) || (!before.is_ready() && before.outlook() == Outlook::kProgress);
+    return is_untried ? untried : ready;
+  }
   if (kinds::wants_no_copies(model.spec))
     return {{word_of(Reason::kScaledToZero), "spec.placement.replicas is 0"}};
   // New workers load a suspended model only for requests.

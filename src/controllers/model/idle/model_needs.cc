@@ -70,7 +70,8 @@ kinds::ModelNeeds NeedsTracker::update(const NeedsScene& scene, SteadyTime now) 
   const std::map<std::string, Need> known = std::exchange(needs_, {});
   for (const ModelPtr& model : scene.models) {
     const kinds::Assessment found = kinds::assess(*model);
-    if (found.serves) note_kept_version(*model, needs);
+    if (found.serves && model->spec.model_type == kinds::ModelType::kLora)
+      note_kept_version(*model, needs);
     const bool is_resting = found.ready != nullptr && kinds::is_idle_or_waking(found.ready->reason);
     const bool is_requested = has_unreported_request(*model) && !model->spec.suspend;
     const bool is_progressing = found.health == kinds::Health::kProgressing;

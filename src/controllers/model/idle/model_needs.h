@@ -19,7 +19,7 @@ namespace dynamod::controllers::model {
 inline constexpr Duration kNeedLimit = std::chrono::minutes(30);
 
 struct NeedsScene {
-  std::span<const ModelPtr> models = {};  // They all belong to one base model.
+  std::span<const ModelPtr> models = {};  // They depend on one base model's workers.
   kinds::IdleState state = kinds::IdleState::kAwake;
   std::size_t ready_workers = 0;
   bool loads_on_demand = false;  // A worker has answered, and nothing prevents such loads.

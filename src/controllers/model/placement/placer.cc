@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "controllers/model/idle/idle_bases.h"
 #include "controllers/model/placement/newcomers.h"
 #include "controllers/model/placement/substitutes.h"
 #include "controllers/model/planning/plan_parts.h"
 #include "controllers/model/state/witness.h"
 #include "kinds/model/assessment.h"
 #include "kinds/model/serving.h"
-#include "protocol/lora/base_model.h"
 #include "protocol/placement/rendezvous.h"
 
 namespace dynamod::controllers::model {
@@ -308,11 +308,11 @@ std::vector<kube::ObjectKey> Placer::models_for(const kube::Pod& pod) {
 }
 
 kinds::ModelNeeds Placer::needs_of(const std::string& name_space, const std::string& base) {
-  std::vector<ModelPtr> models = services_.caches.models.by_index(
-      kAdaptersByBase, base_key(name_space, lora::base_model_hash(base)));
-  std::erase_if(models, [&](const ModelPtr& one) { return one->spec.base_model_name != base; });
+  const kinds::DynamoModel sample{.metadata = {.ns = name_space},
+                                  .spec = {.base_model_name = base}};
+  const std::vector<ModelPtr> models = dependent_models(services_.caches, base_key(sample));
   if (models.empty()) return {};
-  PlacedBase& placed = base_of(*models.front());
+  PlacedBase& placed = base_of(sample);
   const auto ready = std::ranges::count_if(placed.fleet.workers(), &WorkerView::gets_requests);
   return placed.needs.update(
       {.models = models,

@@ -6,9 +6,9 @@ endif()
 add_executable(sim_test
   invariants.cc model_cluster.cc played_nodes.cc pod_reporter.cc seeds.cc sim_operator.cc sim_test.cc watched_worker.cc
   api_trouble_test.cc conflict_test.cc deletion_test.cc everyday_test.cc gate_test.cc kill_test.cc leaders_test.cc update_test.cc
-  history_test.cc newcomers_test.cc placement_test.cc scripted_agent.cc serving_facts_test.cc source_terms_test.cc status_scale_test.cc worker_trouble_test.cc)
+  history_test.cc idle_models_test.cc newcomers_test.cc placement_test.cc scripted_agent.cc serving_facts_test.cc source_terms_test.cc status_scale_test.cc worker_trouble_test.cc)
 target_include_directories(sim_test PRIVATE ${CMAKE_SOURCE_DIR}/tests)
-target_link_libraries(sim_test PRIVATE dynamod_controllers_model dynamod_testing GTest::gmock_main)
+target_link_libraries(sim_test PRIVATE dynamod_controllers_graph dynamod_controllers_model dynamod_testing GTest::gmock_main)
 dynamod_compile(sim_test)
 # This long test program runs in shards, which start early, so that no processor is idle at the end.
 foreach(shard RANGE 3)
@@ -20,12 +20,13 @@ endforeach()
 
 add_subdirectory(agent)
 add_subdirectory(gateway)
+add_subdirectory(graph)
 add_subdirectory(oracle)
 add_subdirectory(weights)
 
 # The release build has these programs only for `make test-sim`, which sets the number of seeds.
 if(NOT DYNAMOD_UNIT_TESTS)
-  foreach(program sim_test agent_sim_test gateway_sim_test oracle_sim_test weights_sim_test)
+  foreach(program sim_test agent_sim_test gateway_sim_test graph_sim_test oracle_sim_test weights_sim_test)
     set_target_properties(${program} PROPERTIES EXCLUDE_FROM_ALL ON)
     foreach(shard RANGE 7)
       add_test(NAME seeds/${program}/${shard} COMMAND ${program} --gtest_brief=1)

@@ -1,12 +1,17 @@
 // Leading while the gate is open, as cli's operator process does.
 #include "sim/sim_operator.h"
 
+#include <optional>
 #include <utility>
+
+#include "controllers/graph/graph_operator.h"
 
 namespace dynamod::sim {
 
 namespace {
 
+using controllers::graph::GraphOperator;
+using controllers::graph::GraphOperatorOptions;
 using controllers::model::ModelOperator;
 
 constexpr Duration kStopLimit = std::chrono::seconds(8);
@@ -29,11 +34,12 @@ void SimOperator::KillingFaults::at(std::string_view /*place*/) {
 }
 
 SimOperator::SimOperator(World world, std::string name, Elect elect,
-                         controllers::model::ModelOperatorOptions options)
+                         controllers::model::ModelOperatorOptions options, Controllers controllers)
     : world_(world),
       name_(std::move(name)),
       elect_(elect),
       options_(std::move(options)),
+      controllers_(controllers),
       life_(world.loop),
       gate_(world.loop),
       faults_(life_),
@@ -95,8 +101,17 @@ Task<> SimOperator::lead() {
        events,
        workers_},
       options_);
+  std::optional<GraphOperator> graphs;
+  if (controllers_ == Controllers::kModelsAndGraphs) {
+    const Context context{world_.loop.executor(), world_.loop, world_.loop.rng(), world_.log,
+                          metrics_};
+    graphs.emplace(GraphOperator::Services{context, faults_, client_, events, gated_},
+                   GraphOperatorOptions{.agent_image = "dynamod:test",
+                                        .serving_facts = models.serving_facts()});
+  }
   events.start();
   models.start();
+  if (graphs) graphs->start();
   models_ = &models;
   while (gate_.open() && !told_to_stop_) co_await changed_.wait();
   models_ = nullptr;
@@ -104,6 +119,7 @@ Task<> SimOperator::lead() {
     co_await models.finish(kStopLimit);
     co_await events.drain(kEventsLimit);
   }
+  if (graphs) co_await graphs->stop();
   co_await models.stop();
   co_await events.stop();
 }

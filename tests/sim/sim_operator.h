@@ -20,6 +20,7 @@ namespace dynamod::sim {
 inline constexpr const char* kApiAddress = "10.96.0.1:443";
 
 enum class Elect : std::uint8_t { kNo, kYes };
+enum class Controllers : std::uint8_t { kModels, kModelsAndGraphs };
 
 class SimOperator {
  public:
@@ -31,7 +32,8 @@ class SimOperator {
 
   // `name` is its name in the net ("op-1"), and its identity on the lease.
   SimOperator(World world, std::string name, Elect elect,
-              controllers::model::ModelOperatorOptions options = {});
+              controllers::model::ModelOperatorOptions options = {},
+              Controllers controllers = Controllers::kModels);
 
   void start();
   // SIGTERM: it has ended when this returns.
@@ -74,6 +76,7 @@ class SimOperator {
   std::string name_;
   Elect elect_;
   controllers::model::ModelOperatorOptions options_;
+  Controllers controllers_;
   Metrics metrics_;
   runtime::LeaderGate life_;  // closed by a kill, never opened again
   runtime::LeaderGate gate_;

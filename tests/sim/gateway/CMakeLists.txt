@@ -5,8 +5,8 @@ add_library(gateway_sim STATIC EXCLUDE_FROM_ALL
   gateway_process.cc kubelets.cc models.cc pipe_net.cc source.cc status_check.cc traffic.cc worker_pod.cc)
 target_include_directories(gateway_sim PUBLIC ${CMAKE_SOURCE_DIR}/tests)
 target_link_libraries(gateway_sim PUBLIC
-  dynamod_agent dynamod_agent_auth dynamod_controllers_model dynamod_gateway dynamod_testing dynamod_ui_overview dynamod_ui_rollout
-  GTest::gmock_main)
+  dynamod_agent dynamod_agent_auth dynamod_controllers_graph dynamod_controllers_model dynamod_gateway dynamod_testing
+  dynamod_ui_overview dynamod_ui_rollout GTest::gmock_main)
 dynamod_compile(gateway_sim)
 
 add_executable(gateway_sim_test

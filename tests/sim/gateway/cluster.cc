@@ -7,6 +7,8 @@
 
 #include <fmt/format.h>
 
+#include "kinds/model/folder_model.h"
+
 namespace dynamod::sim {
 
 namespace {
@@ -39,7 +41,7 @@ ClusterTest::ClusterTest(ClusterOptions options)
   environment.api.on_write = [this](const testing::ScriptedApi::Write& write) { on_write(write); };
   api_port_.open();
   environment.net.set_latency(kApiAddress, environment.between(0ms, 20ms));
-  const bool has_prefill = options.fleet == Fleet::kDisaggregated;
+  const bool has_prefill = options.fleet == Fleet::kDisaggregated && !options.has_graph;
   for (int i = 0; i < options.workers + (has_prefill ? 1 : 0); ++i)
     kubelets.add_pod(has_prefill && i % 2 == 1);
   if (options.has_frontend()) frontend_.emplace(environment, kubelets);
@@ -79,7 +81,8 @@ void ClusterTest::TearDown() {
 void ClusterTest::on_write(const testing::ScriptedApi::Write& write) {
   const std::string& what = write.verb_and_resource;
   const bool is_publishing = write.client.starts_with("gw-") && what.ends_with(" dynamomodels") &&
-                             encode_json(write.object).contains(kinds::kPublishedLabel);
+                             (encode_json(write.object).contains(kinds::kPublishedLabel) ||
+                              encode_json(write.object).contains(kinds::kFromFolderLabel));
   if (!write.client.starts_with("op-") && !is_publishing)
     environment.violate(write.client + " writes: " + what);
   if (what.ends_with(" leases")) return;
@@ -118,7 +121,10 @@ SimOperator& ClusterTest::start_operator() {
   options.source_policy = &source_policies.emplace_back();
   if (environment.options.is_strict)
     options.source_policy->set({.cluster = {.allow = std::vector<std::string>{kBucket}}});
-  operators.push_back(std::make_unique<SimOperator>(world, name, Elect::kYes, options));
+  const Controllers controllers =
+      environment.options.has_graph ? Controllers::kModelsAndGraphs : Controllers::kModels;
+  operators.push_back(
+      std::make_unique<SimOperator>(world, name, Elect::kYes, options, controllers));
   operators.back()->start();
   return *operators.back();
 }

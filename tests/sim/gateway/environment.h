@@ -60,6 +60,8 @@ struct ClusterOptions {
   Fleet fleet = Fleet::kPlain;
   bool has_fair_queue = true;  // false is --no-fair-queue, for agents and gateways
   bool has_publishing = false;
+  // Operators also run the graph controller. Clients need a key, and use real HTTP on `pipes`.
+  bool has_graph = false;
   std::size_t sequences = 2;  // that a Dynamo worker reports, and that LoadTest's engines run
   // Engines follow BatchScheduler, with `sequences`. Requests reach gateways and agents by real
   // HTTP on Environment::pipes, and are recorded in Environment::histories.
@@ -69,6 +71,8 @@ struct ClusterOptions {
   std::string worker_hook = std::string(placement::kDrainPath);
 
   [[nodiscard]] bool has_frontend() const { return fleet != Fleet::kPlain; }
+
+  [[nodiscard]] bool has_http_clients() const { return is_real_size || has_graph; }
 };
 
 class Environment {
@@ -108,6 +112,11 @@ class Environment {
   [[nodiscard]] const std::deque<std::string>& lines() const { return lines_; }
 
   [[nodiscard]] const std::vector<std::string>& violations() const { return violations_; }
+
+  // Lets a test of the checks themselves expect violations.
+  [[nodiscard]] std::vector<std::string> take_violations() {
+    return std::exchange(violations_, {});
+  }
 
  private:
   std::set<std::pair<std::string, std::string>> partitions_;  // Request::peer and address

@@ -46,13 +46,17 @@ http::ServerOptions gateway_server_options(const gateway::GatewayOptions& option
 }  // namespace
 
 GatewayProcess::GatewayProcess(Environment& environment, const std::string& name)
+    : GatewayProcess(environment, name, options_for(environment.options)) {}
+
+GatewayProcess::GatewayProcess(Environment& environment, const std::string& name,
+                               const gateway::GatewayOptions& options)
     : environment_(environment),
       name_(name),
       address_(name + ":8000"),
       context_(environment, name),
       transport_(environment.net.client(name)),
       client_(*transport_, environment.loop, access_without_credentials()),
-      core_({context_.get(), client_, *transport_}, options_for(environment.options)),
+      core_({context_.get(), client_, *transport_}, options),
       pool_(environment.loop.executor(), environment.loop, environment.pipes,
             {.silence_limit = core_.shared().options.answer_limit}),
       multiplexed_(environment.loop.executor(), environment.loop, environment.pipes, pool_,
@@ -64,7 +68,7 @@ GatewayProcess::GatewayProcess(Environment& environment, const std::string& name
   environment_.note("start " + name_);
   core_.start();
   environment_.net.listen(address_, requests_);
-  if (environment.options.is_real_size) server_.listen(environment.pipes.listen(address_));
+  if (environment.options.has_http_clients()) server_.listen(environment.pipes.listen(address_));
 }
 
 Task<> GatewayProcess::drain(Duration delay, Duration limit) {
@@ -84,10 +88,9 @@ Task<> GatewayProcess::stop() {
   environment_.net.close(address_);
   // The broken connections cancel their handlers first.
   co_await environment_.loop.sleep_for(std::chrono::microseconds(1));
-  const bool is_real_size = environment_.options.is_real_size;
-  if (is_real_size) co_await server_.stop(Duration::zero());
+  if (environment_.options.has_http_clients()) co_await server_.stop(Duration::zero());
   co_await requests_.stop();
-  if (is_real_size) {
+  if (environment_.options.is_real_size) {
     co_await multiplexed_.stop();
     co_await pool_.stop();
   }

@@ -17,11 +17,13 @@ class GatewayProcess {
  public:
   // It starts at once. stop() it before it is destroyed.
   GatewayProcess(Environment& environment, const std::string& name);
+  GatewayProcess(Environment& environment, const std::string& name,
+                 const gateway::GatewayOptions& options);
 
   // SIGTERM: readiness fails, and requests are still served.
   void begin_drain() { core_.begin_drain(); }
 
-  // All that follows SIGTERM in a cluster of real size, with --drain-delay and --drain-limit.
+  // All that follows SIGTERM if clients use real HTTP, with --drain-delay and --drain-limit.
   Task<> drain(Duration delay, Duration limit);
 
   // SIGKILL.

@@ -38,13 +38,39 @@ WorkerPod& Kubelets::add_pod(bool is_prefill) {
               {kinds::kComponentTypeLabel, is_prefill ? "prefill" : "worker"}};
   }
   reporter_.create(name, kBaseModel, labels, worker_pod_spec(name, is_dynamo));
-  pods_.push_back(
-      std::make_unique<WorkerPod>(world_, name, fmt::format("10.0.1.{}", pods_.size() + 1)));
+  return run_pod(name, is_prefill, Duration::zero());
+}
+
+WorkerPod& Kubelets::run_pod(const std::string& name, bool is_prefill, Duration start_time) {
+  Environment& environment = world_.environment;
+  pods_.push_back(std::make_unique<WorkerPod>(
+      world_, name, fmt::format("10.0.{}.{}", 1 + (pods_.size() / 250), 1 + (pods_.size() % 250))));
   WorkerPod& pod = *pods_.back();
   pod.is_prefill = is_prefill;
   environment.net.set_latency(pod.address(), environment.between(0ms, 10ms));
   tasks_.spawn("report", report(&pod));
+  if (start_time > Duration::zero()) {
+    pod.delay_engine();
+    tasks_.spawn("start", start_engine(&pod, start_time));
+  }
   return pod;
+}
+
+Async<> Kubelets::start_engine(WorkerPod* pod, Duration delay) {
+  co_await world_.environment.loop.sleep_for(delay);
+  if (pod->is_terminating || pod->has_engine()) co_return Result<>();
+  world_.environment.note("the engine of " + pod->name() + " has started");
+  pod->start_engine();
+  // The pod's readiness probe asks the agent, which polls its engine.
+  while (pod->has_agent() && pod->has_engine()) {
+    http::Request probe{.target = "/health"};
+    const http::SendOptions options;
+    const Result<http::Response> health =
+        co_await world_.environment.net.send(url_of(pod->address()), std::move(probe), options);
+    if (health && health->status == 200) break;
+    co_await world_.environment.loop.sleep_for(100ms);
+  }
+  co_return co_await report(pod);
 }
 
 void Kubelets::crash(WorkerPod& pod, Containers containers) {
@@ -78,8 +104,8 @@ void Kubelets::delete_pod(WorkerPod& pod) {
 
 Async<> Kubelets::terminate(WorkerPod* pod) {
   Environment& environment = world_.environment;
-  const Result<> drained = co_await with_timeout(environment.loop, environment.options.worker_grace,
-                                                 "drain", pod->drain());
+  const Result<> drained =
+      co_await with_timeout(environment.loop, pod->grace, "drain", pod->drain());
   if (!drained) pod->killed_at = environment.loop.now();
   if (!drained) environment.note(pod->name() + ": " + drained.error().message);
   pod->kill_agent();
@@ -111,6 +137,7 @@ Async<> Kubelets::report(WorkerPod* pod) {
   co_await environment.loop.sleep_for(environment.between(0ms, kReportLagMax));
   // The engine's probes go through the agent.
   const bool is_ready = pod->has_agent() && pod->has_engine();
+  pod->is_reported_ready = is_ready;
   reporter_.report(pod->name(),
                    {.ip = pod->ip(),
                     .restarts = {{"main", pod->engine_restarts()},

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "sim/gateway/worker_pod.h"
@@ -22,6 +23,8 @@ class Kubelets {
         tasks_(world.environment.loop.executor()) {}
 
   WorkerPod& add_pod(bool is_prefill = false);
+  // Runs a pod whose object exists already. Its engine listens only after `start_time`.
+  WorkerPod& run_pod(const std::string& name, bool is_prefill, Duration start_time);
   // SIGKILL; they start again after some seconds.
   void crash(WorkerPod& pod, Containers containers);
   // A graceful deletion. It ends when the pod `is_gone`.
@@ -42,6 +45,7 @@ class Kubelets {
  private:
   static constexpr Duration kReportLagMax = std::chrono::milliseconds(500);
 
+  Async<> start_engine(WorkerPod* pod, Duration delay);
   Async<> restart(WorkerPod* pod);
   Async<> terminate(WorkerPod* pod);
   Async<> remove_after(WorkerPod* pod, Duration delay);

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/text/hash.h"
+#include "kinds/model/folder_model.h"
 #include "kube/condition.h"
 #include "kube/decode.h"
 #include "kube/encode.h"
@@ -18,6 +19,10 @@ namespace dynamod::sim {
 namespace {
 
 constexpr const char* kModelsResource = "dynamomodels";
+
+std::string folder_uri_of(const std::string& name) {
+  return std::string(kFolderUri) + name.substr(kFolderPrefix.size());
+}
 
 }  // namespace
 
@@ -33,6 +38,19 @@ std::string Models::upload_checkpoint(const std::string& name, Content content) 
   return last_uris_[name] = upload_new_source(name, content);
 }
 
+std::string Models::copy_to_folder(const std::string& name, Content content) {
+  environment_.note("copy weights to the folder of " + name);
+  const std::string uri = folder_uri_of(name);
+  store_.upload(uri, content);
+  names_by_uri_[uri] = name;
+  return store_.current(uri)->digest;
+}
+
+void Models::delete_from_folder(const std::string& name) {
+  environment_.note("delete the folder of " + name);
+  store_.remove(folder_uri_of(name));
+}
+
 json::value Models::placement_patch(const std::string& name, const kinds::Placement& placement) {
   if (placement != kOnDemandOnly) kept_names_.insert(name);
   json::value patch = kube::to_json(placement);
@@ -46,7 +64,8 @@ void Models::create(const std::string& name, const kinds::Placement& placement) 
   const std::string uri = last_uris_.contains(name) ? last_uris_.at(name) : upload_new_source(name);
   last_uris_[name] = uri;
   // The predecessor's object may still wait for its finalizer.
-  const std::string object = stored(name) ? fmt::format("{}-{}", name, lives_.size()) : name;
+  std::string object = stored(name) ? fmt::format("{}-{}", name, lives_.size()) : name;
+  std::ranges::replace(object, '/', '.');
   environment_.note(fmt::format("create {} as {} from {}", name, object, uri));
   json::object spec{{"modelName", name},
                     {"baseModelName", kBaseModel},
@@ -171,6 +190,8 @@ void Models::observe(const std::string& object) {
   if (model->metadata.deleting()) return record_acceptance(object, life.accepted, std::nullopt);
   if (!model->metadata.annotation(kinds::kPublisherAnnotation).empty())
     life.uris.insert(model->spec.source->uri);
+  if (kinds::is_folder_model(model->metadata))
+    life.uris.insert(folder_uri_of(model->spec.model_name));
   record_acceptance(object, life.accepted, model->status.accepted);
   if (const auto& canary = model->status.canary; canary || !life.canaries.empty())
     record_acceptance(object + "'s canary", life.canaries,

@@ -44,6 +44,9 @@ class Models {
                                               Content content = Content::kGood);
   // The same for a trainer. Its gateway makes the object, which never counts as live.
   [[nodiscard]] std::string upload_checkpoint(const std::string& name, Content content);
+  // Copies weights to the directory of a name under kFolderPrefix, and returns their digest.
+  std::string copy_to_folder(const std::string& name, Content content = Content::kGood);
+  void delete_from_folder(const std::string& name);
   // Uploads other weights to the name's last URI.
   void overwrite_source(const std::string& name, Content content = Content::kGood);
   // Sets spec.canary to a new URI, which has weights unless `is_uploaded` is false. Returns the

@@ -34,6 +34,11 @@ void ObjectStore::upload(const std::string& uri, Content content) {
   current_[uri] = digest;
 }
 
+void ObjectStore::remove(const std::string& uri) {
+  uploads_.at(current_.at(uri)).replaced_at = clock_.now();
+  current_.erase(uri);
+}
+
 const Upload* ObjectStore::current(const std::string& uri) const {
   const auto found = current_.find(uri);
   return found == current_.end() ? nullptr : with_digest(found->second);
@@ -61,6 +66,7 @@ Task<> SimStorage::take(Duration max) {
 }
 
 Async<const Upload*> SimStorage::read_source(std::string uri, lora::SourceTerms terms) {
+  ++store_.reads;
   co_await take(kListingTime);
   if (store_.is_down) co_await environment_.loop.sleep_for(kRetriesTime);
   co_await take(kDiskTime);
@@ -100,7 +106,9 @@ Async<const Upload*> SimStorage::choose(std::string uri, adapter::Pin pin) {
   const Upload* recorded = find_recorded(uri, pin);
   if (recorded != nullptr && is_pinned && pin.terms.secret.empty()) co_return recorded;
   // A checkpoint is first read before its model exists, so only --publish-from limits that.
-  const bool is_limited = pin.wants_digest ? !pin.terms.within.empty() : !pin.terms.allowed.empty();
+  // The same holds for a folder's adapter and --adapters-from.
+  const bool is_limited =
+      pin.wants_digest || pin.only_lists ? !pin.terms.within.empty() : !pin.terms.allowed.empty();
   if (environment_.options.is_strict && !is_limited)
     environment_.violate(uri + " is read without the allow-list");
   const Result<const Upload*> current = co_await read_source(uri, pin.terms);

@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <string_view>
 #include <tuple>
 #include <vector>
 
@@ -15,6 +16,9 @@
 namespace dynamod::sim {
 
 inline constexpr const char* kBucket = "s3://adapters/";
+// Gateways that serve a folder map the names with this prefix to the directories under this URI.
+inline constexpr std::string_view kFolderPrefix = "team/";
+inline constexpr std::string_view kFolderUri = "s3://adapters/folder/";
 inline constexpr Duration kSlowDownloadTime = std::chrono::seconds(64);
 
 // Both kinds of bad weights pass the check of the header.
@@ -36,12 +40,15 @@ class ObjectStore {
 
   // Replaces what is at the URI. kMissing uploads nothing.
   void upload(const std::string& uri, Content content = Content::kGood);
+  // Deletes what is at the URI.
+  void remove(const std::string& uri);
   // Both return null if there is none.
   [[nodiscard]] const Upload* current(const std::string& uri) const;
   [[nodiscard]] const Upload* with_digest(const std::string& digest) const;
 
   [[nodiscard]] bool was_overwritten(const std::string& uri) const;
 
+  std::size_t reads = 0;  // This counts the listings, also those that fail.
   std::size_t downloads = 0;
   bool is_down = false;
   bool is_slow = false;                        // for the downloads that start meanwhile

@@ -27,6 +27,7 @@ struct Completion {
   std::set<std::string> models;
   bool has_error = false;
   bool has_ended = false;
+  bool began_with_keep_alive = false;  // Its headers were then sent before a worker was chosen.
 
   void add(std::string_view object) {
     const Result<json::value> value = decode_json(object);
@@ -52,6 +53,7 @@ Completion read_completion(std::string_view body, const Question& question) {
     completion.has_ended = !completion.models.empty();
     return completion;
   }
+  completion.began_with_keep_alive = body.starts_with(':');
   for (std::size_t end = body.find('\n'); end != std::string_view::npos; end = body.find('\n')) {
     const std::string_view line = body.substr(0, end);
     body.remove_prefix(end + 1);
@@ -94,7 +96,9 @@ std::string defect_of(const Completion& completion, const Question& question,
                           [&](const auto& one) { return one != question.model; }))
     return "has another model's name";
   const std::string weights = completion.weights();
-  if (weights.size() == kDigestDigits &&
+  const bool names_weights =
+      !completion.began_with_keep_alive || !headers.get(placement::kDigestHeader).empty();
+  if (weights.size() == kDigestDigits && names_weights &&
       headers.get(placement::kDigestHeader) != "sha256:" + weights)
     return "has the header of other weights";
   if (!transfer || completion.has_error) return "";
@@ -118,9 +122,11 @@ Async<std::string> Traffic::exchange(GatewayProcess* gateway, Question question)
     return fail(Error::Kind::kUnavailable, label + ": " + cause);
   };
   const std::chrono::seconds answer_time(question.tokens / kTokensPerSecond);
-  const http::SendOptions options{.deadline = kRequestTimeMax + answer_time};
-  Result<http::Response> response = co_await environment_.net.send(
-      url_of(gateway->address()), completion_request(question, ++sent_), options);
+  const http::SendOptions options{.deadline = kRequestTimeMax + answer_time + question.start_wait};
+  http::Request request = completion_request(question, ++sent_);
+  if (environment_.options.has_graph) request.headers.set("x-api-key", kClientKey);
+  Result<http::Response> response =
+      co_await transport_->send(url_of(gateway->address()), std::move(request), options);
   std::string body;
   Result<> transfer;
   if (response) {
@@ -147,7 +153,10 @@ Async<std::string> Traffic::exchange(GatewayProcess* gateway, Question question)
     environment_.violate(fmt::format("wrong weights: {} was answered by {} on {}", label, weights,
                                      response->headers.get(placement::kWorkerHeader)));
   }
-  if (!transfer || completion.has_error) co_return failed("the answer broke off");
+  if (!transfer || completion.has_error) {
+    co_return failed(completion.text.empty() ? "the answer broke off at its start: " + body
+                                             : "the answer broke off");
+  }
   entry.note_answer();
   co_return weights;
 }

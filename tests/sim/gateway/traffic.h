@@ -14,11 +14,15 @@ namespace dynamod::sim {
 
 using Gateways = std::vector<std::unique_ptr<GatewayProcess>>;
 
+// The clients of a graph have this API key.
+inline constexpr const char* kClientKey = "the-key";
+
 struct Question {
   std::string model;
   bool is_streamed = false;
   std::size_t tokens = 16;       // the mock's answer has 15, and then repeats
   std::string mark = "request";  // the start of its x-request-id
+  Duration start_wait = {};      // It may wait this much longer than usual, for workers to start.
 };
 
 class Traffic {
@@ -28,7 +32,11 @@ class Traffic {
       : environment_(environment),
         models_(models),
         gateways_(gateways),
+        transport_(&environment.net),
         tasks_(environment.loop.executor()) {}
+
+  // Sends the requests through `transport`, which must outlive the traffic, instead of SimNet.
+  void use(http::Transport& transport) { transport_ = &transport; }
 
   // Random requests for these names, the first ones more often, through all ready gateways. Some
   // are long, some are streamed, and some clients leave early.
@@ -62,6 +70,7 @@ class Traffic {
   Environment& environment_;
   const Models& models_;
   const Gateways& gateways_;
+  http::Transport* transport_;
   bool is_generating_ = false;
   std::size_t sent_ = 0;
   std::size_t answered_ = 0;

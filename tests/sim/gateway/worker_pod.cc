@@ -122,7 +122,9 @@ struct WorkerPod::AgentProcess {
 };
 
 WorkerPod::WorkerPod(WorkerWorld world, std::string name, std::string ip)
-    : world_(world),
+    : grace(world.environment.options.worker_grace),
+      hook(world.environment.options.worker_hook),
+      world_(world),
       name_(std::move(name)),
       ip_(std::move(ip)),
       tasks_(world.environment.loop.executor()) {
@@ -177,9 +179,9 @@ void WorkerPod::kill_agent() {
 
 Async<> WorkerPod::drain() {
   AgentProcess* process = agents_.back().get();
-  http::Request hook{.target = world_.environment.options.worker_hook};
+  http::Request call{.target = hook};
   const http::SendOptions options;
-  CO_CHECK(co_await world_.environment.net.send(url_of(address()), std::move(hook), options));
+  CO_CHECK(co_await world_.environment.net.send(url_of(address()), std::move(call), options));
   world_.environment.note(name_ + ": SIGTERM");
   if (world_.environment.options.is_real_size) tasks_.spawn("SIGTERM", terminate_engine());
   co_await process->core.shut_down();

@@ -24,6 +24,12 @@ class WorkerPod {
 
   void kill_engine() { engines_.back()->kill(); }
 
+  // Call it right after the construction. The next start of the engine then counts as its first.
+  void delay_engine() {
+    kill_engine();
+    is_engine_delayed_ = true;
+  }
+
   // The preStop hook, then SIGTERM.
   Async<> drain();
   Task<> stop();
@@ -34,7 +40,9 @@ class WorkerPod {
 
   [[nodiscard]] std::size_t agent_restarts() const { return agents_.size() - 1; }
 
-  [[nodiscard]] std::size_t engine_restarts() const { return engines_.size() - 1; }
+  [[nodiscard]] std::size_t engine_restarts() const {
+    return engines_.size() - (is_engine_delayed_ && engines_.size() > 1 ? 2 : 1);
+  }
 
   [[nodiscard]] const EngineProcess& engine() const { return *engines_.back(); }
 
@@ -50,7 +58,10 @@ class WorkerPod {
 
   [[nodiscard]] std::string engine_address() const { return ip_ + ":8000"; }
 
+  Duration grace;    // terminationGracePeriodSeconds
+  std::string hook;  // The path of the preStop hook.
   bool is_prefill = false;
+  bool is_reported_ready = false;
   bool is_terminating = false;
   bool is_gone = false;
   std::optional<SteadyTime> deleted_at;
@@ -66,6 +77,7 @@ class WorkerPod {
   std::string name_;
   std::string ip_;
   Volume volume_;
+  bool is_engine_delayed_ = false;
   std::vector<std::unique_ptr<EngineProcess>> engines_;
   std::vector<std::unique_ptr<AgentProcess>> agents_;
   TaskGroup tasks_;

@@ -218,5 +218,20 @@ TEST(IdleStatus, CarriesTheStoredStateWithoutWorkers) {
   }
 }
 
+TEST(IdleStatus, ShowsOnlyFailuresOfTheBaseWeightsWhileWaking) {
+  const std::pair<const char*, const char*> rows[] = {
+      {"", "Waking"},           {"WorkerStarting", "Waking"}, {"Downloading", "Waking"},
+      {"Verified", "Verified"}, {"NoSpace", "NoSpace"},       {"SourceDenied", "SourceDenied"}};
+  for (const auto& [step, expected] : rows) {
+    kinds::DynamoModel model = lora("qwen").tracked().told().get();
+    with_condition("Ready", true, "Idle")(model);
+    model.status.weights.emplace().reason = step;
+    ModelWorld world = world_of(ModelBuilder(model), {}, {});
+    world.idle = IdleState::kWaking;
+    const ModelReport report = report_model(world, decide(world, kPlanTime), kPlanTime, {});
+    EXPECT_EQ(kube::find_condition(report.status.conditions, "Ready")->reason, expected) << step;
+  }
+}
+
 }  // namespace
 }  // namespace dynamod::controllers::model

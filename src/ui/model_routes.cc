@@ -279,6 +279,17 @@ NamedModel name_model(const std::string& word, const std::vector<kinds::DynamoMo
   return {.name = std::string(best->spec.model_name), .base = base, .adapter = &*best};
 }
 
+bool has_folder_for(const kube::Pod& gateway, const std::string& name) {
+  const auto covers = [&name](std::string_view argument) {
+    constexpr std::string_view kFlag = "--adapters-from=";
+    if (!argument.starts_with(kFlag)) return false;
+    argument.remove_prefix(kFlag.size());
+    return name.starts_with(argument.substr(0, argument.find('=')));
+  };
+  return !gateway.spec.containers.empty() &&
+         std::ranges::any_of(gateway.spec.containers.front().args, covers);
+}
+
 NamedModel name_served_model(const std::string& word, const std::vector<kinds::DynamoModel>& models,
                              const ServingPods& pods) {
   NamedModel named = name_model(word, models);
@@ -345,10 +356,18 @@ Async<ModelRoutes> find_routes(client::KubeClient& client, std::string ns, std::
   const NamedModel model = name_served_model(word, *models, pods);
   CO_TRY(ModelRoutes routes, routes_in_namespace(model, pods, ns));
   routes.is_base_instead = model.adapter == nullptr && model.name != word;
+  std::string base = model.base;
+  // An adapter in a folder has no object before its first request.
+  for (const kube::Pod& gateway : pods.gateways) {
+    if (model.adapter != nullptr || !has_folder_for(gateway, word)) continue;
+    const std::vector<std::string>& args = gateway.spec.containers.front().args;
+    const auto names_base = [](const std::string& one) { return one.starts_with("--base-model"); };
+    if (std::ranges::count_if(args, names_base) == 1) base = flag_value(args, "--base-model");
+  }
   const auto is_serving = [](const kube::Pod* pod) { return serves(*pod); };
-  if (std::ranges::none_of(workers_of_base(model.base, pods), is_serving)) {
+  if (std::ranges::none_of(workers_of_base(base, pods), is_serving)) {
     const std::set<std::string> idle = co_await idle_base_models(client, ns);
-    if (idle.contains(model.base)) routes.idle_base = model.base;
+    if (idle.contains(base)) routes.idle_base = base;
   }
   co_return routes;
 }

@@ -27,6 +27,9 @@ struct NamedModel {
 [[nodiscard]] NamedModel name_model(const std::string& word,
                                     const std::vector<kinds::DynamoModel>& models);
 
+// Returns whether the gateway's --adapters-from covers the model name.
+[[nodiscard]] bool has_folder_for(const kube::Pod& gateway, const std::string& name);
+
 // The pods of one namespace that may take requests.
 struct ServingPods {
   std::vector<kube::Pod> gateways = {};

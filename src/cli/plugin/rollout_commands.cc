@@ -13,6 +13,7 @@
 #include "cli/plugin/source_argument.h"
 #include "cli/plugin/source_snapshot.h"
 #include "kinds/model/assessment.h"
+#include "kinds/model/folder_model.h"
 #include "kinds/model/weights_pin.h"
 #include "protocol/lora/source_uri.h"
 #include "ui/rollout/edits.h"
@@ -272,6 +273,11 @@ class RolloutCommand {
                  json::object annotations = {}) {
     if (spec == model_.spec && !annotations.contains(kinds::kReconcileAnnotation))
       done = "unchanged";
+    if (spec != model_.spec && kinds::is_folder_model(model_.metadata)) {
+      Session::note(
+          "Warning: a gateway has created this model for --adapters-from, and may delete it with "
+          "this change. To keep a change, declare a model of the same name with `add`.");
+    }
     if (arguments_.is_on("--dry-run")) {
       CO_CHECK(rollout::validate_change(model_, spec));
       co_return say(fmt::format(" {} (dry run)", done));

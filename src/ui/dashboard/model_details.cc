@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "kinds/model/assessment.h"
 #include "protocol/lora/source_uri.h"
 #include "ui/dashboard/api_json.h"
 #include "ui/rollout/history.h"
@@ -21,7 +22,13 @@ constexpr std::size_t kShownEventsMax = 50;
 
 json::array conditions_json(const std::vector<kube::Condition>& conditions) {
   json::array array;
+  const kube::Condition* ready = kube::find_condition(conditions, kinds::kReadyCondition);
+  const bool is_idle = ready != nullptr && kinds::is_idle_or_waking(ready->reason);
   for (const kube::Condition& condition : conditions) {
+    // These two would only warn that idle workers have no pods.
+    if (is_idle && (condition.type == kinds::kEndpointsReadyCondition ||
+                    condition.type == kinds::kServicesFoundCondition))
+      continue;
     const view::ConditionText text = view::describe_condition(condition);
     const json::object object{{"type", condition.type},
                               {"status", kube::enum_text(condition.status)},

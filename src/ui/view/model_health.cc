@@ -56,6 +56,7 @@ void describe_health(const kinds::DynamoModel& model, WallTime now, Model& row) 
   row.summary = summary_of(model, found);
   row.message = message_text(found.pod.empty() ? std::string(found.message)
                                                : fmt::format("{}: {}", found.pod, found.message));
+  if (found.health == Health::kIdle) row.message.clear();  // It repeats the summary.
   if (model.metadata.deleting() && model.metadata.has_finalizer(kinds::kWeightsFinalizer)) {
     row.summary = "It is deleted when no workload names it any more.";
   } else if (now - model.metadata.deletion_timestamp.value_or(now) > kinds::kDeletionOverdue) {

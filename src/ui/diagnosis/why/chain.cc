@@ -23,6 +23,7 @@
 #include "ui/diagnosis/why/status_message.h"
 #include "ui/diagnosis/why/version.h"
 #include "ui/diagnosis/why/weights.h"
+#include "ui/model_routes.h"
 
 namespace dynamod::diagnosis {
 
@@ -250,8 +251,7 @@ Step worst_pod(const Scene& scene, const std::vector<kube::Pod>& pods, std::stri
 }
 
 Step idle_link(const Scene& scene) {
-  return check_idle_base(scene.facts.base, worst_pod(scene, scene.workers, "pods"),
-                         scene.commands);
+  return check_idle_base(scene.facts.base, worst_pod(scene, scene.workers, "pods"), scene.commands);
 }
 
 Step pods_link(const Scene& scene) {
@@ -447,19 +447,36 @@ Step weights_pods_link(const Scene& scene) {
 
 using LinkCheck = Step (*)(const Scene& scene);
 
-constexpr LinkCheck kChain[] = {
-    model_link,          operator_link,         deletion_link,   checkpoint_link,   spec_link,
-    check_paused_update, check_unnamed_weights, base_model_link, base_weights_link, idle_link,
-    pods_link,           sickness_link,         worker_api_link, gateway_link,      placement_link,
-    source_link,         adapter_link,          check_content,   check_answers,     rollout_link,
-    canary_link,         graph_link,            frontend_link,   requests_link};
+constexpr LinkCheck kChain[] = {model_link,
+                                operator_link,
+                                deletion_link,
+                                checkpoint_link,
+                                spec_link,
+                                check_paused_update,
+                                check_unnamed_weights,
+                                base_model_link,
+                                base_weights_link,
+                                idle_link,
+                                pods_link,
+                                sickness_link,
+                                worker_api_link,
+                                gateway_link,
+                                placement_link,
+                                source_link,
+                                adapter_link,
+                                check_content,
+                                check_answers,
+                                rollout_link,
+                                canary_link,
+                                graph_link,
+                                frontend_link,
+                                requests_link};
 // This chain checks a base model that pods start from.
 constexpr LinkCheck kWeightsChain[] = {
-    model_link,          operator_link,     deletion_link,      spec_link,
-    check_paused_update, check_pin,         check_chosen_files, check_weights,
-    check_weights_disk,  base_weights_link, idle_link,          weights_pods_link,
-    sickness_link,       gateway_link,      graph_link,         frontend_link,
-    requests_link};
+    model_link,    operator_link,      deletion_link, spec_link,          check_paused_update,
+    check_pin,     check_chosen_files, check_weights, check_weights_disk, base_weights_link,
+    idle_link,     weights_pods_link,  sickness_link, gateway_link,       graph_link,
+    frontend_link, requests_link};
 
 void follow_chain(const Scene& scene, Report& report) {
   // Pods that the user may not read are not known to be down.
@@ -508,28 +525,16 @@ Finding base_without_object(const ModelFacts& facts, const ui::ShellCommands& co
   return *std::move(finding);
 }
 
-// Returns whether a gateway's --adapters-from covers the name.
-bool is_under_a_folder(const ModelFacts& facts) {
-  constexpr std::string_view kFlag = "--adapters-from=";
-  const auto covers = [&](std::string_view argument) {
-    if (!argument.starts_with(kFlag)) return false;
-    argument.remove_prefix(kFlag.size());
-    return facts.name.starts_with(argument.substr(0, argument.find('=')));
-  };
-  return std::ranges::any_of(facts.gateways.items, [&](const json::object& pod) {
-    return std::ranges::any_of(typed<kube::Pod>(pod).spec.containers, [&](const auto& container) {
-      return std::ranges::any_of(container.args, covers);
-    });
-  });
-}
-
 Finding missing_model(const ModelFacts& facts, const ui::ShellCommands& commands) {
   if (Step named = missing_weights(facts, commands)) return *std::move(named);
   if (Step idle = check_idle_base(facts.base, std::nullopt, commands)) return *std::move(idle);
   if (!workers_of(facts.name, facts.workers.items).empty())
     return base_without_object(facts, commands);
   Finding finding{"model", Verdict::kBroken, "ModelNotFound", facts.model.error().message};
-  if (is_under_a_folder(facts)) {
+  const auto has_folder = [&facts](const json::object& gateway) {
+    return ui::has_folder_for(typed<kube::Pod>(gateway), facts.name);
+  };
+  if (std::ranges::any_of(facts.gateways.items, has_folder)) {
     finding.remedy = {.advice =
                           "A gateway creates the model of an adapter in its --adapters-from folder "
                           "on the first request. If it cannot, that request's error says why.",

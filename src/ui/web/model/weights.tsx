@@ -13,6 +13,9 @@ export function WeightsCard({ model, weights }: { model: Model; weights: Weights
   const unlisted = weights.totalWorkers - weights.readyWorkers - weights.workers.length;
   return (
     <Card title="Weights" aside={weights.totalWorkers > 0 && verifiedText(weights)}>
+      {weights.totalWorkers === 0 && model.health === "Idle" && (
+        <Note>The workers verify these weights when they wake.</Note>
+      )}
       {weights.totalWorkers === 0 && model.health !== "Idle" && (
         <Note>
           No pod starts from these weights. To use them, give a workload the annotation{" "}

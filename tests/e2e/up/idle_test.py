@@ -6,39 +6,15 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from conftest import DYNAMOD, EXAMPLES, eventually
-from harness.copying_fleet import BASE, CopyingFleet
+from conftest import EXAMPLES, eventually
+from harness.copying_fleet import BASE
+from harness.idling_fleet import IdlingFleet
 from harness.workers import call
-
-
-class Fleet(CopyingFleet):
-    # Every start takes longer than the hold limit.
-    annotations = CopyingFleet.annotations | {
-        "dynamod.dev/idle-after": "5s",
-        "dynamod.dev/gateway-args": "--drain-delay=0s --hold-limit=2s",
-    }
-
-    def _graph(self):
-        graph = super()._graph()
-        main = graph["spec"]["components"][0]["podTemplate"]["spec"]["containers"][0]
-        main["command"] = ["sh", "-c", 'sleep 3; exec "$0" "$@"', str(DYNAMOD)]
-        return graph
-
-    def condition(self, kind, *words):
-        conditions = self.get(*(words or ("dgd", "fleet")))["status"]["conditions"]
-        return next(((one["status"], one["reason"]) for one in conditions if one["type"] == kind), None)
-
-    def wait_idle(self):
-        eventually(lambda: self.condition("Idle") == ("True", "Idle") and not self.pods("worker"), "the stop")
-
-    def set_worker(self, path, value):
-        change = [{"op": "replace", "path": f"/spec/components/0/{path}", "value": value}]
-        self.kubectl("patch", "dgd", "fleet", "--type=json", "-p", json.dumps(change))
 
 
 @pytest.fixture
 def fleet(tmp_path):
-    with Fleet(tmp_path, EXAMPLES / "adapters/hello", workers=1) as started:
+    with IdlingFleet(tmp_path, EXAMPLES / "adapters/hello", workers=1) as started:
         started.declare("kept", "All")
         started.declare("cold", "OnDemand")
         yield started
@@ -64,6 +40,16 @@ def test_a_request_wakes_the_workers_at_the_count_that_the_spec_has_then(fleet):
     assert len(fleet.pods("worker")) == 2
     graph = fleet.get("dgd", "fleet")
     assert (graph["metadata"]["generation"], graph["spec"]["components"][0]["replicas"]) == (before, 2)
+
+
+def test_files_that_changed_meanwhile_answer_the_waking_request_of_a_model_with_an_interval(fleet):
+    fleet.kubectl("patch", "dm", "cold", "--type=merge", "-p", '{"spec":{"source":{"interval":"1h"}}}')
+    eventually(lambda: fleet.get("dm", "cold")["status"]["observedGeneration"] == 2, "the edit")
+    fleet.wait_idle()
+    before = fleet.get("dm", "cold")["status"]["accepted"]["revision"]
+    fleet.store.others["cold"], _ = fleet.store.new_version()
+    assert fleet.post("cold").status == 200
+    assert fleet.get("dm", "cold")["status"]["accepted"]["revision"] != before
 
 
 def test_a_new_model_wakes_them_and_the_users_zero_is_not_woken(fleet):

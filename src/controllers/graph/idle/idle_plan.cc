@@ -80,7 +80,9 @@ Duration recheck_after(const IdleScene& scene, const IdleStep& step) {
 }  // namespace
 
 std::string IdlePlan::Base::sentence() const {
-  return fmt::format("The workers of {} {}", name, step.message);
+  std::string text = fmt::format("The workers of {} {}", name, step.message);
+  if (text.ends_with('.')) text.pop_back();  // A pod's message may have one.
+  return text;
 }
 
 IdleState IdlePlan::state_of(const std::string& component) const {

@@ -168,6 +168,7 @@ Async<Snapshot> SourceAccess::look(SourceJob job) {
   }
   const bool is_adapter = !job.list_model;
   auto question = [&] {
+    if (!job.folder.empty()) return job.source().look_in_folder(job.parsed, job.folder);
     return is_adapter ? job.source().look(job.parsed) : job.list_model(remote_of(job));
   };
   CO_TRY(Snapshot snapshot, co_await ask<Snapshot>(std::move(question)));

@@ -37,6 +37,7 @@ struct SourceJob {
   std::string owner = {};  // the model's UID
   // Only a base model has this. It takes the place of Source::look().
   Lister list_model = {};
+  std::string folder = {};  // If it is set, Source::look_in_folder() is asked with this root.
 
   [[nodiscard]] Source& source() const { return *set->sources.at(parsed.scheme); }
 

@@ -124,6 +124,7 @@ Async<Fetched> Store::fetch_revision(Job job, std::string revision, std::shared_
 // Reads as little as it can, usually the listing, the config and the weights' header. It downloads
 // everything only if the revision or a required digest has to be computed from the files.
 Async<Resolved> Store::resolve_job(Job job, Pin pin) {
+  if (pin.only_lists && !job.terms.within.empty()) job.folder = job.terms.within.front();
   const std::optional<Duration> listing_limit = pin.listing_limit;
   if (listing_limit == Duration::zero())
     co_return fail(Error::Kind::kUnavailable, "this agent's cache does not have the content");

@@ -1,4 +1,7 @@
 // A store under pinned digests, signatures and allow-lists, with and without cached content.
+#include <filesystem>
+#include <utility>
+
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -48,6 +51,33 @@ TEST_F(StoreTermsTest, AMismatchIsReportedForCachedContentAndDownloadedOnce) {
                 StartsWith("DigestMismatch"));
   }
   EXPECT_EQ(web.sent_bytes, 0U);
+}
+
+TEST_F(StoreTermsTest, AFolderListingTellsAMissingAdapterFromAMissingFolder) {
+  const auto list = [this](const std::string& root, const std::string& name) {
+    const Pin pin{.terms = {.within = {root}}, .only_lists = true};
+    const Result<Resolved> listed = loop.await(store->resolve_for(root + "/" + name, pin));
+    return listed ? listed->revision : std::string(to_string(source_reason(listed.error())));
+  };
+  write_adapter(folder.path() + "/a", {});
+  const std::string local = "file://" + folder.path();
+  EXPECT_EQ(list("s3://bucket", "a"), resolve("s3://bucket/a").revision);
+  EXPECT_EQ(list(local, "a"), resolve(local + "/a").revision);
+  EXPECT_EQ(list("s3://bucket", "none"), "SourceNotFound");
+  EXPECT_EQ(list(local, "none"), "SourceNotFound");
+  EXPECT_EQ(list(local + "/unmounted", "a"), "SourceUnavailable");
+  for (const auto& [file, reason] : {std::pair("adapter_config.json", "InvalidAdapter"),
+                                     std::pair("adapter_model.safetensors", "SourceNotFound")}) {
+    web.files[std::string(kBucket) + "/a/README.md"] = "left over";
+    ASSERT_EQ(web.files.erase(std::string(kBucket) + "/a/" + file), 1);
+    ASSERT_TRUE(std::filesystem::remove(folder.path() + "/a/" + file));
+    EXPECT_EQ(list("s3://bucket", "a"), reason);
+    EXPECT_EQ(list(local, "a"), reason);
+  }
+  web.custom = [](const auto& /*place*/, const auto& /*request*/) {
+    return std::optional(http::text_response(404, "<Error><Code>NoSuchBucket</Code></Error>"));
+  };
+  EXPECT_EQ(list("s3://bucket", "a"), "SourceUnavailable");
 }
 
 TEST_F(StoreTermsTest, WithADigestTheContentDecidesAndNotTheRevision) {

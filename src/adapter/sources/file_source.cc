@@ -154,6 +154,27 @@ Async<Snapshot> FileSource::look(lora::SourceUri uri) {
   co_return co_await offload(offload_, std::move(job));
 }
 
+Async<Snapshot> FileSource::look_in_folder(lora::SourceUri uri, std::string root) {
+  auto job = [guard = guard_, path = std::move(uri.path), root] -> Result<Snapshot> {
+    const ConfinedTree tree(guard);
+    Result<Snapshot> found = blame_source(look_at(tree, path));
+    const auto lacks = [&tree](const std::string& file) {
+      const Result<struct stat> status = tree.status(file);
+      return !status && status.error().kind == Error::Kind::kNotFound;
+    };
+    if (found) return found;
+    if (const auto top = lora::parse_source_uri(root); top && lacks(top->path))
+      return fail(Error::Kind::kUnavailable, root + " does not exist: mount its volume");
+    if (found.error().kind == Error::Kind::kInvalid &&
+        lacks(fmt::format("{}/{}", path, kAdapterConfigFile)) &&
+        lacks(fmt::format("{}/{}", path, kWeightsFile))) {
+      return fail(Error::Kind::kNotFound, fmt::format("file://{}: no adapter is there", path));
+    }
+    return found;
+  };
+  co_return co_await offload(offload_, std::move(job));
+}
+
 Async<Snapshot> FileSource::list_tree(lora::SourceUri uri, std::vector<std::string> /*guesses*/) {
   auto job = [guard = guard_, top = std::move(uri.path)] {
     return blame_source(walk_tree(ConfinedTree(guard), top));

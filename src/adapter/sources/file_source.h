@@ -15,6 +15,7 @@ class FileSource final : public Source {
       : offload_(offload), guard_(std::move(guard)) {}
 
   [[nodiscard]] Async<Snapshot> look(lora::SourceUri uri) override;
+  [[nodiscard]] Async<Snapshot> look_in_folder(lora::SourceUri uri, std::string root) override;
   [[nodiscard]] Async<Snapshot> list_tree(lora::SourceUri uri,
                                           std::vector<std::string> guesses) override;
   [[nodiscard]] Async<OpenRange> open(lora::SourceUri uri, SourceFile file,

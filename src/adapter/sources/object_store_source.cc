@@ -75,6 +75,26 @@ Async<Snapshot> ObjectStoreSource::look(lora::SourceUri uri) {
   co_return snapshot;
 }
 
+// A wrong name costs one request, because nothing is read to explain it.
+Async<Snapshot> ObjectStoreSource::look_in_folder(lora::SourceUri uri, std::string /*root*/) {
+  if (is_archive_name(uri.path)) co_return co_await look(std::move(uri));
+  const std::string prefix = uri.path.substr(0, uri.path.find_last_not_of('/') + 1) + '/';
+  const std::string where = place(uri.authority, prefix);
+  Result<Listing> listing = co_await list(uri.authority, prefix, kObjectPagesMax);
+  // An empty prefix has a listing too, so the bucket is missing.
+  if (!listing && listing.error().kind == Error::Kind::kNotFound)
+    co_return fail(Error::Kind::kUnavailable, listing.error().message);
+  if (!listing) co_return std::unexpected(listing.error());
+  std::vector<SourceFile>& files = listing->snapshot.files;
+  if (!has_file(files, kAdapterConfigFile) && !has_file(files, kWeightsFile))
+    co_return fail(Error::Kind::kNotFound, where + ": no adapter is there");
+  CO_CHECK(check_names(where, files, listing->names));
+  for (SourceFile& file : files) {
+    CO_TRY(file, co_await detail(uri, file));
+  }
+  co_return std::move(listing->snapshot);
+}
+
 Async<Snapshot> ObjectStoreSource::list_tree(lora::SourceUri uri,
                                              std::vector<std::string> /*guesses*/) {
   if (is_archive_name(uri.path)) co_return refuse_packed_model(place(uri.authority, uri.path));

@@ -32,6 +32,7 @@ struct ObjectPage {
 class ObjectStoreSource : public Source {
  public:
   [[nodiscard]] Async<Snapshot> look(lora::SourceUri uri) override;
+  [[nodiscard]] Async<Snapshot> look_in_folder(lora::SourceUri uri, std::string root) override;
   [[nodiscard]] Async<std::vector<Candidate>> look_below(lora::SourceUri uri) override;
   [[nodiscard]] Async<Snapshot> list_tree(lora::SourceUri uri,
                                           std::vector<std::string> guesses) override;

@@ -24,6 +24,10 @@ Async<std::vector<Candidate>> Source::look_below(lora::SourceUri uri) {
                   to_string(uri.scheme)));
 }
 
+Async<Snapshot> Source::look_in_folder(lora::SourceUri uri, std::string /*root*/) {
+  co_return co_await look(std::move(uri));
+}
+
 Async<Snapshot> Source::list_tree(lora::SourceUri uri, std::vector<std::string> /*guesses*/) {
   co_return fail(Error::Kind::kInvalid,
                  fmt::format("{}:// has no base models here", to_string(uri.scheme)));

@@ -101,6 +101,9 @@ class Source {
  public:
   virtual ~Source() = default;
   [[nodiscard]] virtual Async<Snapshot> look(lora::SourceUri uri) = 0;
+  // Works like look(), for a name that a client has chosen below the URI `root`. If the source can
+  // tell, a directory with neither config nor weights is kNotFound, and a missing root kUnavailable.
+  [[nodiscard]] virtual Async<Snapshot> look_in_folder(lora::SourceUri uri, std::string root);
   // The adapters in the folders that `uri`, which ends with "/*", stands for. kBadRequest where a
   // source has no such lists.
   [[nodiscard]] virtual Async<std::vector<Candidate>> look_below(lora::SourceUri uri);

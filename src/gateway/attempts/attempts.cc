@@ -179,14 +179,19 @@ void Attempts::read_for_folder(Attempt& attempt) {
   using enum lora::EndpointReason;
   using Kind = placement::Refusal::Kind;
   const ModelPtr& model = exchange_.target.model;
-  if (!model || !model->is_from_folder || services_.shared.folders == nullptr) return;
+  const bool is_folder = model && model->is_from_folder && services_.shared.folders != nullptr;
+  // The operator reads an interval's source as soon as a worker has woken.
+  const bool may_be_replaced =
+      model && model->has_interval && exchange_.record.has_awaited_waking();
+  if (!is_folder && !may_be_replaced) return;
   Answer& answer = *attempt.answer;
   const auto refusal = placement::read_refusal(answer.response.status, answer.response.headers, "");
   if (!refusal) return;
   if (refusal->kind == Kind::kRevoked || refusal->reason == kSourceChanged) {
     is_outdated_ = true;
     if (is_final(attempt.result)) attempt.result = AttemptResult::kDeclined;
-  } else if (refusal->reason == kSourceUnavailable || refusal->reason == kSourceNotFound) {
+  } else if (is_folder &&
+             (refusal->reason == kSourceUnavailable || refusal->reason == kSourceNotFound)) {
     const ApiError error = unusable_folder(model->name, to_string(refusal->reason), "");
     answer = Answer{respond(exchange_.api(), error)};
   }
@@ -264,8 +269,12 @@ Task<std::optional<Answer>> Attempts::on_shortage(Shortage shortage) {
   // worker could not load the canary, the error may be the first worker's own.
   const bool is_canarys_error =
       error_ && error_result_ == AttemptResult::kBroken && !policy_.has_missed_load();
-  // Overload refuses both versions alike, so that their error rates stay comparable.
-  if (may_fall_back() && !is_canarys_error && !is_refused_for_overload()) {
+  // Overload and idling affect both versions alike, so that their error rates stay comparable.
+  const BasePtr& base = exchange_.target.base;
+  // Dynamo's frontend can serve only some time after the first worker is usable.
+  const bool may_lag = services_.shared.options.frontend && !policy_.has_missed_load();
+  const bool awaits_workers = base->demand().awaits_waking() && (base->usable() == 0 || may_lag);
+  if (may_fall_back() && !is_canarys_error && !is_refused_for_overload() && !awaits_workers) {
     exchange_.record.fail_canary();
     exchange_.target.choice = VersionChoice::kStable;
     co_return std::nullopt;
@@ -275,7 +284,10 @@ Task<std::optional<Answer>> Attempts::on_shortage(Shortage shortage) {
   if (cause_.empty() && !exchange_.response_tag.empty()) {
     cause_ = "the worker that stores the response is not ready for it";
   }
-  if (exchange_.target.is_placeholder() || is_outdated_) {
+  const bool looks_up = (is_outdated_ && services_.shared.folders != nullptr &&
+                         exchange_.target.model && exchange_.target.model->is_from_folder) ||
+                        needs_lookup(services_.shared.options, exchange_.target);
+  if (looks_up) {
     LookupResult lookup = services_.shared.folders->look_up(
         exchange_.target, exchange_.tenant.get(), exchange_.request.peer, services_.clock.now());
     if (lookup.error) co_return Answer{respond(exchange_.api(), *lookup.error)};
@@ -286,7 +298,7 @@ Task<std::optional<Answer>> Attempts::on_shortage(Shortage shortage) {
   if (shortage == Shortage::kRetries) {
     cause_ = "a worker failed, and too many requests are being retried";
   } else if (const ModelPtr& model = exchange_.target.model; model && model->uri.empty()) {
-    if (!model->failure.empty()) co_return error_or(unusable_model(*model));
+    if (!model->failure.empty() && !looks_up) co_return error_or(unusable_model(*model));
   }
   if (stays_stranded(shortage)) co_return error_or(stranded_response(exchange_.target.name()));
   co_return co_await pause(!tried_.empty());

@@ -123,6 +123,7 @@ boost::intrusive_ptr<const Canary> canary_of(const Model& stable, const kinds::S
   canary->model = stable;
   take_version(serving.canary, texts, canary->model);
   canary->model.failure = Text();
+  canary->model.has_interval = false;
   // Without a revision or a digest, workers could load different content.
   return placement::accepts_canary_copy(canary->model.version) ? canary : nullptr;
 }
@@ -130,15 +131,16 @@ boost::intrusive_ptr<const Canary> canary_of(const Model& stable, const kinds::S
 void read_folder_state(const json::object& object, Model& model) {
   const json::object& annotations = object_in(object_in(object, "metadata"), "annotations");
   model.used_at = parse_time(text_in(annotations, kinds::kUsedAtAnnotation)).value_or(WallTime());
+  model.handled_request = text_at(object, "status.lastHandledReconcileAt");
   for (const json::value& item : array_in(object_in(object, "status"), "conditions")) {
     const json::object* condition = item.if_object();
     if (condition == nullptr) continue;
     const std::string_view reason = text_in(*condition, "reason");
-    if (reason == kinds::Reason::kSourceNotFound) model.is_source_missing = true;
-    const bool is_of_update = text_in(*condition, "type") == kinds::kFetchFailedCondition &&
-                              kinds::find_reason(reason).link == kinds::Link::kAdapter;
-    if (is_of_update) model.update_failure = reason;
-    if (!is_of_update && (model.is_accepted || model.failure != reason)) continue;
+    const bool is_of_source = model.is_accepted
+                                  ? text_in(*condition, "type") == kinds::kFetchFailedCondition
+                                  : model.failure == reason;
+    if (!is_of_source) continue;
+    model.source_failure = reason;
     model.failure_message = without_location(std::string(text_in(*condition, "message")),
                                              text_at(object, "spec.source.uri"), model.name);
   }
@@ -170,6 +172,7 @@ std::optional<Model> read_model(const json::object& object, TextPool& texts) {
       texts.get(text_in(object_in(metadata, "annotations"), kinds::kPublisherAnnotation));
   model.created = parse_time(text_in(metadata, "creationTimestamp")).value_or(WallTime());
   model.rendezvous_key = placement::rendezvous_key(model.name);
+  model.has_interval = spec.source && !spec.source->interval.empty();
   model.has_ready_endpoint = fields.ready_endpoints > 0;
   if (model.is_accepted) take_version(serving.stable, texts, model);
   if (model.is_on_demand && model.uri.empty()) {

@@ -35,10 +35,10 @@ struct Model {
   WallTime created = {};
   WallTime used_at = {};           // The stored last use is read only for a model from a folder.
   bool is_from_folder = false;     // See gateway/folders/folder.h.
-  bool is_source_missing = false;  // It is read only for a model from a folder.
   bool is_accepted = false;   // if not, it is known only to explain why it is not served
   bool is_on_demand = false;  // Agents may load the accepted version for a request.
   bool has_ready_endpoint = false;
+  bool has_interval = false;  // The operator accepts new files at its source by itself.
   // An agent must support this level to enforce `terms`.
   lora::Enforcement needs = lora::Enforcement::kNone;
   bool is_scaled_to_zero = false;  // see kinds::Availability
@@ -52,10 +52,11 @@ struct Model {
   Text uri = {};
   Text terms = {};    // the value of placement::kTermsHeader; "" if there are none
   Text failure = {};  // the reason why no worker has loaded it, if waiting will not help
-  // These two are read only for a model from a folder. The first is the reason why its newer files
-  // are not usable. The message explains that, or `failure` if no version is accepted.
-  Text update_failure = {};
+  // These three are read only for a model from a folder. The first is the reason why the operator
+  // cannot use the files that it saw last, or "". The second explains it.
+  Text source_failure = {};
   Text failure_message = {};
+  Text handled_request = {};  // This is status.lastHandledReconcileAt.
   // It is null unless the operator has accepted a canary. An intrusive_ptr takes half the space of
   // a shared_ptr.
   boost::intrusive_ptr<const Canary> canary = {};

@@ -52,6 +52,9 @@ Result<Folder> parse_folder(std::string_view text) {
   const auto is_allowed = [](char c) { return is_name_character(c) || c == ':'; };
   if (prefix.size() >= kinds::kModelNameMax || !std::ranges::all_of(prefix, is_allowed))
     return invalid("the name prefix must be short, with only letters, digits and \"-_./:\"");
+  // Otherwise "acme" would also cover "acme2/x".
+  if (!prefix.empty() && is_alphanumeric(prefix.back()))
+    return invalid("end the name prefix with a separator, as in " + std::string(prefix) + "/=");
   Folder folder{std::string(prefix), source_uri({}, text.substr(equals + 1))};
   if (const Result<> valid = lora::check_source_prefix(folder.uri); !valid)
     return invalid("the URI " + valid.error().message);

@@ -19,6 +19,7 @@
 #include "kinds/model/dynamo_model.h"
 #include "kinds/model/folder_model.h"
 #include "kinds/model/reasons.h"
+#include "kinds/worker/idle_state.h"
 #include "protocol/lora/source_terms.h"
 #include "protocol/lora/worker_text.h"
 #include "protocol/placement/capabilities.h"
@@ -74,6 +75,20 @@ kinds::DynamoModel model_of_adapter(const FolderAdapter& adapter, const std::str
   return model;
 }
 
+bool may_be_gone(const Model& model) {
+  const std::string_view reason = model.source_failure;
+  return reason == kinds::Reason::kSourceNotFound ||
+         (model.is_accepted && reason == kinds::Reason::kInvalidAdapter);
+}
+
+// Returns true if only models still name the base model, while another one has workers.
+bool is_replaced(const SharedState& shared, std::string_view name) {
+  const BasePtr base = shared.router.find_base(name);
+  return shared.options.base_models.empty() && base && base->size() == 0 &&
+         base->demand().idle_state == kinds::IdleState::kAwake &&
+         shared.router.counts().usable_workers > 0;
+}
+
 bool is_loaded_anywhere(const Router& router, const Model& model) {
   bool is_loaded = false;
   if (const BasePtr base = router.find_base(model.base.view())) {
@@ -84,17 +99,22 @@ bool is_loaded_anywhere(const Router& router, const Model& model) {
   return is_loaded;
 }
 
-// Returns the model that has been unused for longest, or null if all have requests. Other gateways
-// store their uses late, so a model that a worker has loaded goes only if all others are loaded
-// too.
-ModelPtr longest_unused(const SharedState& shared, const std::vector<ModelPtr>& models) {
+// Returns the model that has been unused for longest, or null if all have requests here. Other
+// gateways store their uses late. So among models whose order that could change, it spares those
+// that a worker has loaded or may be about to load.
+ModelPtr longest_unused(const SharedState& shared, const std::vector<ModelPtr>& models,
+                        WallTime now) {
+  constexpr Duration kStoredUseLag = kFolderExpiry / 4;
+  constexpr Duration kFirstLoadTime = std::chrono::seconds(10);
   std::multimap<WallTime, ModelPtr> by_use;
   for (const ModelPtr& model : models) {
     const WallTime used = shared.activity.last_use(model->name, WallTime::max());
     if (used != WallTime::max()) by_use.emplace(std::max(used, model->used_at), model);
   }
   for (const auto& [used, model] : by_use) {
-    if (!is_loaded_anywhere(shared.router, *model)) return model;
+    if (used > by_use.begin()->first + kStoredUseLag) break;
+    if (now - model->created > kFirstLoadTime && !is_loaded_anywhere(shared.router, *model))
+      return model;
   }
   return by_use.empty() ? nullptr : by_use.begin()->second;
 }
@@ -120,15 +140,15 @@ LookupResult FolderModels::look_up(const Target& target, const Tenant* tenant,
                                    const std::string& connection, SteadyTime now) {
   if (target.base->usable() == 0) return {.cause = "no worker is ready to look for it"};
   const Model& model = *target.model;
-  const Lookup lookup{tenant != nullptr ? tenant->name : "", model.name, connection};
+  const Folder* folder = find_folder(shared_.options.folders, model.name);
+  const Lookup lookup{tenant != nullptr ? tenant->name : "", model.name, connection,
+                      folder != nullptr ? folder->name_prefix : ""};
   std::optional<LookupResult> result;
   {
     const std::scoped_lock lock(mutex_);
     result = lookups_.ask(lookup, now);
   }
   if (!result) net::post(context_.executor, [wake = lookups_changed_] { wake->notify_all(); });
-  if (!model.update_failure.empty())
-    return {unusable_folder(model.name, model.update_failure, model.failure_message)};
   if (!result) return {.cause = "its folder has not been read yet"};
   if (model.is_placeholder() && result->error && result->error->status == 404) {
     // This error suggests a similar name.
@@ -163,7 +183,7 @@ Async<> FolderModels::run_lookup(Lookup lookup) {
       .add();
   const std::optional<Target> known = shared_.router.find(lookup.name);
   if (revision && !known) result = co_await create(*adapter);
-  if (revision && known && known->model) co_await request_update(known->model, *revision);
+  if (revision && known && known->model) result = co_await request_update(known->model, *revision);
   const bool has_error = result.error.has_value();
   {
     const std::scoped_lock lock(mutex_);
@@ -180,6 +200,7 @@ Task<std::expected<std::string, LookupResult>> FolderModels::list_directory(Fold
     co_return std::unexpected(LookupResult{folder_misconfigured(
         adapter.name, "the workers' agents are older than release 0.3.0. Upgrade them")});
   }
+  LookupResult failure{.cause = "no worker has answered whether its folder has it"};
   for (const WorkerPtr& worker : likely_keepers(workers, adapter.name)) {
     auto calling = upstream_.call_worker(worker, listing_request(adapter));
     const Result<Answer> answer =
@@ -194,11 +215,13 @@ Task<std::expected<std::string, LookupResult>> FolderModels::list_directory(Fold
           "Failed to read an adapter of a folder",
           {{"model", adapter.name}, {"reason", std::string(reason.word)}, {"error", message}});
     }
-    co_return std::unexpected(LookupResult{unusable_folder(
-        adapter.name, reason.word, without_location(message, adapter.uri, adapter.name))});
+    failure.error = unusable_folder(adapter.name, reason.word,
+                                    without_location(message, adapter.uri, adapter.name));
+    // Another worker may have the volume that this one lacks.
+    if (reason.word != kinds::Reason::kSourceUnavailable || !adapter.uri.starts_with("file:"))
+      break;
   }
-  co_return std::unexpected(
-      LookupResult{.cause = "no worker has answered whether its folder has it"});
+  co_return std::unexpected(std::move(failure));
 }
 
 Task<LookupResult> FolderModels::create(FolderAdapter adapter) {
@@ -227,16 +250,25 @@ Task<LookupResult> FolderModels::create(FolderAdapter adapter) {
 
 // All gateways write the same value for one change of the files, so it counts as one request. If
 // the write fails, the interval finds the files.
-Task<> FolderModels::request_update(ModelPtr model, std::string revision) {
-  if (!model->is_from_folder || !model->is_accepted || revision == model->version.revision)
-    co_return;
+Task<LookupResult> FolderModels::request_update(ModelPtr model, std::string revision) {
+  const LookupResult pending{.cause = "the operator has not accepted its present files yet"};
+  const bool is_current =
+      model->is_accepted ? revision == model->version.revision : model->source_failure.empty();
+  if (!model->is_from_folder || is_current) co_return pending;
+  const std::string request = model->version.revision + ".." + revision;
+  if (model->handled_request == request) {
+    // The store has just answered, so the operator's next attempt may succeed.
+    const std::string_view reason = model->source_failure;
+    if (reason.empty() || reason == kinds::Reason::kSourceUnavailable) co_return pending;
+    co_return LookupResult{unusable_folder(model->name, reason, model->failure_message)};
+  }
   const kube::ObjectKey key{shared_.options.name_space, model->object.str()};
-  const json::object annotations{
-      {kinds::kReconcileAnnotation, model->version.revision + ".." + revision}};
+  const json::object annotations{{kinds::kReconcileAnnotation, request}};
   json::value change{{"metadata", json::object{{"annotations", annotations}}}};
   const client::PatchOptions options{.uid = model->version.uid};
   auto writing = client_.merge_patch<kinds::DynamoModel>(key, std::move(change), options);
   (void)co_await with_timeout(context_.clock, kFolderWriteLimit, "the API", std::move(writing));
+  co_return pending;
 }
 
 Async<> FolderModels::make_room() {
@@ -248,7 +280,7 @@ Async<> FolderModels::make_room() {
   std::erase_if(models,
                 [this](const ModelPtr& one) { return deleted_.contains(one->version.uid); });
   if (models.size() + created_at_.size() <= kFolderModelsMax) co_return Result<>();
-  const ModelPtr unused = longest_unused(shared_, models);
+  const ModelPtr unused = longest_unused(shared_, models, context_.clock.wall());
   if (unused) co_return co_await remove(unused, "another model needs its room");
   co_return fail(Error::Kind::kTooLarge,
                  fmt::format("all {} models from folders are in use", kFolderModelsMax));
@@ -257,20 +289,25 @@ Async<> FolderModels::make_room() {
 Async<> FolderModels::review() {
   for (;;) {
     co_await context_.clock.sleep_for(kFolderReviewPeriod);
+    const SteadyTime now = context_.clock.now();
     const std::vector<ModelPtr> models = shared_.router.from_folders();
     std::set<std::string> uids;
-    std::map<std::string, SteadyTime> missing_since;
+    std::map<std::string, SteadyTime> check_at;
     for (const ModelPtr& model : models) {
       const std::string& uid = *uids.insert(model->version.uid).first;
-      if (!model->is_source_missing) continue;
-      missing_since[uid] = missing_since_.try_emplace(uid, context_.clock.now()).first->second;
+      if (!may_be_gone(*model)) continue;
+      const SteadyTime first = model->is_accepted ? now + kMissingLimit : now;
+      check_at[uid] = check_at_.try_emplace(uid, first).first->second;
     }
-    missing_since_ = std::move(missing_since);
+    check_at_ = std::move(check_at);
     std::erase_if(deleted_, [&](const std::string& uid) { return !uids.contains(uid); });
     for (const ModelPtr& model : models) {
+      const std::string& uid = model->version.uid;
       const std::string why(obsolescence(*model));
-      if (why.empty() || deleted_.contains(model->version.uid)) continue;
-      const Result<> removed = co_await remove(model, why);
+      const bool is_due = check_at_.contains(uid) && check_at_.at(uid) <= now;
+      if ((why.empty() && !is_due) || deleted_.contains(uid)) continue;
+      auto removing = why.empty() ? remove_if_gone(model) : remove(model, why);
+      const Result<> removed = co_await std::move(removing);
       if (!removed) break;
       co_await context_.clock.sleep_for(kDeletionPause);
     }
@@ -279,19 +316,31 @@ Async<> FolderModels::review() {
   }
 }
 
+// The status cannot tell a deleted adapter from a lost volume, or a directory with leftovers from
+// bad files.
+Async<> FolderModels::remove_if_gone(ModelPtr model) {
+  check_at_[model->version.uid] = context_.clock.now() + kMissingLimit;
+  const std::optional<FolderAdapter> adapter = find_adapter(shared_, model->name);
+  if (!adapter || !adapter->base || model->object != adapter->object()) co_return Result<>();
+  const auto listed = co_await list_directory(*adapter);
+  if (listed) co_return Result<>();
+  const std::optional<ApiError>& error = listed.error().error;
+  if (!error || error->status == 503) co_return fail(Error::Kind::kUnavailable, "no listing");
+  if (error->status != 404) co_return Result<>();
+  co_return co_await remove(std::move(model), "its adapter is gone");
+}
+
 std::string_view FolderModels::obsolescence(const Model& model) const {
   const ModelPtr served = shared_.router.find(model.name).value_or(Target()).model;
-  if (served && !served->is_from_folder) return "a declared model has its name";
-  const auto missing = missing_since_.find(model.version.uid);
-  if (missing != missing_since_.end() &&
-      (!model.is_accepted || context_.clock.now() - missing->second >= kMissingLimit)) {
-    return "its directory is gone";
-  }
+  if (served && !served->is_from_folder && served->base == model.base)
+    return "a declared model has its name";
   // While the flag is being changed, old and new gateways take turns no faster than this.
   if (context_.clock.wall() - model.created < kFolderInterval) return "";
   const std::optional<FolderAdapter> adapter = find_adapter(shared_, model.name);
-  const bool has_moved = adapter && adapter->base && model.base == adapter->base->name() &&
-                         model.object != adapter->object();
+  if (!adapter) return "";
+  if (!adapter->base)
+    return is_replaced(shared_, model.base) ? "another base model has replaced its own" : "";
+  const bool has_moved = model.base == adapter->base->name() && model.object != adapter->object();
   return has_moved ? "its folder has another URI now" : "";
 }
 

@@ -46,8 +46,8 @@ class FolderModels {
   Task<> stop() { return tasks_.stop(); }
 
   // Has the name looked up if a worker is usable, and returns at once with what is known. The
-  // router wakes the name's held requests when there is more. `target` is a placeholder, or a model
-  // whose accepted files no worker can get any more. Any thread may call it.
+  // router wakes the name's held requests when there is more. Call it if needs_lookup() is true, or
+  // if no worker can get the accepted files any more. Any thread may call it.
   [[nodiscard]] LookupResult look_up(const Target& target, const Tenant* tenant,
                                      const std::string& connection, SteadyTime now);
 
@@ -57,8 +57,11 @@ class FolderModels {
   // Returns the revision of the adapter's files, which is "" if a listing does not show it.
   Task<std::expected<std::string, LookupResult>> list_directory(FolderAdapter adapter);
   Task<LookupResult> create(FolderAdapter adapter);
-  // Asks the operator to look at the files now, if `revision` is not the accepted one.
-  Task<> request_update(ModelPtr model, std::string revision);
+  // Asks the operator to look at the files now, if `revision` is not the accepted one. Returns the
+  // operator's error once it has done so and cannot use them.
+  Task<LookupResult> request_update(ModelPtr model, std::string revision);
+  // Deletes the model if a listing confirms that its adapter is gone. Fails if none can be made.
+  Async<> remove_if_gone(ModelPtr model);
   // Deletes one unused model if there are too many. Fails with kTooLarge if all are in use.
   Async<> make_room();
   Async<> review();
@@ -76,9 +79,10 @@ class FolderModels {
   // A post from another thread may outlive the object.
   std::shared_ptr<Broadcast> lookups_changed_ = std::make_shared<Broadcast>();
   // The catalogue lags behind this gateway's own writes, so these two correct its count.
-  std::map<std::string, SteadyTime> created_at_;     // The key is the model's name.
-  std::set<std::string> deleted_;                    // These are UIDs.
-  std::map<std::string, SteadyTime> missing_since_;  // The key is the model's UID.
+  std::map<std::string, SteadyTime> created_at_;  // The key is the model's name.
+  std::set<std::string> deleted_;                 // These are UIDs.
+  // When to list the directories of the models whose files have failed. The key is the UID.
+  std::map<std::string, SteadyTime> check_at_;
   TaskGroup tasks_;
 };
 

@@ -72,6 +72,12 @@ class FolderModelsTest : public GatewayTest {
     write_status(name, {{"conditions", json::array{condition}}});
   }
 
+  void handle_request(const std::string& name) {
+    const json::value model = api.find("dynamomodels", "ns", object_of(name)).value();
+    const json::value& request = model.at("metadata").at("annotations").at("dynamod.dev/reconcile");
+    write_status(name, {{"lastHandledReconcileAt", request}});
+  }
+
   ClientCall& begin_and_wait(http::Request request) {
     ClientCall& call = begin(std::move(request));
     propagate();
@@ -164,20 +170,64 @@ TEST_F(FolderModelsTest, AFailedListingLeavesNoObject) {
   EXPECT_EQ(api.count("create dynamomodels"), 0);
 }
 
-TEST_F(FolderModelsTest, TheOperatorsRefusalReachesTheClient) {
+TEST_F(FolderModelsTest, TheOperatorsRefusalCountsOnlyForThePresentFiles) {
+  start_with_worker();
+  agents_[0].usual.pieces = {R"({"revision":"half"})"};
+  ClientCall& call = begin_and_wait(chat("acme/x"));
+  report("acme/x", "Ready", "InvalidAdapter", "s3://b/acme/x is cut");
+  loop.run_for(seconds(1));
+  handle_request("acme/x");
+  EXPECT_EQ(finish(call).status, 502);
+  EXPECT_THAT(call.error("message"), HasSubstr("InvalidAdapter: acme/x is cut"));
+  EXPECT_EQ(call.headers.get("x-should-retry"), "");
+
+  loop.run_for(kMissMemory);
+  agents_[0].usual.pieces = {R"({"revision":"r1"})"};
+  ClientCall& next = begin_and_wait(chat("acme/x"));
+  EXPECT_THAT(encode_json(api.all("dynamomodels").at(0)), HasSubstr(R"(reconcile":"..r1")"));
+  write_status("acme/x", {{"accepted", accepted("acme/x")}, {"conditions", nullptr}});
+  EXPECT_EQ(finish(next).status, 200);
+}
+
+TEST_F(FolderModelsTest, ADirectoryThatVanishesBeforeItsAcceptanceLeavesNoObject) {
   start_with_worker();
   ClientCall& call = begin_and_wait(chat("acme/x"));
-  report("acme/x", "Ready", "RankTooHigh", "s3://b/acme/x has rank 64");
-  EXPECT_EQ(finish(call).status, 502);
-  EXPECT_THAT(call.error("message"), HasSubstr("RankTooHigh: acme/x has rank 64"));
-  report("acme/x", "Ready", "SourceUnavailable");
-  propagate();
-  EXPECT_EQ(send(chat("acme/x")).status, 503);
+  agents_[0].usual = failed_listing("SourceNotFound");
   report("acme/x", "Ready", "SourceNotFound");
-  propagate();
-  EXPECT_EQ(send(chat("acme/x")).status, 404);
+  EXPECT_EQ(finish(call).status, 404);
   loop.run_for(seconds(3));
   EXPECT_FALSE(exists("acme/x"));
+}
+
+TEST_F(FolderModelsTest, AsksAnotherWorkerIfOneLacksTheVolume) {
+  options_.folders = {parse_folder("acme/=/mnt").value()};
+  add_lister().usual = failed_listing("SourceUnavailable");
+  start_with_worker();
+  for (const char* name : {"acme/a", "acme/b", "acme/c", "acme/d", "acme/e", "acme/f"}) {
+    begin_and_wait(chat(name));
+    EXPECT_TRUE(exists(name));
+  }
+  EXPECT_GT(listings(), 0);
+}
+
+TEST_F(FolderModelsTest, FollowsTheWorkersToAnotherBaseModel) {
+  options_.base_models = {};
+  put_model("acme/x", loop.wall(), "on-the-old-base");
+  start();
+  loop.run_for(2 * kFolderInterval);
+  add_worker(json::object(), "new").state.capabilities.emplace_back("publish");
+  loop.run_for(seconds(3));
+  begin_and_wait(chat("acme/x"));
+  EXPECT_EQ(string_at(api.all("dynamomodels").at(0), "spec.baseModelName"), "new");
+}
+
+TEST_F(FolderModelsTest, StaysIfItsNameIsDeclaredOnAnotherBaseModel) {
+  options_.base_models = {"base", "other"};
+  put_model("acme/x", loop.wall(), "from-folder");
+  declare("acme/x", parsed(R"({"metadata":{"name":"d"},"spec":{"baseModelName":"other"}})"));
+  start();
+  loop.run_for(2 * kFolderInterval);
+  EXPECT_EQ(api.all("dynamomodels").size(), 2);
 }
 
 TEST_F(FolderModelsTest, OnlyAnAllowedValidNameCausesAReadOrDemand) {
@@ -285,7 +335,12 @@ TEST_F(FolderModelsTest, OnlyADirectoryThatStaysMissingEndsItsModel) {
     loop.run_for(3 * kFolderInterval);
     EXPECT_EQ(send(chat("acme/x")).status, 200) << reason;
   }
+  // The operator reports a lost volume as missing, and a directory with leftovers as invalid.
   report("acme/x", "FetchFailed", "SourceNotFound");
+  agents_[0].usual = failed_listing("SourceUnavailable");
+  loop.run_for(5 * kFolderInterval);
+  EXPECT_TRUE(exists("acme/x"));
+  report("acme/x", "FetchFailed", "InvalidAdapter");
   agents_[0].usual = failed_listing("SourceNotFound");
   loop.run_for(2 * kFolderInterval);
   EXPECT_FALSE(exists("acme/x"));
@@ -312,9 +367,15 @@ TEST_F(FolderModelsTest, ARequestWaitsForTheFilesThatReplacedItsVersion) {
   EXPECT_EQ(finish(call).status, 200);
   EXPECT_EQ(agents_[0].seen.back().headers.get(placement::kRevisionHeader), "r2");
 
-  agents_[0].replies = {failed_load("SourceChanged")};
-  ClientCall& next = begin_and_wait(chat("acme/x"));
+  // The failure may be that of earlier files, so it counts only after the operator has looked
+  // again.
   report("acme/x", "FetchFailed", "InvalidAdapter", "the weights are cut");
+  loop.run_for(seconds(1));
+  agents_[0].replies = {failed_load("SourceChanged")};
+  agents_[0].usual.pieces = {R"({"revision":"r3"})"};
+  ClientCall& next = begin_and_wait(chat("acme/x"));
+  EXPECT_FALSE(next.is_done) << next.body;
+  handle_request("acme/x");
   EXPECT_THAT(finish(next).error("message"), HasSubstr("InvalidAdapter: the weights are cut"));
 }
 
@@ -371,7 +432,7 @@ TEST_F(FolderModelsTest, TheLongestUnusedModelMakesRoom) {
   agents_[0].state.copies = {
       {.version = {string_at(second, "metadata.uid"), sha256_hex("s3://b/acme/1"), "r1"},
        .name = "acme/1"}};
-  propagate();
+  loop.run_for(seconds(11));
   agents_[0].replies = {{.delay = kNever}};
   begin_and_wait(chat("acme/0"));
   begin(chat("acme/x"));
@@ -383,6 +444,19 @@ TEST_F(FolderModelsTest, TheLongestUnusedModelMakesRoom) {
   loop.run_for(seconds(3));
   EXPECT_FALSE(exists("acme/4"));
   EXPECT_EQ(api.all("dynamomodels").size(), kFolderModelsMax);
+}
+
+TEST_F(FolderModelsTest, ACopyDoesNotSaveAModelThatIsLongUnused) {
+  start_with_worker();
+  put_model("acme/old", loop.wall() - minutes(30), object_of("acme/old"));
+  const std::string uid = string_at(api.all("dynamomodels").at(0), "metadata.uid");
+  agents_[0].state.copies = {
+      {.version = {uid, sha256_hex("s3://b/acme/old"), "r1"}, .name = "acme/old"}};
+  for (std::size_t index = 1; index < kFolderModelsMax; ++index)
+    put_model("other/" + std::to_string(index), loop.wall(), "o" + std::to_string(index));
+  loop.run_for(seconds(11));
+  begin_and_wait(chat("acme/x"));
+  EXPECT_FALSE(exists("acme/old"));
 }
 
 TEST_F(FolderModelsTest, ExpiresAfterItsLastUseWithFewCalls) {

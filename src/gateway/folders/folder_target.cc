@@ -37,6 +37,12 @@ std::optional<FolderAdapter> find_adapter(const SharedState& shared, std::string
                        base_of_folder(*folder, shared.router.bases())};
 }
 
+bool needs_lookup(const GatewayOptions& options, const Target& target) {
+  if (target.is_accepted() || !target.model->is_from_folder) return false;
+  return target.is_placeholder() || (!target.model->source_failure.empty() &&
+                                     find_folder(options.folders, target.name()) != nullptr);
+}
+
 std::expected<Target, ApiError> find_or_placeholder(const SharedState& shared, const Tenant* tenant,
                                                     std::string_view name) {
   std::expected<Target, ApiError> known = find_allowed(shared.router, tenant, name);

@@ -36,6 +36,10 @@ struct FolderAdapter {
 [[nodiscard]] std::optional<FolderAdapter> find_adapter(const SharedState& shared,
                                                         std::string_view name);
 
+// Returns true for a placeholder, and for a model whose first files have failed, because those may
+// have been completed or corrected since.
+[[nodiscard]] bool needs_lookup(const GatewayOptions& options, const Target& target);
+
 // Works like find_allowed(), but returns a placeholder for an unknown name under a folder, if the
 // tenant may use the model that would be created. It reads nothing.
 [[nodiscard]] std::expected<Target, inference::ApiError> find_or_placeholder(

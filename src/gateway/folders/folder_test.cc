@@ -30,7 +30,7 @@ TEST(ParseFolder, RefusesWhatNamesNoDirectory) {
   for (const char* text :
        {"", "acme/", "s3://b/x", "s3://b/x=y", "a/=", "a/=loras", "a/=/", "a/=s3://", "a/=https://",
         "a/=ftp://host/x", "a/=s3://b/../x", "a/=https://host/x?key=1", "a/=https://u:p@host/x",
-        "a/=oci://registry/x:v1", "a/*=s3://b/x", "a b=s3://b/x"}) {
+        "a/=oci://registry/x:v1", "acme=s3://b/x", "a/*=s3://b/x", "a b=s3://b/x"}) {
     EXPECT_FALSE(parse_folder(text)) << text;
   }
 }
@@ -163,8 +163,14 @@ TEST_F(LookupQueueTest, AFloodLeavesRoomForOtherConnectionsAndTenants) {
   EXPECT_EQ(look_up("t", "newer"), 404);
 }
 
-TEST_F(LookupQueueTest, AnOutageCostsNoBudget) {
-  for (int count = 0; count < 2 * kMissBurst; ++count) ASSERT_EQ(look_up("t", "c", 503), 503);
+TEST_F(LookupQueueTest, AnOutagePausesOnlyOneFolderOfOneTenant) {
+  ASSERT_EQ(look_up("t", "c", 503), 503);
+  EXPECT_EQ(look_up("t", "c"), 503);
+  EXPECT_EQ(look_up("other", "d"), 404);
+  EXPECT_FALSE(queue_.ask({"t", "x", "c", "healthy/"}, now_));
+  EXPECT_TRUE(queue_.start_next(now_));
+  now_ += kMissMemory;
+  EXPECT_EQ(look_up("t", "c"), 404);
 }
 
 TEST_F(LookupQueueTest, QueuedNamesAreRefusedOnceTheBudgetIsSpent) {

@@ -22,21 +22,23 @@ ApiError unusable_folder(std::string_view name, std::string_view reason, std::st
   if (reason == kinds::Reason::kSourceUnavailable) {
     error.status = 503;
     error.retry_after = std::chrono::seconds(2);
-  } else if (traits.outlook == kinds::Outlook::kNeedsChange) {
+  } else if (traits.outlook == kinds::Outlook::kNeedsChange &&
+             traits.link != kinds::Link::kAdapter) {
+    // Bad files may be a copy that is still running.
     error.retry = inference::Retry::kNever;
   }
   return error;
 }
 
-std::string without_location(std::string message, std::string_view uri, std::string_view name) {
+std::string without_location(std::string text, std::string_view uri, std::string_view name) {
   const std::string_view path = uri.starts_with("file://") ? uri.substr(uri.find("///") + 2) : uri;
   for (const std::string_view location : {uri, path}) {
-    for (std::size_t at = message.find(location); !location.empty() && at != std::string::npos;
-         at = message.find(location, at + name.size())) {
-      message.replace(at, location.size(), name);
+    for (std::size_t at = text.find(location); !location.empty() && at != std::string::npos;
+         at = text.find(location, at + name.size())) {
+      text.replace(at, location.size(), name);
     }
   }
-  return message;
+  return text;
 }
 
 ApiError too_many_lookups() {

@@ -14,8 +14,8 @@ namespace dynamod::gateway {
 [[nodiscard]] inference::ApiError unusable_folder(std::string_view name, std::string_view reason,
                                                   std::string_view message);
 
-// Returns `message` with the client's name in place of the adapter's location.
-[[nodiscard]] std::string without_location(std::string message, std::string_view uri,
+// Returns `text` with the client's name in place of the adapter's location.
+[[nodiscard]] std::string without_location(std::string text, std::string_view uri,
                                            std::string_view name);
 
 [[nodiscard]] inference::ApiError too_many_lookups();

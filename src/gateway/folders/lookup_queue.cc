@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "gateway/folders/lookup_errors.h"
+#include "protocol/lora/reason.h"
 
 namespace dynamod::gateway {
 
@@ -17,11 +18,11 @@ std::optional<LookupResult> LookupQueue::ask(const Lookup& lookup, SteadyTime no
   if (const Remembered* known = results_.peek(key); known != nullptr && now < known->until)
     return known->result;
   if (open_.contains(key)) return std::nullopt;
-  Account& account = accounts_[lookup.tenant];
-  if (!has_budget(account, lookup, now) || account.waiting.size() >= kTenantWaitingLookupsMax) {
-    missed_at_.put(lookup.connection, now);
-    return LookupResult{too_many_lookups()};
-  }
+  Account& account = accounts_[{lookup.tenant, lookup.folder}];
+  std::optional<inference::ApiError> error = refusal(account, lookup, now);
+  if (account.waiting.size() >= kTenantWaitingLookupsMax) error = too_many_lookups();
+  if (error && error->status == 429) missed_at_.put(lookup.connection, now);
+  if (error) return LookupResult{std::move(error)};
   open_.insert(std::move(key));
   account.waiting.push_back(lookup);
   return std::nullopt;
@@ -30,12 +31,15 @@ std::optional<LookupResult> LookupQueue::ask(const Lookup& lookup, SteadyTime no
 std::optional<Lookup> LookupQueue::start_next(SteadyTime now) {
   std::erase_if(accounts_, [now](const auto& entry) {
     const Account& account = entry.second;
-    return account.waiting.empty() && account.running == 0 && account.paid_at <= now;
+    return account.waiting.empty() && account.running == 0 &&
+           std::max(account.paid_at, account.down_until) <= now;
   });
   Account* next = nullptr;
-  for (auto& [tenant, account] : accounts_) {
-    while (!account.waiting.empty() && !has_budget(account, account.waiting.front(), now)) {
-      remember(account.waiting.front(), {too_many_lookups()}, now);
+  for (auto& [key, account] : accounts_) {
+    while (!account.waiting.empty()) {
+      std::optional<inference::ApiError> error = refusal(account, account.waiting.front(), now);
+      if (!error) break;
+      remember(account.waiting.front(), {std::move(error)}, now);
       account.waiting.pop_front();
     }
     const std::size_t fewest = next != nullptr ? next->running : kTenantRunningLookupsMax;
@@ -50,20 +54,27 @@ std::optional<Lookup> LookupQueue::start_next(SteadyTime now) {
 }
 
 void LookupQueue::finish(const Lookup& lookup, LookupResult result, SteadyTime now) {
-  Account& account = accounts_.at(lookup.tenant);
+  Account& account = accounts_.at({lookup.tenant, lookup.folder});
   --account.running;
   --running_;
-  if (result.error && result.error->status != 503) {
+  if (result.error && result.error->status == 503) {
+    account.down_until = now + kMissMemory;
+  } else if (result.error) {
     account.paid_at = std::max(account.paid_at, now) + kMissCost;
     missed_at_.put(lookup.connection, now);
   }
   remember(lookup, std::move(result), now);
 }
 
-bool LookupQueue::has_budget(const Account& account, const Lookup& lookup, SteadyTime now) const {
+std::optional<inference::ApiError> LookupQueue::refusal(const Account& account,
+                                                        const Lookup& lookup,
+                                                        SteadyTime now) const {
+  if (now < account.down_until)
+    return unusable_folder(lookup.name, to_string(lora::Reason::kSourceUnavailable), "");
   const SteadyTime* missed_at = missed_at_.peek(lookup.connection);
   const bool has_missed = missed_at != nullptr && now - *missed_at < kMissBudget;
-  return account.paid_at < now + (has_missed ? kMissBudget / 2 : kMissBudget);
+  if (account.paid_at < now + (has_missed ? kMissBudget / 2 : kMissBudget)) return std::nullopt;
+  return too_many_lookups();
 }
 
 void LookupQueue::remember(const Lookup& lookup, LookupResult result, SteadyTime now) {

@@ -1,10 +1,10 @@
 // Decides when a name under a folder is looked up in its store, and remembers the results for a
 // moment. Pure: the caller passes the time, and guards the object with a lock.
 //
-// Only the store can tell a wrong name from a right one, so each tenant has a budget of misses and
-// a share of the running lookups. A connection that has just had a miss may use only half of that
-// budget. So a flood does not lock out the other clients of its tenant, or of a gateway without
-// keys, unless it opens a connection for each name.
+// Only the store can tell a wrong name from a right one, so in each folder a tenant has a budget of
+// misses and a share of the running lookups. A connection that has just had a miss may use only
+// half of that budget. So a flood does not lock out the other clients of its tenant, or of a
+// gateway without keys, unless it opens a connection for each name.
 #pragma once
 
 #include <chrono>
@@ -37,6 +37,7 @@ struct Lookup {
   std::string tenant = {};  // "" on a gateway without keys
   std::string name = {};
   std::string connection = {};  // the client's address and port
+  std::string folder = {};      // its name prefix
 };
 
 struct LookupResult {
@@ -47,24 +48,26 @@ struct LookupResult {
 
 class LookupQueue {
  public:
-  // Returns the remembered result, or a 429 if the tenant is at a limit. Otherwise it queues the
-  // lookup, unless that is already queued or running, and returns nothing.
+  // Returns the remembered result, or a 429 if the tenant is at a limit, or a 503 during an outage.
+  // Otherwise it queues the lookup, unless that is already queued or running, and returns nothing.
   [[nodiscard]] std::optional<LookupResult> ask(const Lookup& lookup, SteadyTime now);
 
   // Returns the next lookup that may start, from the tenant with the fewest running ones. Queued
-  // lookups whose budget has run out meanwhile get the 429 as their result.
+  // lookups that ask() would now refuse get that error as their result.
   [[nodiscard]] std::optional<Lookup> start_next(SteadyTime now);
 
-  // Call it once for each lookup that has started. Any error but a 503 counts as a miss.
+  // Call it once for each lookup that has started. Any error but a 503 counts as a miss. A 503 is
+  // the result of all the tenant's names in that folder for kMissMemory.
   void finish(const Lookup& lookup, LookupResult result, SteadyTime now);
 
  private:
-  using Key = std::pair<std::string, std::string>;  // the tenant and the name
+  using Key = std::pair<std::string, std::string>;  // the tenant, and a name or a folder
 
   struct Account {
     std::deque<Lookup> waiting;
     std::size_t running = 0;
     SteadyTime paid_at = {};  // The budget is full again at this time.
+    SteadyTime down_until = {};
   };
 
   struct Remembered {
@@ -75,10 +78,12 @@ class LookupQueue {
   // Losing an entry early costs only another lookup.
   static constexpr std::size_t kRememberedMax = 4096;
 
-  [[nodiscard]] bool has_budget(const Account& account, const Lookup& lookup, SteadyTime now) const;
+  [[nodiscard]] std::optional<inference::ApiError> refusal(const Account& account,
+                                                           const Lookup& lookup,
+                                                           SteadyTime now) const;
   void remember(const Lookup& lookup, LookupResult result, SteadyTime now);
 
-  std::map<std::string, Account> accounts_;
+  std::map<Key, Account> accounts_;
   std::set<Key> open_;  // These lookups are queued or running.
   std::size_t running_ = 0;
   LruMap<Key, Remembered> results_{kRememberedMax};

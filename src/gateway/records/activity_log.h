@@ -78,9 +78,10 @@ class ActivityLog {
 
     void note_output(SteadyTime now) { output_at_.store(now, std::memory_order_relaxed); }
 
-    // Notes that it has waited for idle workers until now, which is no sign of trouble.
-    void note_waking(SteadyTime now) {
-      excused_.store(now - arrived_, std::memory_order_relaxed);
+    // Notes that it has waited for idle workers until now, which is no sign of trouble. A request
+    // for a new adapter of a folder has `started` before it is counted here.
+    void note_waking(SteadyTime started, SteadyTime now) {
+      excused_.store(now - started, std::memory_order_relaxed);
       note_output(now);
     }
 

@@ -80,7 +80,7 @@ class RequestRecord {
   // A request that is abandoned at kAtEngine is taken to have cost its prompt.
   void set_stage(placement::Stage stage);
 
-  void note_waking(SteadyTime now) { activity_.note_waking(now); }
+  void note_waking(SteadyTime now) { activity_.note_waking(started_, now); }
 
   [[nodiscard]] bool has_awaited_waking() const { return activity_.excused() > Duration::zero(); }
 

@@ -55,9 +55,9 @@ bool may_lag(const SharedState& shared, const Exchange& exchange, std::string_vi
   const Tenant* tenant = exchange.tenant.get();
   const std::optional<Target> target = shared.router.find(name);
   // The attempt loop waits for a name under a folder.
-  if ((!target || !may_use(tenant, *target)) && find_adapter(shared, name)) return false;
-  if (!target || !may_use(tenant, *target))
-    return !required.empty() || could_be_published_for(tenant, name);
+  const bool is_unknown = !target || !may_use(tenant, *target);
+  if (is_unknown && required.empty() && find_adapter(shared, name)) return false;
+  if (is_unknown) return !required.empty() || could_be_published_for(tenant, name);
   if (!target->is_accepted()) return !required.empty() || !target->model->publisher.empty();
   return !required.empty() && target->model && !find_version(*target, required);
 }

@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "gateway/folders/folder_target.h"
 #include "gateway/frontend/frontend_fleet.h"
 #include "protocol/inference/request_body.h"
 
@@ -48,7 +49,7 @@ std::expected<Target, ApiError> find_served(const Router& router, const Tenant* 
 
 std::expected<void, ApiError> check_usable(const Target& target, const GatewayOptions& options,
                                            SteadyTime now) {
-  if (target.is_accepted()) return {};
+  if (target.is_accepted() || needs_lookup(options, target)) return {};
   const bool is_awaited = options.awaits_models || target.model->is_from_folder ||
                           find_folder(options.folders, target.name()) != nullptr;
   if (target.model->failure.empty() && (is_awaited || is_starting(*target.base, now))) return {};
@@ -62,9 +63,11 @@ std::expected<VersionChoice, ApiError> version_for(const Exchange& exchange,
   const http::Headers& headers = exchange.request.headers;
   const auto header = headers.find(placement::kVersionHeader);
   if (!header && (!target.model || !target.model->canary)) return VersionChoice::kStable;
+  // Stopped workers cannot tell, but the operator has accepted a canary only if they had versions.
+  const bool is_stopped = target.base->demand().awaits_waking() && target.base->usable() == 0;
   const bool has_versions =
-      target.model &&
-      (upstream == Upstream::kAgents || frontend_fleet(*target.base, nullptr).has_versioned_names);
+      target.model && (upstream == Upstream::kAgents || is_stopped ||
+                       frontend_fleet(*target.base, nullptr).has_versioned_names);
   const Canary* canary = has_versions ? target.model->canary.get() : nullptr;
   if (header) {
     const std::optional<VersionChoice> forced = parse_forced_version(*header);

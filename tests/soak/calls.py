@@ -24,7 +24,7 @@ def ask(fleet, asked, model, *, tokens=WORDS, stream=False, clients=Clients.PATI
     own_length = 2 * tokens * fleet.token_seconds if tokens >= tokens_beyond_the_hold(fleet) else 0
     timeout = timeout or PATIENCE_SECONDS + own_length + backlog
     reply = complete(fleet, model, tokens, stream, {"User-Agent": clients}, timeout, padding)
-    extra = own_length + max(backlog, fleet.backlog_seconds)
+    extra = own_length + max(backlog, fleet.backlog_seconds) + fleet.seconds_without_workers(began)
     request = Request(began, fleet.record.now(), asked, model, reply, clients, stream, extra)
     fleet.record.requests.append(request)
     return request
@@ -56,8 +56,18 @@ def complete(fleet, model, tokens=WORDS, stream=False, headers=None, timeout=PAT
 def publishing_call(fleet, verb, model, **members):
     began = fleet.record.now()
     reply = _post(fleet, f"/v1/{verb}_lora_adapter", {"lora_name": model, **members}, {}, PATIENCE_SECONDS)
-    fleet.record.requests.append(Request(began, fleet.record.now(), Asked.PUBLISHED, model, reply, clients=None))
+    waited = {"clients": None, "extra_seconds": fleet.seconds_without_workers(began)}
+    fleet.record.requests.append(Request(began, fleet.record.now(), Asked.PUBLISHED, model, reply, **waited))
     return reply.end == End.ANSWERED
+
+
+def get(fleet, path):
+    """Returns the status, or 0 if no endpoint accepts the connection. It does not record the call."""
+    if not (connection := _connect(fleet, PATIENCE_SECONDS)):
+        return 0
+    with closing(connection):
+        connection.request("GET", path, headers={"Authorization": f"Bearer {manifests.KEY}"})
+        return connection.getresponse().status
 
 
 def base_name(shape):

@@ -163,6 +163,22 @@ def test_only_parts_of_the_previous_release_are_excused_for_its_faults(entry, ev
 
 
 @pytest.mark.parametrize(
+    ("event", "model", "status", "rules"),
+    [
+        ("store-down", "team/new-1", 503, []),
+        ("store-down", "team/new-1", 404, [Rule.REQUEST]),
+        ("store-down", "team/folder", 503, [Rule.REQUEST]),
+        ("api-down", "team/new-1", 503, []),
+        ("api-down", "team/folder", 503, [Rule.REQUEST]),
+        ("kill-agent", "team/new-1", 503, [Rule.REQUEST]),
+    ],
+)
+def test_an_outage_excuses_only_the_first_request_for_an_adapter_in_a_folder(event, model, status, rules):
+    refused = Request(101, 102, Asked.FOLDER, model, Reply(End.REFUSED, status))
+    assert broken_rules(event, requests=[refused]) == set(rules)
+
+
+@pytest.mark.parametrize(
     ("events", "end", "status"),
     [
         ([INVALID_EVENT], End.REFUSED, 400),

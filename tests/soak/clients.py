@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from calls import DOCUMENT_BYTES, ask, tokens_beyond_the_hold
 from manifests import SEQUENCES, WORKERS
-from table import Clients
+from table import Asked, Clients
 from weights import WORDS
 
 # Times are in tokens, so that the load is the same at any speed of the engines.
@@ -17,6 +17,7 @@ OVERLOAD = 2
 LONG_REQUESTS = 2 * WORKERS
 TRAINING_STEP_SECONDS = 3
 STATUS_SECONDS = 4
+NEW_ADAPTER_SECONDS = 4
 OPEN_REQUESTS_MAX = 600
 
 
@@ -33,6 +34,7 @@ class Users:
     def __enter__(self):
         actors = [self._ask_patiently, self._watch_status]
         actors += [self._train] if self._fleet.shape.has_gateway else []
+        actors += [self._try_new_adapter] if Asked.FOLDER in self._fleet.shape.asked else []
         actors += {Clients.CANCELLING: [self._cancel_group], Clients.OVERLOADING: [self._flood]}.get(self._clients, [])
         if self._clients == Clients.LONG:
             self._begin_long_answers(random.Random(self._seed))
@@ -81,6 +83,11 @@ class Users:
     def _train(self, _rng):
         self._models.trainer.publish_step()
         return TRAINING_STEP_SECONDS
+
+    def _try_new_adapter(self, rng):
+        if name := self._models.folders.copy_new():
+            self._requests.append(self._pool.submit(ask, self._fleet, Asked.FOLDER, name, stream=rng.random() < 0.5))
+        return NEW_ADAPTER_SECONDS
 
     def _watch_status(self, _rng):
         self._fleet.status()

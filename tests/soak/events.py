@@ -56,6 +56,17 @@ class Events:
         self._models.for_each(self._models.delete)
         self._models.for_each(self._models.create)
 
+    def overwrite_folder(self):
+        """Good files must roll out, and files that are cut short must then leave those serving."""
+        folders = self._models.folders
+        self._models.for_each(lambda model: folders.overwrite_and_wait(model.name), [Asked.FOLDER])
+        with self._fault("the files in the folder are cut short"):
+            self._models.for_each(lambda model: folders.spoil_for_a_while(model.name), [Asked.FOLDER])
+
+    def delete_folder(self):
+        with self._fault("a directory of the folder is deleted"):
+            self._models.for_each(self._models.delete_directory, [Asked.FOLDER])
+
     def failed_update(self):
         with self._fault("the new source is missing"):
             self._models.for_each(self._models.fail_update, [Asked.ALL, Asked.REPLICAS, Asked.ON_DEMAND])

@@ -7,6 +7,7 @@ The faults of this version go into known_faults.py.
 from collections.abc import Callable
 from typing import NamedTuple
 
+from folders import NEW_PREFIX
 from judge import LATE_SECONDS, NEW_WORKER_TAKES_BACKLOG, NO_FILES_OF_CUT_LOADS, Finding, Rule
 from manifests import hold_seconds
 from record import End
@@ -42,6 +43,10 @@ def _meets_sick_dynamo_worker(it, seconds):
 
 def _is_base_for_adapter(it):
     return it.has(Engine.OLDEST_DYNAMO, Rule.WEIGHTS, (BASE, MIXED_WEIGHTS))
+
+
+def _is_first_request(it):
+    return it.has(Rule.REQUEST, Asked.FOLDER) and it.seen.model.startswith(NEW_PREFIX)
 
 
 def _waits_in_hung_engine(it):
@@ -119,6 +124,16 @@ EXCUSES = [
         "guarantees.md",
         "While an update is paused, publishing an adapter that the new workers refuse can fail.",
         lambda it: it.has(Rule.PUBLISHING, "RankTooHigh") and it.is_during(Event.EDIT_THAT_CANNOT_SERVE),
+    ),
+    Excuse(
+        "folders.md",
+        "Loaded adapters go on serving, and a first request gets 503.",
+        lambda it: _is_first_request(it) and it.has(503) and it.is_during(Event.STORE_DOWN),
+    ),
+    Excuse(
+        "guarantees.md",
+        "The first request for an adapter in a folder fails with 503 while the operator or the API server is down.",
+        lambda it: _is_first_request(it) and it.has(503) and it.is_during(*API_OUTAGES),
     ),
     # These apply in front of Dynamo.
     Excuse(

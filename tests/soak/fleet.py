@@ -3,6 +3,7 @@
 import base64
 import http.client
 import json
+import math
 import shlex
 import subprocess
 import sys
@@ -25,6 +26,7 @@ from table import PLAIN, Base, Engine, Entry
 from versions import TINY
 
 WAIT_SECONDS = 240
+NOTED_WAIT_SECONDS = 10
 COMMAND_SECONDS = 60
 POLL_SECONDS = 0.4
 CACHE_BYTES = 8 << 20  # A soak fills it early, but not with the versions that engines hold at one time.
@@ -51,6 +53,8 @@ class Fleet(Up):
         self.graph = manifests.graph(self.shape, versions.run_directory, token_seconds)
         self.nats = None
         self.backlog_seconds = 0  # An event has queued this much work, which any request may have to wait for.
+        self.is_idle = False  # No worker is expected to run.
+        self.woken_at = 0  # Idle workers were ready again then. It is infinite while they wake.
         self._pods = []
         self._api = None
 
@@ -80,9 +84,8 @@ class Fleet(Up):
 
     def wait_for_pods(self):
         def is_rolled_out():
-            wanted = sum(one["replicas"] for one in self.graph["spec"]["components"]) + manifests.gateways_of(
-                self.shape
-            )
+            running = [one for one in self.graph["spec"]["components"] if not (self.is_idle and "modelRef" in one)]
+            wanted = sum(one["replicas"] for one in running) + manifests.gateways_of(self.shape)
             if len(self._pods) != wanted or not all(pod.serves for pod in self._pods):
                 return False
             graph = self.stored_graph()
@@ -96,10 +99,21 @@ class Fleet(Up):
     def stored_graph(self):
         return self._api.get(f"/apis/nvidia.com/v1beta1/{_NAMESPACE}/dynamographdeployments/fleet")
 
+    def condition(self, kind):
+        """Returns the status and the reason of the graph's condition, or None."""
+        conditions = self.stored_graph()["status"]["conditions"]
+        return next(((one["status"], one["reason"]) for one in conditions if one["type"] == kind), None)
+
+    def seconds_without_workers(self, since):
+        """Returns how long a request has had to wait for idle workers to start."""
+        return max(0, min(self.woken_at, self.record.now()) - since)
+
     def wait(self, what, condition, seconds=WAIT_SECONDS):
         deadline = time.monotonic() + seconds
         while not (is_met := condition()) and time.monotonic() < deadline:
             time.sleep(POLL_SECONDS)
+        if (waited := time.monotonic() + seconds - deadline) > NOTED_WAIT_SECONDS:
+            self.record.note(f"it took {waited:.0f} s until {what}")
         return self.record.expect(is_met, f"{what} within {seconds} s")
 
     def pods(self, *kinds):
@@ -164,6 +178,9 @@ class Fleet(Up):
                 for start in {f"{pod.name}/{pod.restarts}" for pod in pods if pod.is_ready}:
                     self.record.starts.setdefault(start, self.record.now())
                 self._pods = pods
+                serving = {pod.kind for pod in pods if pod.serves}
+                if self.woken_at == math.inf and serving.issuperset(manifests.roles_of(self.shape)):
+                    self.woken_at = self.record.now()
             time.sleep(POLL_SECONDS)
 
     def _images(self):

@@ -12,6 +12,7 @@ from clients import Users
 from events import Events
 from fleet import Fleet
 from harness.base_models import ModelSource
+from idling import Night
 from judge import FLOOD_ONSET_SECONDS, NO_FILES_OF_CUT_LOADS, is_calm_awaited
 from models import Models
 from pods import processes
@@ -20,7 +21,13 @@ from table import Base, Clients, Engine
 from versions import Versions
 
 # Clients are at work for this long before an event.
-LEAD_SECONDS = {Clients.PATIENT: 2, Clients.LONG: 2, Clients.CANCELLING: 4, Clients.OVERLOADING: FLOOD_ONSET_SECONDS}
+LEAD_SECONDS = {
+    Clients.PATIENT: 2,
+    Clients.LONG: 2,
+    Clients.CANCELLING: 4,
+    Clients.OVERLOADING: FLOOD_ONSET_SECONDS,
+    Clients.WAKING: 0.5,
+}
 AFTERMATH_SECONDS = 5
 _HOLDS = "node/pods/*/volumes/dynamod-adapters/holds/*/" + "?" * 64
 _KINDS = "all,dynamomodels,dynamocomponentdeployments,controllerrevisions,endpointslices,sa,roles,rolebindings,pdb,cm"
@@ -38,10 +45,18 @@ class Life:
         period = Period(step, record.now())
         record.steps.append(period)
         record.note(f"step: {step}")
+        night = Night(self, step.event) if step.clients == Clients.WAKING else None
+        if night:
+            night.begin()
         with Users(self.fleet, self.models, step.clients, self.rng):
             time.sleep(LEAD_SECONDS[step.clients])
+            if night:
+                night.wait_for_target()
             yield
+            if night:
+                night.end()
             time.sleep(AFTERMATH_SECONDS)
+        self.models.folders.remove_new()
         period.ended = record.now()
 
 

@@ -1,6 +1,6 @@
 """The graph that a user would write for each shape."""
 
-from table import Base, Engine, Entry, Roles, Room, Router
+from table import Asked, Base, Engine, Entry, Roles, Room, Router
 
 BASE = "org/tiny"
 SERVED_NAME = "chat"
@@ -8,6 +8,7 @@ WORKERS = 3  # Each role has this many, which is more than any model but `All` h
 SEQUENCES = 8
 HOST_SLOTS = 12
 KEY = "the-key-of-the-team"
+FOLDER_PREFIX = "team/"
 TYPE_LABEL = "nvidia.com/dynamo-component-type"
 # The operator fills in the handlers. Its default periods would only make each start slower.
 _QUICK_START = {"startupProbe": {"periodSeconds": 1, "failureThreshold": 600}}
@@ -61,6 +62,8 @@ def _settings(shape, run_directory):
         settings["gateway"] = "true"
         settings["gateway-replicas"] = str(gateways_of(shape))
         settings["gateway-args"] = f"--publish-from={run_directory} --hold-limit={hold_seconds(shape)}s"
+    if Asked.FOLDER in shape.asked:
+        settings["gateway-args"] += f" --adapters-from={FOLDER_PREFIX}=s3://models/"
     if shape.has_gateway and shape.is_dynamo:
         settings["versioned-names"] = "true"
     if shape.entry == Entry.TWO_WITH_KEYS:

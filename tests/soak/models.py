@@ -6,9 +6,10 @@ from dataclasses import dataclass, field
 
 import weights
 from calls import base_name, complete
+from folders import Folders
 from harness.up import lora
 from judge import WATCH_DELAY_SECONDS
-from manifests import BASE
+from manifests import BASE, FOLDER_PREFIX
 from record import End
 from table import REFUSED, Asked
 from trainer import Trainer
@@ -37,9 +38,10 @@ class Models:
     def __init__(self, fleet, further_on_demand=0):
         self._fleet, self._record = fleet, fleet.record
         self.trainer = Trainer(fleet)
+        self.folders = Folders(fleet)
         self.base = Model(Asked.BASE, base_name(fleet.shape), is_in_use=True)
         self._allow(self.base, weights.BASE)
-        self.adapters = [Model(asked, str(asked)) for asked in fleet.shape.asked if asked != Asked.BASE]
+        self.adapters = [Model(asked, _name_of(asked)) for asked in fleet.shape.asked if asked != Asked.BASE]
         self.adapters += [Model(Asked.ON_DEMAND, f"rare-{number}") for number in range(further_on_demand)]
 
     def choose(self, rng):
@@ -54,6 +56,10 @@ class Models:
         if model.asked == Asked.PUBLISHED:
             model.is_in_use = self._fleet.wait("a first publication", lambda: self.trainer.publish(model.name))
             return
+        if model.asked == Asked.FOLDER:
+            self.folders.add(model.name)
+            model.is_in_use = True
+            return
         self._renew(model)
         self._run(model, "add", model.name, model.source, f"--base={BASE}", *_flags(model.asked))
         if model.asked == Asked.CANARY:
@@ -63,11 +69,11 @@ class Models:
 
     def delete(self, model):
         """Its clients stop first."""
-        model.is_in_use = False
-        time.sleep(0.1)
-        wait(model.open_requests.copy())
+        was_in_use = self._stop_clients(model)
         if model.asked == Asked.PUBLISHED:
-            self._fleet.wait("an unload", lambda: self.trainer.unload(model.name))
+            self._fleet.wait("an unload", lambda: not was_in_use or self.trainer.unload(model.name))
+        elif model.asked == Asked.FOLDER:
+            self.folders.remove(model.name)
         else:
             self._fleet.plugin("delete", model.name)
         model.canary = ""
@@ -75,9 +81,17 @@ class Models:
         reply = complete(self._fleet, model.name)
         self._record.expect(reply.end != End.ANSWERED, f"{model.name} answers no more after its deletion")
 
+    def delete_directory(self, model):
+        """Only the files of a folder's adapter are deleted. They then return."""
+        self._stop_clients(model)
+        self.folders.delete_and_wait(model.name)
+        self.create(model)
+
     def update(self, model):
         if model.asked == Asked.PUBLISHED:
             self.trainer.publish(model.name)
+        elif model.asked == Asked.FOLDER:
+            self.folders.copy(model.name)
         elif model.asked == Asked.CANARY:
             model.stable, model.source, model.canary = model.canary, uri_of(model.canary), ""
             self._run(model, "canary", "promote", model.name)
@@ -96,7 +110,7 @@ class Models:
             model.stable = self.trainer.publish(model.name)
             if model.stable and self.trainer.publish(model.name):
                 self._undo(model)
-        else:
+        elif model.asked != Asked.FOLDER:
             before = model.stable, model.source
             self.update(model)
             model.stable, model.source = before
@@ -144,6 +158,13 @@ class Models:
         self._fleet.wait(f"{asked} is refused with {reasons}", is_refused, 30)
         self._fleet.plugin("delete", "refused")
 
+    def _stop_clients(self, model):
+        """Returns whether the model had any."""
+        was_in_use, model.is_in_use = model.is_in_use, False
+        time.sleep(0.1)
+        wait(model.open_requests.copy())
+        return was_in_use
+
     def _undo(self, model):
         self._allow(model, model.stable)
         self._run(model, "rollout", "undo", model.name)
@@ -169,6 +190,10 @@ class Models:
         if self._fleet.plugin(*words):
             versions = [model.stable, model.canary]
             self._record.weights.allow_only(model.name, versions, self._record.now() + WATCH_DELAY_SECONDS)
+
+
+def _name_of(asked):
+    return FOLDER_PREFIX + asked if asked == Asked.FOLDER else str(asked)
 
 
 def _flags(asked):

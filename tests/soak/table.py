@@ -51,6 +51,7 @@ class Asked(StrEnum):
     ON_DEMAND = "on-demand"
     CANARY = "canary"
     PUBLISHED = "published"
+    FOLDER = "folder"  # Each step also has first requests for new adapters in the folder.
 
 
 class Event(StrEnum):
@@ -58,6 +59,8 @@ class Event(StrEnum):
     UNDO = "undo"
     PUBLISH = "publish"
     UNLOAD = "unload"
+    OVERWRITE_FOLDER = "overwrite-folder"
+    DELETE_FOLDER = "delete-folder"
     EDIT_ONE_ROLE = "edit-one-role"
     EDIT_ALL_ROLES = "edit-all-roles"
     EDIT_THAT_CANNOT_SERVE = "edit-that-cannot-serve"
@@ -99,6 +102,7 @@ class Clients(StrEnum):
     CANCELLING = "cancelling"
     OVERLOADING = "overloading"
     LONG = "long"  # They send documents, and their answers outlast the gateway's hold.
+    WAKING = "waking"  # They arrive when the workers are idle, so the event meets workers that wake.
 
 
 IMPATIENT = Clients.CANCELLING, Clients.OVERLOADING
@@ -122,6 +126,12 @@ IMPOSSIBLE = {
     "Only a frontend pairs prefill and decode workers.": [(Router.NONE, Roles.PREFILL_DECODE)],
     "There is no gateway to call or to restart.": [
         *itertools.product([Entry.NO_GATEWAY], [Asked.PUBLISHED, Event.PUBLISH, Event.RESTART_GATEWAY])
+    ],
+    "Folders and idling need a gateway of this release.": [
+        *itertools.product(
+            [Entry.NO_GATEWAY, Entry.OLD_GATEWAY],
+            [Asked.FOLDER, Event.OVERWRITE_FOLDER, Event.DELETE_FOLDER, Clients.WAKING],
+        )
     ],
     "A further worker needs a GPU.": [
         *itertools.product([Room.NO_SPARE_GPU], [Event.SCALE_UP, Event.SCALE_UP_UNDER_BACKLOG, Event.SCALE_DOWN])
@@ -223,10 +233,11 @@ def _value_of(word, choices):
 # CI runs these. They need no build of the previous release.
 SLICE = [
     Scenario.parse(
-        "dynamo-1.6.1,one-gateway,own-download,kv,prefill-decode/update,cancelling/publish/undo/store-down/unload"
+        "dynamo-1.6.1,one-gateway,own-download,kv,prefill-decode"
+        "/update,cancelling/publish/undo,waking/store-down/unload"
     ),
     Scenario.parse(
         "vllm,two-gateways-with-keys,managed-weights,no-frontend,aggregated"
-        "/edit-all-roles,long/publish,overloading/kill-operator,cancelling/restart-gateway"
+        "/edit-all-roles,long/publish,overloading/kill-operator,cancelling/restart-gateway,waking"
     ),
 ]

@@ -167,6 +167,8 @@ class RandomDaysSim : public GraphTest {
       return HasFailure() || is_serving();
     };
     (void)eventually(has_recovered, 2min);
+    // The last write of an update comes a little later, and takes readiness away for a moment.
+    if (action_ == "edit-workers") pass(5s);
     ASSERT_TRUE(serves(0s));
     pass(1s);
     for (const auto& [name, weights] : folders_) {

@@ -123,6 +123,8 @@ def test_a_store_that_is_down_gives_503_and_loaded_adapters_go_on(fleet, store):
     finally:
         store.is_down = False
     eventually(fleet, lambda: through_both(fleet, "acme/unused") == {unused}, "the store's return")
+    # Each gateway remembers the outage for a moment.
+    eventually(fleet, lambda: through_both(fleet, "acme/none") == {"404"}, "lookups through both gateways")
 
 
 def test_new_files_roll_out_bad_ones_do_not_and_deleted_ones_stop_answering(fleet, store):

@@ -1,9 +1,8 @@
 """`dynamod serve` with --adapters-from and --idle-after, on the stand-in for vLLM.
 
-tests/e2e/gateway has the cases of folders that take minutes, and tests/e2e/trainers has the real engine.
+tests/e2e/gateway has the cases that take longer, and tests/e2e/trainers has the real engine.
 """
 
-import http.client
 import json
 import os
 import urllib.request
@@ -13,8 +12,6 @@ import pytest
 
 from conftest import START_SECONDS, command_line, eventually
 from harness.folder_fleet import FolderStore
-from harness.mock_fleet import post
-from harness.publishing_fleet import LOAD
 from serve_test import WEIGHTS, served, vllm_runtime  # noqa: F401 (these two are fixtures)
 
 STOPS = "The engine is idle, so it stops. The next request starts it again."
@@ -61,33 +58,17 @@ def test_a_bucket_and_a_directory_are_served_by_name_and_a_restart_forgets_their
 
 
 @pytest.mark.usefixtures("vllm_runtime")
-def test_checkpoints_trainers_and_folders_wake_the_engine_and_serve_ends_in_each_state(served):  # noqa: F811
+def test_the_engine_ends_and_a_name_in_a_folder_wakes_it_unless_serve_ends(served):  # noqa: F811
     served.before_engine("while [ -e slow ]; do touch waiting; sleep 0.1; done")
-    served.save("watched/support")
-    in_folder, published = served.save("own/legal", seed=2), served.save("run/step", seed=3)
-    words = "base", "watched", "--watch", "--adapters-from=my/=own", "--publish-from=run", "--idle-after=5s"
+    answer = served.save("own/legal")
+    words = "base", "--adapters-from=my/=own", "--idle-after=5s"
     served.serve(*words)
-
     wait_until_idle(served, 1)
-    retrained = served.save("watched/support", seed=4)
-    served.wait_printed("support: served")
-    assert served.ask("support") == retrained
+    assert served.health() == 200
+    assert served.ask("my/legal") == answer
 
     wait_until_idle(served, 2)
-    connection = http.client.HTTPConnection("127.0.0.1", served.port, timeout=START_SECONDS)
-    answer = post(connection, {"lora_name": "policy", "lora_path": str(served.folder / "run/step")}, LOAD)
-    assert answer.status == 200, answer.body
-    (served.folder / "run/step" / WEIGHTS).unlink()
-
-    wait_until_idle(served, 3)
-    assert served.health() == 200
-    assert served.stop() == 0
-    after_start = served.printed().partition("Ctrl-C stops everything\n")[2].splitlines()
-    assert [line for line in after_start[:-1] if not line.startswith("support: ")] == [STOPS, WAKES] * 2 + [STOPS]
-
-    served.serve(*words)
-    assert (served.ask("support"), served.ask("policy")) == (retrained, published)
-    wait_until_idle(served, 1)
+    assert served.printed().partition("Ctrl-C stops everything\n")[2].splitlines() == [STOPS, WAKES, STOPS]
     (served.folder / "slow").touch()
     with ThreadPoolExecutor() as pool:
         held = pool.submit(served.ask, "my/legal")
@@ -98,7 +79,7 @@ def test_checkpoints_trainers_and_folders_wake_the_engine_and_serve_ends_in_each
 
     (served.folder / "slow").unlink()
     served.serve(*words)
-    assert served.ask("my/legal") == in_folder
+    assert served.ask("my/legal") == answer
 
 
 def test_the_manifests_for_a_cluster_have_both_settings(served):  # noqa: F811

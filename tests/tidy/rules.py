@@ -64,7 +64,7 @@ def include_problems(path: str, text: str, layers: dict[str, Layer]) -> Iterator
 
 # A file in such a layer includes only its own folder and earlier ones. "" is the layer's top folder.
 FOLDER_ORDERS = {
-    "controllers/model": ("state", "workers", "watch", "planning", "status", "calls", "placement", "gate", "weights", ""),
+    "controllers/model": ("state", "workers", "watch", "planning", "status", "idle", "calls", "placement", "gate", "weights", ""),
 }
 
 

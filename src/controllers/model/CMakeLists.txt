@@ -19,7 +19,7 @@ dynamod_layer(controllers/model
     placement/newcomers.cc placement/placer_refresh.cc
     gate/adapter_gate.cc gate/served_adapters.cc calls/frontend_counts.cc
     weights/weights_fleet.cc weights/weights_plan.cc weights/weights_reconciler.cc
-    idle/idle_bases.cc idle/idle_status.cc idle/model_needs.cc
+    idle/idle_bases.cc status/idle_status.cc idle/model_needs.cc
     debts.cc history_recorder.cc model_controller.cc model_operator.cc model_service.cc observer.cc
   TESTS
     state/applied_test.cc state/name_owner_test.cc state/revisions_test.cc state/served_models_test.cc

@@ -27,7 +27,9 @@ void IdleGauges::show(const kube::ObjectKey& graph, const IdlePlan& plan) {
                           {"graph", graph.name},
                           {"base_model", base.name},
                           {"state", std::string(to_string(state))}};
-      metrics_.gauge(kIdleGauge, "1 while the workers of a base model are in this state.", labels)
+      metrics_
+          .gauge("dynamod_idle_base_model",
+                 "1 while the workers of a base model are in this state.", labels)
           .set(base.step.state == state ? 1 : 0);
       shown_[graph].push_back(std::move(labels));
     }

@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 
 #include "base/text/utf8.h"
-#include "controllers/model/idle/idle_status.h"
 #include "controllers/model/status/adapter_status.h"
+#include "controllers/model/status/idle_status.h"
 #include "controllers/model/status/report.h"
 #include "controllers/model/status/spares.h"
 #include "controllers/model/status/status_pacing.h"

@@ -1,4 +1,4 @@
-#include "controllers/model/idle/idle_status.h"
+#include "controllers/model/status/idle_status.h"
 
 #include <algorithm>
 #include <initializer_list>

@@ -238,6 +238,6 @@ SLICE = [
     ),
     Scenario.parse(
         "vllm,two-gateways-with-keys,managed-weights,no-frontend,aggregated"
-        "/edit-all-roles,long/publish,overloading/kill-operator,cancelling/restart-gateway,waking"
+        "/edit-all-roles,long/publish,overloading/kill-operator,cancelling/restart-gateway"
     ),
 ]

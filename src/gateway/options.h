@@ -39,7 +39,7 @@ struct GatewayOptions {
   Duration hold_limit = std::chrono::seconds(30);
   std::size_t body_memory_bytes = kBodyMemoryDefault;
   bool access_log = false;
-  bool awaits_models = false;  // see Router::startup()
+  bool awaits_models = false;   // see Router::startup()
   bool watches_idling = false;  // See IdleWatch.
   // Limits the wait for the start of an answer, and for each further piece. Agents end the requests
   // of a stalled engine much earlier.

@@ -173,8 +173,8 @@ ApiError Attempts::hold_error() const {
                         : "its workers were idle, and are still starting or waiting for a GPU");
 }
 
-// A client of a folder cannot edit the model, so it waits for the folder's present files, or gets the
-// error that a first request would get.
+// A client of a folder cannot edit the model, so it waits for the folder's present files, or gets
+// the error that a first request would get.
 void Attempts::read_for_folder(Attempt& attempt) {
   using enum lora::EndpointReason;
   using Kind = placement::Refusal::Kind;

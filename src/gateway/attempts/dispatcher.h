@@ -26,7 +26,7 @@ struct DispatchServices : Context {
   UpstreamClient& upstream;
   RequestMetrics& request_metrics;
   std::size_t held = 0;  // requests that wait between two attempts
-  // Requests with a placeholder have room of their own, so that wrong names cannot take the others'.
+  // Placeholders have room of their own, so that wrong names cannot crowd out other requests.
   std::size_t held_placeholders = 0;
 };
 

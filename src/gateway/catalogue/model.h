@@ -33,10 +33,10 @@ struct Model {
   Text labels = {};     // labels_text() produces this form.
   Text publisher = {};  // "" unless a trainer has published it
   WallTime created = {};
-  WallTime used_at = {};           // The stored last use is read only for a model from a folder.
-  bool is_from_folder = false;     // See gateway/folders/folder.h.
-  bool is_accepted = false;   // if not, it is known only to explain why it is not served
-  bool is_on_demand = false;  // Agents may load the accepted version for a request.
+  WallTime used_at = {};        // The stored last use is read only for a model from a folder.
+  bool is_from_folder = false;  // See gateway/folders/folder.h.
+  bool is_accepted = false;     // if not, it is known only to explain why it is not served
+  bool is_on_demand = false;    // Agents may load the accepted version for a request.
   bool has_ready_endpoint = false;
   bool has_interval = false;  // The operator accepts new files at its source by itself.
   // An agent must support this level to enforce `terms`.

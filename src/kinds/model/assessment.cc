@@ -213,8 +213,7 @@ bool is_storage_fault(std::string_view word) {
 }
 
 std::string_view to_string(Health health) {
-  constexpr std::array kNames = {"Failed", "Degraded", "Progressing",
-                                 "Suspended", "Idle", "Ready"};
+  constexpr std::array kNames = {"Failed", "Degraded", "Progressing", "Suspended", "Idle", "Ready"};
   return kNames.at(std::to_underlying(health));
 }
 

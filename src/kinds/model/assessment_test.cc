@@ -230,7 +230,7 @@ TEST(Assess, AgreesWithArgoCdOnTheRecordedStates) {
     const auto model = kube::from_json<DynamoModel>(decode_json(text).value(), problems);
     const Assessment found = assess(model);
     std::string health(to_string(found.health));
-    if (found.health == Health::kReady) health = "Healthy";
+    if (found.health == Health::kReady || found.health == Health::kIdle) health = "Healthy";
     if (found.health <= Health::kDegraded)
       health = found.outlook() == Outlook::kAwaitsPods ? "Progressing" : "Degraded";
     EXPECT_EQ(health, string_at(state.value(), "argo")) << name;

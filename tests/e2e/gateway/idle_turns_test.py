@@ -22,7 +22,9 @@ class SharedGpu(IdlingFleet):
         graph = super()._graph()
         [first] = graph["spec"]["components"]
         first["podTemplate"]["spec"]["containers"][0]["resources"] = {"limits": {"nvidia.com/gpu": "1"}}
-        first["podTemplate"]["metadata"] = {"annotations": {"nvidia.com/deployment-rolling-update-max-unavailable": "1"}}
+        first["podTemplate"]["metadata"] = {
+            "annotations": {"nvidia.com/deployment-rolling-update-max-unavailable": "1"}
+        }
         graph["spec"]["components"].append(json.loads(json.dumps(first).replace(BASE, OTHER)) | {"name": "Other"})
         return graph
 
@@ -36,7 +38,11 @@ def test_an_edit_of_both_base_models_ends(tmp_path):
         assert [fleet.post(name).status for name in (BASE, OTHER)] == [200, 200]
         wait_for(lambda: "stop once" in fleet.message(), "the end of the start")
         change = [
-            {"op": "add", "path": f"/spec/components/{i}/podTemplate/spec/containers/0/args/-", "value": "--host-slots=7"}
+            {
+                "op": "add",
+                "path": f"/spec/components/{i}/podTemplate/spec/containers/0/args/-",
+                "value": "--host-slots=7",
+            }
             for i in (0, 1)
         ]
         fleet.kubectl("patch", "dgd", "fleet", "--type=json", "-p", json.dumps(change))

@@ -113,7 +113,8 @@ FrontendVerdict FrontendEvidence::judge(const kube::Pod& pod, const UpdatedRole&
 
 FrontendVerdict FrontendEvidence::ask(const kube::Pod& frontend, const Worker& worker) const {
   WallTime since = std::max(ready_since(*worker.pod), ready_since(frontend));
-  const State by_timer = now_ >= since + kinds::kDiscoveryTime ? State::kAccepted : State::kDiscovering;
+  const State by_timer =
+      now_ >= since + kinds::kDiscoveryTime ? State::kAccepted : State::kDiscovering;
   const kinds::FrontendReply reply = facts_.frontend(frontend, worker.model, epoch_);
   if (reply.kind == Reply::kCannotBeAsked && !was_rejected_) return {by_timer};
   if (reply.kind != Reply::kCounts) return {State::kUnanswered};

@@ -139,8 +139,8 @@ void Resolver::submit(const std::string& fleet, const kinds::DynamoModel& model,
   if (!job) job = add_job(model, call.track, call.version);
   Resolution& resolution = job->resolution;
   if (std::exchange(resolution.is_running, true)) return;
-  job->is_poll = call.interval && call.request.empty() &&
-                 resolution.generation == model.metadata.generation;
+  job->is_poll =
+      call.interval && call.request.empty() && resolution.generation == model.metadata.generation;
   if (!resolution.since) resolution.since = context_.clock.now();
   resolution.generation = model.metadata.generation;
   resolution.asked_request = call.request;

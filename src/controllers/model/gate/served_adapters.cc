@@ -306,8 +306,8 @@ void ServedAdapters::add_findings(std::vector<Finding> findings, std::span<const
       if (copy.message.empty()) copy.message = "no download has ended for 5 minutes";
     }
     if (is_overdue && !has_cause(Cause::kWorker)) continue;
-    finding.adapter.has_new_holder =
-        !finding.adapter.frontend_names.empty() && now < known.gained_holder_at + kinds::kDiscoveryTime;
+    finding.adapter.has_new_holder = !finding.adapter.frontend_names.empty() &&
+                                     now < known.gained_holder_at + kinds::kDiscoveryTime;
     facts.adapters.push_back(std::move(finding.adapter));
   }
 }

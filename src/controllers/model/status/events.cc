@@ -155,7 +155,8 @@ class Announcer {
     } else if (world_.discovery_failure) {
       once(word_of(kinds::Reason::kEndpointDiscoveryFailed), true);
     } else if (ready_.cause.reason == kinds::Reason::kNoEndpoints) {
-      announce_lasting("NoEndpointsFound");
+      if (world_.idle != kinds::IdleState::kIdle && world_.idle != kinds::IdleState::kWaking)
+        announce_lasting("NoEndpointsFound");
     } else if (!stall(world_)) {
       announce_unready();
     }

@@ -224,13 +224,13 @@ ModelReport report_model(const ModelWorld& world, const ModelPlan& plan, PlanTim
 
   const bool is_first = stored.conditions.empty();
   report.just_began = is_first && !plan.awaits_witness && only_loads_are_missing(status);
-  report.urgent =
-      plan.awaits_witness || plan.awaits_status || plan.goal.handles_request ||
-      stored.accepted != status.accepted || !routes_alike(stored.canary, status.canary) ||
-      stored.served_by_spares != status.served_by_spares ||
-      kinds::warnings_of(stored) != kinds::warnings_of(status) ||
-      stored.observed_generation != status.observed_generation ||
-      (!is_resting && has_turned(stored, status));
+  report.urgent = plan.awaits_witness || plan.awaits_status || plan.goal.handles_request ||
+                  stored.accepted != status.accepted ||
+                  !routes_alike(stored.canary, status.canary) ||
+                  stored.served_by_spares != status.served_by_spares ||
+                  kinds::warnings_of(stored) != kinds::warnings_of(status) ||
+                  stored.observed_generation != status.observed_generation ||
+                  (!is_resting && has_turned(stored, status));
   if (world.is_lora() && !world.discovery_failure) {
     report.recheck_at = awaits_agent(world, plan, now.steady);
     report.premature =

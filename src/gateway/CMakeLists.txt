@@ -15,7 +15,7 @@ dynamod_layer(gateway
     folders/folder.cc folders/folder_models.cc folders/folder_target.cc folders/lookup_errors.cc folders/lookup_queue.cc
     records/activity_log.cc records/past_totals.cc records/request_summary.cc records/request_trace.cc records/timeline.cc
     attempts/agent_answer.cc attempts/agent_dispatcher.cc attempts/attempts.cc attempts/dispatcher.cc
-    attempts/held_requests.cc attempts/move_watch.cc attempts/retry_policy.cc attempts/upstream_client.cc
+    attempts/held_requests.cc attempts/move_watch.cc attempts/retry_policy.cc attempts/source_check.cc attempts/upstream_client.cc
     frontend/frontend_dispatcher.cc frontend/frontend_plan.cc frontend/frontend_retry.cc
     frontend/frontend_answer.cc frontend/frontend_body.cc frontend/frontend_fleet.cc frontend/frontend_upkeep.cc
     queue/gateway_queue.cc queue/queue_upkeep.cc queue/standby_window.cc

@@ -14,10 +14,10 @@ constexpr const char* kByBase = "base";
 
 // An engine without --served-model-name goes by the name of its weights.
 void add_stated_names(const kinds::Component& worker, std::vector<std::string>& names) {
-  const engines::Options options =
-      kinds::read_engine_line(kinds::main_container(worker.pod_template)).options;
+  const json::object& main = kinds::main_container(worker.pod_template);
+  const engines::Options options = kinds::read_engine_line(main).options;
   const engines::OptionValue* value = options.find(engines::Option::kServedName);
-  if (value == nullptr) value = options.find(engines::Option::kModel);
+  if (value == nullptr && kinds::engine_of(main, "")) value = options.find(engines::Option::kModel);
   if (value == nullptr) return;
   if (value->word.is_known) names.push_back(value->word.text);
   for (const engines::Word& word : value->words) {

@@ -102,6 +102,14 @@ TEST_F(IdleWatchTest, ChecksAndListsAreAnsweredWithoutDemand) {
   EXPECT_EQ(demand(), worker::RequestCounts());
 }
 
+TEST_F(IdleWatchTest, TheArgumentsOfAnotherProgramAreNoNames) {
+  api.patch("dynamocomponentdeployments", "ns", "g-worker",
+            parsed(R"({"spec":{"podTemplate":{"spec":{
+      "containers":[{"name":"main","image":"dynamod","args":["agent","--engine=mock"]}]}}}})"));
+  start();
+  EXPECT_THAT(send({.target = "/v1/models"}).body, Not(HasSubstr("agent")));
+}
+
 TEST_F(IdleWatchTest, AGatewayThatStartsAtNightKnowsTheEnginesNames) {
   start();
   EXPECT_EQ(send(chat("/weights")).status, 404);

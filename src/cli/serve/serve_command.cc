@@ -58,7 +58,7 @@ void add_serve_flags(Command& command, ServeOptions& options) {
       .excludes("--dry-run");
   add_option(command, "--fresh", options.fresh,
              "forget the adapters, canaries and history of earlier runs with this base model");
-  add_folder_flag(command, options.folders);
+  add_folder_flag(command, options.folders, RelativePaths::kResolved);
   add_publish_flags(command, options.publish);
   add_option(command, "--idle-after", options.idle_after,
              "stop the engine after this long without a request, such as 15m; the next request "

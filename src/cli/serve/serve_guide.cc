@@ -43,10 +43,13 @@ bool is_inactive(const DynamoModel& model) {
 
 std::string folder_line(const gateway::Folder& folder, const Files& files) {
   const std::string path = kinds::local_path(folder.uri);
-  return fmt::format(
-      "  Each adapter NAME in {} is served as {}NAME.{}",
-      path.empty() ? lora::source_text(folder.uri) : path, folder.name_prefix,
-      path.empty() || files.exists(path) ? "" : " The directory does not exist yet.");
+  const char* remark = "";
+  if (!path.empty() && !files.exists(path)) remark = " The directory does not exist yet.";
+  if (!path.empty() && files.exists(path + "/adapter_config.json"))
+    remark = " But it is itself an adapter: name the directory above it.";
+  return fmt::format("  Each adapter NAME in {} is served as {}NAME.{}",
+                     path.empty() ? lora::source_text(folder.uri) : path, folder.name_prefix,
+                     remark);
 }
 
 bool is_named(const DynamoModel& model, const serve::LastStart& command_line) {

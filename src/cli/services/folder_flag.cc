@@ -16,21 +16,25 @@ namespace dynamod::cli {
 
 namespace {
 
-std::string with_absolute_path(std::string text) {
+Result<std::string> with_absolute_path(std::string text, RelativePaths relative) {
   const std::size_t start = text.find('=') + 1;
   if (start == 0 || start == text.size() || text[start] == '/' || text.contains("://")) return text;
+  if (relative == RelativePaths::kRefused || text[start] == '~' || text.contains(":/"))
+    return fail(Error::Kind::kInvalid, "write an absolute path, or a URI such as s3://loras/acme/");
   std::error_code ignored;
   return text.insert(start, std::filesystem::current_path(ignored).string() + "/");
 }
 
 }  // namespace
 
-void add_folder_flag(Command& command, std::vector<gateway::Folder>& folders) {
-  const auto add_folder = [&folders](const std::string& text) -> Result<> {
+void add_folder_flag(Command& command, std::vector<gateway::Folder>& folders,
+                     RelativePaths relative) {
+  const auto add_folder = [&folders, relative](const std::string& text) -> Result<> {
     if (folders.size() == gateway::kFoldersMax)
       return fail(Error::Kind::kInvalid,
                   fmt::format("give at most {} values", gateway::kFoldersMax));
-    TRY(gateway::Folder folder, gateway::parse_folder(with_absolute_path(text)));
+    TRY(const std::string absolute, with_absolute_path(text, relative));
+    TRY(gateway::Folder folder, gateway::parse_folder(absolute));
     if (std::ranges::count(folders, folder.name_prefix, &gateway::Folder::name_prefix) > 0)
       return fail(Error::Kind::kInvalid, "give each name prefix only once");
     folders.push_back(std::move(folder));

@@ -151,7 +151,7 @@ void add_gateway_flags(Command& command, GatewayFlags& flags) {
   add_flag(command, "api-keys-file", flags.api_keys_file,
            "file of the API keys that clients must send: one on each line, or YAML with tenants");
   add_publish_flags(command, options.publish);
-  add_folder_flag(command, options.folders);
+  add_folder_flag(command, options.folders, RelativePaths::kRefused);
   add_flag(command, "agent-token-file", flags.agent_token_file,
            "file of the ServiceAccount token for agents with --agent-auth; reread when it changes");
   add_flag(command, "hold-limit", options.hold_limit,

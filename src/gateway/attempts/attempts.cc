@@ -6,9 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/count_guard.h"
-#include "gateway/folders/folder_models.h"
 #include "gateway/folders/folder_target.h"
-#include "gateway/folders/lookup_errors.h"
 #include "gateway/requests/targets.h"
 #include "protocol/placement/refusal.h"
 
@@ -55,6 +53,7 @@ Attempts::Attempts(DispatchServices& services, Exchange& exchange, Dispatcher& d
     : services_(services),
       exchange_(exchange),
       dispatcher_(dispatcher),
+      source_(services, exchange),
       began_at_(services.clock.now()),
       deadline_(began_at_ + services.shared.options.hold_limit),
       pause_(kHoldPauseMin) {}
@@ -69,7 +68,7 @@ Task<Answer> Attempts::run() {
     const SteadyTime began = services_.clock.now();
     auto next = may_attempt() ? dispatcher_.attempt(next_query(), hold_end()) : no_attempt();
     AttemptOrShortage attempt = co_await std::move(next);
-    if (attempt && attempt->answer) read_for_folder(*attempt);
+    if (attempt) source_.read(*attempt);
     const bool has_failed = attempt && !is_final(attempt->result);
     exchange_.record.end_attempt(has_failed ? rule_of(attempt->result).word : "");
     if (attempt && !has_failed) co_return accept(*std::move(attempt));
@@ -96,7 +95,7 @@ Task<Answer> Attempts::run() {
 }
 
 bool Attempts::may_attempt() const {
-  return exchange_.target.is_accepted() && !policy_.is_revoked() &&
+  return exchange_.target.is_accepted() && !policy_.is_revoked() && !source_.delays_attempt() &&
          tried_.size() < kWorkersTriedMax && overloaded_.size() < kOverloadedWorkersMax;
 }
 
@@ -171,30 +170,6 @@ ApiError Attempts::hold_error() const {
                     : state == kinds::IdleState::kWakeFailed
                         ? "its workers were idle and fail to start, which `dynamod why` explains"
                         : "its workers were idle, and are still starting or waiting for a GPU");
-}
-
-// A client of a folder cannot edit the model, so it waits for the folder's present files, or gets
-// the error that a first request would get.
-void Attempts::read_for_folder(Attempt& attempt) {
-  using enum lora::EndpointReason;
-  using Kind = placement::Refusal::Kind;
-  const ModelPtr& model = exchange_.target.model;
-  const bool is_folder = model && model->is_from_folder && services_.shared.folders != nullptr;
-  // The operator reads an interval's source as soon as a worker has woken.
-  const bool may_be_replaced =
-      model && model->has_interval && exchange_.record.has_awaited_waking();
-  if (!is_folder && !may_be_replaced) return;
-  Answer& answer = *attempt.answer;
-  const auto refusal = placement::read_refusal(answer.response.status, answer.response.headers, "");
-  if (!refusal) return;
-  if (refusal->kind == Kind::kRevoked || refusal->reason == kSourceChanged) {
-    is_outdated_ = true;
-    if (is_final(attempt.result)) attempt.result = AttemptResult::kDeclined;
-  } else if (is_folder &&
-             (refusal->reason == kSourceUnavailable || refusal->reason == kSourceNotFound)) {
-    const ApiError error = unusable_folder(model->name, to_string(refusal->reason), "");
-    answer = Answer{respond(exchange_.api(), error)};
-  }
 }
 
 // Reports a failure to the policy and the fleet, and keeps the best error so far for the client.
@@ -279,26 +254,22 @@ Task<std::optional<Answer>> Attempts::on_shortage(Shortage shortage) {
     exchange_.target.choice = VersionChoice::kStable;
     co_return std::nullopt;
   }
-  if (error_ && !is_outdated_ && !policy_.waits_despite_error(shortage))
+  if (error_ && !source_.is_outdated() && !policy_.waits_despite_error(shortage))
     co_return std::move(error_);
   if (cause_.empty() && !exchange_.response_tag.empty()) {
     cause_ = "the worker that stores the response is not ready for it";
   }
-  const bool looks_up = (is_outdated_ && services_.shared.folders != nullptr &&
-                         exchange_.target.model && exchange_.target.model->is_from_folder) ||
-                        needs_lookup(services_.shared.options, exchange_.target);
-  if (looks_up) {
-    LookupResult lookup = services_.shared.folders->look_up(
-        exchange_.target, exchange_.tenant.get(), exchange_.request.peer, services_.clock.now());
-    if (lookup.error) co_return Answer{respond(exchange_.api(), *lookup.error)};
-    cause_ = std::move(lookup.cause);
+  const std::optional<LookupResult> lookup = source_.look_up();
+  if (lookup) {
+    if (lookup->error) co_return Answer{respond(exchange_.api(), *lookup->error)};
+    cause_ = lookup->cause;
   } else if (!exchange_.target.is_accepted()) {
     cause_ = "the operator has not accepted it yet, which needs a worker of its base model";
   }
   if (shortage == Shortage::kRetries) {
     cause_ = "a worker failed, and too many requests are being retried";
   } else if (const ModelPtr& model = exchange_.target.model; model && model->uri.empty()) {
-    if (!model->failure.empty() && !looks_up) co_return error_or(unusable_model(*model));
+    if (!model->failure.empty() && !lookup) co_return error_or(unusable_model(*model));
   }
   if (stays_stranded(shortage)) co_return error_or(stranded_response(exchange_.target.name()));
   co_return co_await pause(!tried_.empty());
@@ -395,7 +366,7 @@ std::optional<Answer> Attempts::refresh_target() {
     if (exchange_.keep_alive && exchange_.keep_alive->is_committed_to_version())
       return error_or(version_replaced(target.name()));
     policy_.note_new_version();
-    is_outdated_ = false;
+    source_.note_new_version();
     error_.reset();
     unjudged_.clear();
     tried_.clear();

@@ -7,6 +7,7 @@
 
 #include "gateway/attempts/dispatcher.h"
 #include "gateway/attempts/retry_policy.h"
+#include "gateway/attempts/source_check.h"
 
 namespace dynamod::gateway {
 
@@ -65,7 +66,6 @@ class Attempts {
 
   [[nodiscard]] Answer accept(Attempt attempt);
   void extend_hold(const AttemptOrShortage& attempt, SteadyTime began);
-  void read_for_folder(Attempt& attempt);
   void note_failure(Attempt attempt);
   void extend_hold_for_waking();
   [[nodiscard]] ApiError hold_error() const;
@@ -86,14 +86,13 @@ class Attempts {
   Exchange& exchange_;
   Dispatcher& dispatcher_;
   RetryPolicy policy_;
+  SourceCheck source_;
   SteadyTime began_at_;
   SteadyTime deadline_;
   Duration pause_;
   std::optional<SteadyTime> stranded_since_;
   Duration queued_ = {};       // The request has waited this long for its turn.
   bool lacks_memory_ = false;  // An agent has had no memory for it since the last pause.
-  // The target is from a folder, and an agent has found its version overwritten or deleted.
-  bool is_outdated_ = false;
   // The next attempt avoids these workers. The first `spent_` have answered with an error, and stay
   // excluded until the version changes. The others are tried again after a pause. A worker that
   // refused for overload is also tried again, after a pause or another kind of failure.

@@ -184,12 +184,17 @@ Async<> FolderModels::run_lookup(Lookup lookup) {
   const std::optional<Target> known = shared_.router.find(lookup.name);
   if (revision && !known) result = co_await create(*adapter);
   if (revision && known && known->model) result = co_await request_update(known->model, *revision);
-  const bool has_error = result.error.has_value();
+  // No interval has run while the workers were idle, so the directory may be long gone.
+  if (!revision && result.error && result.error->status == 404 && known && known->model &&
+      known->model->is_from_folder && known->base->demand().awaits_waking())
+    (void)co_await remove(known->model, "its directory is gone");
+  const bool has_news =
+      result.error || (result.is_settled && known->base->demand().awaits_waking());
   {
     const std::scoped_lock lock(mutex_);
     lookups_.finish(lookup, std::move(result), context_.clock.now());
   }
-  if (has_error) shared_.router.held().wake(lookup.name);
+  if (has_news) shared_.router.held().wake(lookup.name);
   lookups_changed_->notify_all();
   co_return Result<>();
 }
@@ -251,11 +256,12 @@ Task<LookupResult> FolderModels::create(FolderAdapter adapter) {
 // All gateways write the same value for one change of the files, so it counts as one request. If
 // the write fails, the interval finds the files.
 Task<LookupResult> FolderModels::request_update(ModelPtr model, std::string revision) {
-  const LookupResult pending{.cause = "the operator has not accepted its present files yet"};
+  LookupResult pending{.cause = "the operator has not accepted its present files yet"};
   const bool is_current =
       model->is_accepted ? revision == model->version.revision : model->source_failure.empty();
-  if (!model->is_from_folder || is_current) co_return pending;
   const std::string request = model->version.revision + ".." + revision;
+  pending.is_settled = is_current || revision.empty() || model->handled_request == request;
+  if (!model->is_from_folder || is_current) co_return pending;
   if (model->handled_request == request) {
     // The store has just answered, so the operator's next attempt may succeed.
     const std::string_view reason = model->source_failure;

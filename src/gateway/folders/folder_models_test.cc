@@ -379,6 +379,54 @@ TEST_F(FolderModelsTest, ARequestWaitsForTheFilesThatReplacedItsVersion) {
   EXPECT_THAT(finish(next).error("message"), HasSubstr("InvalidAdapter: the weights are cut"));
 }
 
+class WakingFolderTest : public FolderModelsTest {
+ protected:
+  // The worker still has the accepted files, as it does with a persistent cache.
+  ClientCall& wake_with(Reply listing) {
+    put_model("acme/x", loop.wall(), "x");
+    start();
+    gateway_->shared().router.find_base("base")->demand().idle_state = kinds::IdleState::kWaking;
+    ClientCall& call = begin_and_wait(chat("acme/x"));
+    loop.run_for(seconds(10));
+    add_lister().replies = {std::move(listing)};
+    agents_[0].usual.pieces = {R"({"revision":"r2"})"};
+    loop.run_for(seconds(1));
+    return call;
+  }
+
+  [[nodiscard]] std::string sent_revision() const {
+    return agents_[0].seen.back().headers.get(placement::kRevisionHeader);
+  }
+};
+
+TEST_F(WakingFolderTest, UnchangedFilesAnswerAtOnce) {
+  EXPECT_EQ(wake_with({.pieces = {R"({"revision":"r1"})"}}).status, 200);
+  EXPECT_EQ(listings(), 1);
+}
+
+TEST_F(WakingFolderTest, FilesThatWereOverwrittenAtNightAnswer) {
+  ClientCall& call = wake_with({.pieces = {R"({"revision":"r2"})"}});
+  EXPECT_FALSE(call.is_done);
+  api.patch("dynamomodels", "ns", "x", parsed(R"({"status":{"accepted":{"revision":"r2"}}})"));
+  EXPECT_EQ(finish(call).status, 200);
+  EXPECT_EQ(sent_revision(), "r2");
+}
+
+TEST_F(WakingFolderTest, TheAcceptedFilesAnswerIfTheOperatorIsSlow) {
+  EXPECT_EQ(finish(wake_with({.pieces = {R"({"revision":"r2"})"}})).status, 200);
+  EXPECT_EQ(sent_revision(), "r1");
+}
+
+TEST_F(WakingFolderTest, TheAcceptedFilesAnswerIfTheStoreIsDown) {
+  EXPECT_EQ(wake_with(failed_listing("SourceUnavailable")).status, 200);
+  EXPECT_EQ(sent_revision(), "r1");
+}
+
+TEST_F(WakingFolderTest, ADirectoryThatWasDeletedAtNightDoesNotAnswer) {
+  EXPECT_EQ(wake_with(failed_listing("SourceNotFound")).status, 404);
+  EXPECT_THAT(api.all("dynamomodels"), ::testing::IsEmpty());
+}
+
 TEST_F(FolderModelsTest, AColdLoadFailsAsAFirstRequestWould) {
   start_with_worker();
   serve_first("acme/x");

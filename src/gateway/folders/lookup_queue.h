@@ -43,7 +43,8 @@ struct Lookup {
 struct LookupResult {
   // It ends the requests. Without it they keep waiting for the model.
   std::optional<inference::ApiError> error = std::nullopt;
-  std::string cause = {};  // It says what they wait for.
+  std::string cause = {};   // It says what they wait for.
+  bool is_settled = false;  // The directory has no files that the operator has yet to judge.
 };
 
 class LookupQueue {

@@ -14,6 +14,8 @@ namespace {
 constexpr Duration kPollPeriod = std::chrono::seconds(1);
 // The first request for stopped workers waits half of this on average.
 constexpr Duration kIdlePollPeriod = std::chrono::milliseconds(250);
+// A shorter silence is not reported. It still keeps the workers, because the answers are old.
+constexpr Duration kGatewayStartTime = std::chrono::seconds(10);
 // A crashed gateway turns unready well within this time, and so wakes no worker.
 constexpr Duration kUnreachableLimit = std::chrono::seconds(15);
 
@@ -83,7 +85,7 @@ void DemandWatch::describe(const kube::ObjectKey& graph, const std::string& base
   if (known.gateways.empty()) facts.doubt = "no pod of the gateway is running";
   for (const auto& [id, gateway] : known.gateways) {
     facts.quiet_until = std::min(facts.quiet_until, gateway.answered_for);
-    if (!gateway.failing_since) continue;
+    if (!gateway.failing_since || now - gateway.answered_for < kGatewayStartTime) continue;
     facts.doubt = fmt::format(
         "the gateway's pod {} does not answer the operator on port {}: if that lasts, check the "
         "pod "

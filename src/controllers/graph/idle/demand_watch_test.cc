@@ -107,6 +107,9 @@ TEST_F(DemandWatchTest, ARestartedOrRemovedGatewayRestartsTheTimeAndIsNoRequest)
 TEST_F(DemandWatchTest, OnlyAReadyGatewayThatStaysSilentMayHoldRequests) {
   second_.has_route = false;
   DemandFacts facts = facts_after(seconds(5));
+  EXPECT_EQ(facts.doubt, "");
+  EXPECT_LT(facts.quiet_until, loop.now() - seconds(4));
+  facts = facts_after(seconds(7));
   EXPECT_TRUE(facts.doubt.contains("g2")) << facts.doubt;
   EXPECT_FALSE(facts.may_hold_unseen);
   EXPECT_TRUE(facts_after(seconds(15)).may_hold_unseen);

@@ -146,7 +146,7 @@ TEST(IdleReview, WarnsIfEachStartDownloadsTheBaseWeights) {
       {home, "{name: hf, emptyDir: {}}", "HF_HOME"},
       {home, "{name: hf, hostPath: {path: /hf}}", ""},
       {home, "", ""},
-      {hub_engine_with("volumeMounts: [{name: c, mountPath: /root}]"), "", ""},
+      {hub_engine_with("volumeMounts: [{name: c, mountPath: /home/vllm/.cache}]"), "", ""},
       {hub_engine_with("env: [{name: HF_HUB_OFFLINE, value: '1'}]"), "", ""},
       {"image: vllm/vllm-openai:v0.11.0, args: [/models/qwen]", "", ""},
       {"image: dynamod, args: [agent, --engine=mock, --base-model=Qwen/Qwen3-0.6B]", "", ""},

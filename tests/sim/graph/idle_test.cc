@@ -285,6 +285,7 @@ TEST_P(IdleSim, RemovingTheAnnotationWakesTheWorkersForGood) {
   rules.allow_wake();
   annotate_graph(kinds::kIdleAfterAnnotation, "");
   ASSERT_TRUE(serves(1min));
+  rules.graph_stays_ready = false;  // The gateways are replaced once the workers are awake.
   pass(3 * kIdleLimit);
   EXPECT_TRUE(is_serving());
   EXPECT_EQ(idle_condition(), " ");

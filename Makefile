@@ -5,7 +5,7 @@ SHELL := /bin/bash
 .PHONY: help help-all core test-core run run-kubernetes install package image image-root test test-all test-up test-serve test-kubernetes test-cluster test-packages \
   test-demo test-gateway test-dynamo test-oracles test-sources test-engines test-engine-rules test-clients test-openapi test-differential test-kill test-streams soak fuzz lint format \
   test-browser test-monitoring test-monitoring-go test-traces test-trainers test-standalone test-sim test-threads test-upgrade test-cluster-ipv6 test-cluster-users \
-  bench bench-apiserver bench-engines bench-fetch bench-folders bench-gateway bench-placement bench-publishing clean configure-dev dev release release-for-tests \
+  bench bench-apiserver bench-engines bench-fetch bench-folders bench-gateway bench-placement bench-publishing bench-rollout clean configure-dev dev release release-for-tests \
   dist test-cluster-upgrade test-cluster-weights deb portable portable-root image-root-arm64 test-arm64 test-multinode test-kubernetes-lws docs \
   test-local test-combinations test-slice test-rebuilds test-go test-root test-real-engines test-dist test-generations test-dynamo-vllm
 MAKEFLAGS += --no-print-directory
@@ -322,6 +322,9 @@ bench-placement: release-for-tests ## Measure the first token and misses on simu
 
 bench-folders: release-for-tests ## Measure the adapters of a folder beside declared ones, with 10,000 folders (2 minutes)
 	@bench/folders/run
+
+bench-rollout: release-for-tests ## Count the requests that fail in a rolling update on Dynamo's runtime, with and without the adapter gate (3 minutes)
+	@bench/rollout/run
 
 bench-publishing: release-for-tests ## Measure a publishing call beside loads into real vLLM (6 GB of packages, 8 GB of memory; 10 minutes)
 	@bench/publishing/run

@@ -32,8 +32,8 @@ jobs:
     container:
       image: buildpack-deps:bookworm
       # --init reaps the processes of deleted pods. The cluster suite's containerd needs the host's cgroups, and a /tmp that is
-      # not an overlay.
-      options: --init ${{ inputs.privileged && '--privileged --cgroupns=host --volume /tmp' || '' }}
+      # not an overlay. vLLM's processes need more shared memory than Docker's 64 MiB.
+      options: --init --shm-size=4g ${{ inputs.privileged && '--privileged --cgroupns=host --volume /tmp' || '' }}
     steps:
       - uses: actions/checkout@v6
         with:
@@ -45,6 +45,12 @@ jobs:
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
           apt-get update -q
           DEBIAN_FRONTEND=noninteractive apt-get upgrade -q -y
+      - name: Allow user namespaces
+        if: inputs.privileged
+        # Ubuntu's AppArmor denies them to users other than root, also in a privileged container. Other hosts lack the setting.
+        run: |
+          setting=/proc/sys/kernel/apparmor_restrict_unprivileged_userns
+          if [ -e "$setting" ]; then echo 0 >"$setting"; fi
       - uses: actions/setup-go@v6
         with:
           go-version: "1.26"

@@ -8,9 +8,10 @@ import http.client
 import itertools
 import json
 import threading
+import time
 from collections import Counter
 from collections.abc import Iterator
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Self
 
 from commands import LIMIT_SECONDS, eventually
@@ -18,6 +19,7 @@ from harness.kube import Kube
 
 _PAUSE_SECONDS = 0.05
 _ANSWERS_PER_CHECK = 20
+_LONG_PAUSE_SECONDS = 2
 
 
 class Gateway:
@@ -102,9 +104,51 @@ class Traffic:
             self._answers[connection_header][connection.host] += 1
 
 
-def _ask(connection: http.client.HTTPConnection, model: str, stream: bool, connection_header: str) -> str:
+class LongAnswers:
+    """Starts a request every two seconds, so that some answer always has nearly all of its time ahead of it."""
+
+    def __init__(self, gateway: Gateway, expected: dict[str, str], seconds: int) -> None:
+        self._gateway, self._expected, self._seconds = gateway, dict(expected), seconds
+        self._requests: list[Future[None]] = []
+        self._stopped = threading.Event()
+        self._pool = ThreadPoolExecutor(max_workers=seconds)
+
+    def __enter__(self) -> Self:
+        self._starter = self._pool.submit(self._start_requests)
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        """Waits for the running answers, and raises the first failure."""
+        self._stopped.set()
+        self._starter.result()
+        self._pool.shutdown()
+        failures = [error for request in self._requests if (error := request.exception())]
+        print(f"long answers of {self._gateway.service}: {len(self._requests)}, of which {len(failures)} failed")
+        assert self._requests
+        assert failures == []
+
+    def _start_requests(self) -> None:
+        for stream, model in itertools.cycle(itertools.product((True, False), self._expected)):
+            self._requests.append(self._pool.submit(self._check_answer, model, stream))
+            if self._stopped.wait(_LONG_PAUSE_SECONDS):
+                return
+
+    def _check_answer(self, model: str, stream: bool) -> None:
+        connection, began = self._gateway.connect(), time.monotonic()
+        answer = _ask(connection, model, stream, "close", f"Take {self._seconds} s.")
+        assert answer == self._expected[model], f"{model} at {self._gateway.service} ({connection.host}): {answer}"
+        assert time.monotonic() - began >= self._seconds
+
+
+def _ask(
+    connection: http.client.HTTPConnection,
+    model: str,
+    stream: bool,
+    connection_header: str,
+    prompt: str = "Who are you?",
+) -> str:
     """Returns the text of the answer, or the status and the body of a failed or incomplete one."""
-    request = {"model": model, "stream": stream, "messages": [{"role": "user", "content": "Who are you?"}]}
+    request = {"model": model, "stream": stream, "messages": [{"role": "user", "content": prompt}]}
     headers = {"Content-Type": "application/json", "Connection": connection_header}
     connection.request("POST", "/v1/chat/completions", json.dumps(request), headers)
     response = connection.getresponse()

@@ -21,13 +21,14 @@ from harness.mock_fleet import post
 from harness.namespace import GATEWAY
 from harness.publishing_fleet import LOAD, TRAINER_PORT
 from node import Node
-from traffic import Gateway, Traffic
+from traffic import Gateway, LongAnswers, Traffic
 from workloads import BASE_ANSWER, BASE_MODEL
 
 GRAPH, PLAIN = TEAMS = "graph", "plain"
 UNMANAGED = "unmanaged"
 WORKERS = 2
 PUBLISHED = "policy"
+LONG_ANSWER_SECONDS = 50  # The previous release's gateway waits 60 s for running answers when it stops.
 PINNED_FILES, LATER_FILES = (sharded_model(seed, shards=8, shard_bytes=100_000) for seed in (1, 2))
 OLD_IMAGE = f"localhost/dynamod:{releases.version_of(releases.PREVIOUS)}"
 GATEWAY_PODS = "nvidia.com/dynamo-component-type=gateway"
@@ -59,10 +60,16 @@ def test_from_the_previous_release(
     unused = declare(store, "unused", "OnDemand")
     for name, answer in expected.items():
         wait_for_answer(gateways, name, answer)
+    long_answers = [LongAnswers(gateway, expected, LONG_ANSWER_SECONDS) for gateway in gateways]
     expected[PUBLISHED] = workloads.save_adapter(store, "step-1")
     publish(gateways, store, "step-1")
 
-    with Traffic(gateways[0], expected) as to_graph, Traffic(gateways[1], expected) as to_plain:
+    with (
+        Traffic(gateways[0], expected) as to_graph,
+        Traffic(gateways[1], expected) as to_plain,
+        long_answers[0],
+        long_answers[1],
+    ):
 
         def check_traffic() -> None:
             to_graph.check()
@@ -133,7 +140,7 @@ def install_previous_release(namespace: str, hub: ModelSource, store: ModelSourc
     for team in TEAMS:
         workloads.create(team, base_model("base", BASE_MODEL, "hf://org/base"))
 
-    pod = workloads.engine_pod() | {"terminationGracePeriodSeconds": 30}
+    pod = workloads.engine_pod() | {"terminationGracePeriodSeconds": 90}
     pod["containers"][0]["env"] = [{"name": "HF_ENDPOINT", "value": hub.url}]
     graph = workloads.graph_of("fleet", BASE_MODEL, pod, WORKERS)
     annotations = {WEIGHTS: "base", "dynamod.dev/gateway-args": json.dumps(publishing)}

@@ -1,10 +1,16 @@
-"""Stands in for `vllm serve`: plain_vllm.py MODEL [FLAGS]. An answer has a hash of the adapter's weights, which it reads each time."""
+"""Stands in for `vllm serve`: plain_vllm.py MODEL [FLAGS]. An answer has a hash of the adapter's weights, which it reads each time.
+
+A chat whose last message is "Take N s." is answered over N seconds.
+"""
 
 import argparse
 import hashlib
 import os
+import re
 import signal
 import sys
+import time
+from collections.abc import Iterator
 from pathlib import Path
 
 from engine_api import Document, Engine, Reply, chat_completion
@@ -16,7 +22,8 @@ class Vllm(Engine):
 
     def post(self, path: str, body: Document) -> Reply:
         if path == "/v1/chat/completions":
-            return self.chat(body["model"], body.get("stream", False))
+            duration = re.fullmatch(r"Take (\d+) s\.", str(body["messages"][-1]["content"]))
+            return self.chat(body["model"], body.get("stream", False), int(duration[1]) if duration else 0)
         if path != "/v1/completions":
             return super().post(path, body)
         text = self.weights(body["model"])
@@ -26,16 +33,24 @@ class Vllm(Engine):
         data = Path(self.adapters[name], "adapter_model.safetensors").read_bytes() if name in self.adapters else b""
         return hashlib.sha256(data).hexdigest()[:8]
 
-    def chat(self, name: str, stream: bool) -> Reply:
+    def chat(self, name: str, stream: bool, seconds: int) -> Reply:
         if name != self.base_model and name not in self.adapters:
             return 404, {"error": {"message": f"The model `{name}` does not exist.", "code": 404}}
         words = ["My weights are ", self.weights(name), "."] if name in self.adapters else ["I have ", "no adapter."]
         if not stream:
+            time.sleep(seconds)
             return 200, chat_completion(name, "".join(words))
         choices = [{"delta": {"role": "assistant", "content": ""}}, *({"delta": {"content": word}} for word in words)]
         choices.append({"delta": {}, "finish_reason": "stop"})
         head = {"object": "chat.completion.chunk", "model": name}
-        return 200, [head | {"choices": [{"index": 0, **choice}]} for choice in choices]
+        return 200, spread([head | {"choices": [{"index": 0, **choice}]} for choice in choices], seconds)
+
+
+def spread(events: list[Document], seconds: int) -> Iterator[Document]:
+    yield events[0]
+    for event in events[1:]:
+        time.sleep(seconds / (len(events) - 1))
+        yield event
 
 
 signal.signal(signal.SIGTERM, lambda *_: os._exit(0))  # vLLM aborts its requests.

@@ -69,6 +69,21 @@ TEST_F(GatewayTest, DoesNotUseAWorkerOfAnotherBaseThatTookOverAnAddress) {
   EXPECT_EQ(lines_with("has another base model"), 1);
 }
 
+TEST_F(GatewayTest, WarnsOfALostWorkerUnlessItsPodIsTerminating) {
+  ScriptedAgent& stopped = add_worker(parsed(R"({"metadata":{"finalizers":["grace"]}})"));
+  ScriptedAgent& crashed = add_worker();
+  start();
+  api.remove("pods", "ns", "w0");
+  propagate();
+  stopped.is_silent = true;
+  loop.run_for(3 * kAgentSilenceLimit);
+  EXPECT_THAT(scrape(), HasSubstr("dynamod_gateway_holdings_breaks_total 1"));
+  EXPECT_EQ(lines_with("Lost contact with a worker"), 0);
+  crashed.is_silent = true;
+  loop.run_for(3 * kAgentSilenceLimit);
+  EXPECT_EQ(lines_with("Lost contact with a worker"), 1);
+}
+
 TEST_F(GatewayTest, OnlyListsAndWatches) {
   add_worker();
   declare("a");

@@ -197,6 +197,8 @@ void Followers::note_failure(Follower& follower, const Error& error) {
         "the agent's --gateway-account, and its log",
         {{"pod", pod}, {"cause", error.message}});
   } else if (before == Contact::kConnected) {
+    // The stream of a pod that is being deleted is expected to end.
+    if (follower.worker->is_terminating) return;
     context_.log.warning("Lost contact with a worker", {{"pod", pod}, {"error", error.message}});
   } else if (now == Contact::kOtherBase) {
     context_.log.warning(

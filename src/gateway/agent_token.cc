@@ -13,7 +13,7 @@ Result<> AgentToken::replace(std::string_view text) {
   if (token.empty() || !std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; })) {
     return fail(Error::Kind::kInvalid, "the file must contain one ServiceAccount token");
   }
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   token_ = token;
   ++generation_;
   return {};
@@ -21,7 +21,7 @@ Result<> AgentToken::replace(std::string_view text) {
 
 void AgentToken::add_to(http::Headers& headers) const {
   if (generation_ == 0) return;
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   headers.add(std::string(placement::kTokenHeader), token_);
 }
 

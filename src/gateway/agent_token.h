@@ -3,10 +3,10 @@
 
 #include <atomic>
 #include <cstdint>
-#include <mutex>
 #include <string>
 #include <string_view>
 
+#include "base/mutex.h"
 #include "base/result.h"
 #include "http/message.h"
 
@@ -25,8 +25,8 @@ class AgentToken {
   [[nodiscard]] std::uint64_t generation() const { return generation_; }
 
  private:
-  mutable std::mutex mutex_;
-  std::string token_;
+  mutable Mutex mutex_;
+  std::string token_ DYN_GUARDED_BY(mutex_);
   std::atomic<std::uint64_t> generation_ = 0;
 };
 

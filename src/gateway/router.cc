@@ -36,7 +36,7 @@ Router::Router(Upstream upstream, std::span<const std::string> base_models) : up
 }
 
 bool Router::replace_model(const ModelPtr& before, const ModelPtr& now) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   const std::size_t known = bases_.size();
   KnownBase* old_base = before ? find_or_add_base(before->base) : nullptr;
   KnownBase* new_base = now ? find_or_add_base(now->base) : nullptr;
@@ -56,7 +56,7 @@ bool Router::replace_model(const ModelPtr& before, const ModelPtr& now) {
 }
 
 std::string Router::base_with_hash(std::string_view hash) const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& [name, base] : bases_) {
     if (base.workers->hash() == hash) return name;
   }
@@ -64,7 +64,7 @@ std::string Router::base_with_hash(std::string_view hash) const {
 }
 
 std::shared_ptr<Worker> Router::add_worker(WorkerPod pod) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   const KnownBase* base = find_or_add_base(pod.base);
   if (base == nullptr) return nullptr;
   std::shared_ptr<Worker> worker = base->workers->add(std::move(pod));
@@ -74,7 +74,7 @@ std::shared_ptr<Worker> Router::add_worker(WorkerPod pod) {
 }
 
 void Router::remove_worker(const Worker& worker) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto base = bases_.find(worker.pod.base);
   if (base == bases_.end()) return;
   base->second.workers->remove(worker);
@@ -99,19 +99,19 @@ Result<> Router::apply(const Worker& worker, const placement::HoldingsUpdate& up
   if (base->usable() > usable) held_.wake_all();
   for (const placement::Copy& copy : update.copies) held_.wake(copy.name);
   if (!update.models) return {};
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   index_aliases();
   return {};
 }
 
 void Router::presume_aliases(BaseWorkers& base, std::vector<std::string> names) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   base.presume_served_names(std::move(names));
   index_aliases();
 }
 
 std::optional<Target> Router::find(std::string_view name) const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   if (name.empty()) {
     if (listed_.size() != 1) return std::nullopt;
     return Target{nullptr, listed_.begin()->second};
@@ -130,7 +130,7 @@ std::optional<Target> Router::find(std::string_view name) const {
 }
 
 WorkerPtr Router::find_response_tag(std::string_view tag) const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& [name, base] : listed_) {
     if (WorkerPtr worker = base->find_response_tag(tag)) return worker;
   }
@@ -138,20 +138,20 @@ WorkerPtr Router::find_response_tag(std::string_view tag) const {
 }
 
 BasePtr Router::find_base(std::string_view name) const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto base = bases_.find(name);
   return base == bases_.end() ? nullptr : base->second.workers;
 }
 
 std::vector<BasePtr> Router::bases() const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   std::vector<BasePtr> all;
   for (const auto& [name, base] : bases_) all.push_back(base.workers);
   return all;
 }
 
 std::vector<std::string> Router::similar_names(std::string_view name) const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   std::vector<std::string> names = catalogue_.neighbours(name);
   for (const Bases* bases : {&listed_, &aliases_}) {
     for (const auto& base : *bases | std::views::take(kSuggestedBasesMax))
@@ -161,7 +161,7 @@ std::vector<std::string> Router::similar_names(std::string_view name) const {
 }
 
 std::vector<std::string> Router::base_names() const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   std::vector<std::string> names;
   for (const auto& [name, base] : listed_) names.push_back(name);
   for (const auto& [name, base] : aliases_) {
@@ -171,17 +171,17 @@ std::vector<std::string> Router::base_names() const {
 }
 
 std::vector<ModelPtr> Router::page(std::string_view after, std::size_t count) const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return catalogue_.page(after, count);
 }
 
 std::vector<ModelPtr> Router::published(std::string_view publisher) const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return catalogue_.published(publisher);
 }
 
 std::vector<ModelPtr> Router::from_folders() const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return catalogue_.from_folders();
 }
 
@@ -190,13 +190,13 @@ Startup Router::startup() const {
                           [](const BasePtr& one) { return one->demand().awaits_waking(); }))
     return Startup::kDone;
   if (counts().usable_workers == 0) return Startup::kLoading;
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   if (startups_.contains(Startup::kLoading)) return Startup::kLoading;
   return startups_.contains(Startup::kFailed) ? Startup::kFailed : Startup::kDone;
 }
 
 Router::Counts Router::counts() const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   Counts counts{.models = catalogue_.accepted()};
   for (const auto& [name, base] : listed_) {
     counts.workers += base->size();
@@ -206,14 +206,14 @@ Router::Counts Router::counts() const {
 }
 
 std::vector<WorkerHealth> Router::review(SteadyTime now) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   std::vector<WorkerHealth> all;
   for (const auto& [name, base] : listed_) base->review(now, all);
   return all;
 }
 
 std::string Router::rival_base(const Model& model) const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   if (listed_.contains(model.name) || aliases_.contains(model.name)) return model.name;
   const ModelPtr rival = catalogue_.find_loaded_rival(model);
   return rival ? rival->base.str() : "";
@@ -221,7 +221,7 @@ std::string Router::rival_base(const Model& model) const {
 
 void Router::for_each_listed(const std::function<void(const BaseWorkers&)>& visit,
                              const std::function<void()>& then) const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& [name, base] : listed_) visit(*base);
   then();
 }

@@ -5,12 +5,12 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
+#include "base/mutex.h"
 #include "gateway/attempts/held_requests.h"
 #include "gateway/catalogue/catalogue.h"
 #include "gateway/catalogue/version_choice.h"
@@ -121,20 +121,20 @@ class Router {
     std::size_t models = 0;
   };
 
-  // All of these need the lock.
-  [[nodiscard]] KnownBase* find_or_add_base(std::string_view name);
-  void update_base(const KnownBase& known);
-  void index_aliases();
+  [[nodiscard]] KnownBase* find_or_add_base(std::string_view name) DYN_REQUIRES(mutex_);
+  void update_base(const KnownBase& known) DYN_REQUIRES(mutex_);
+  void index_aliases() DYN_REQUIRES(mutex_);
 
   Upstream upstream_;
   bool serves_all_bases_ = true;
   HeldRequests held_;  // its lock is taken last
-  mutable std::mutex mutex_;
-  Catalogue catalogue_;
-  std::map<Startup, std::size_t> startups_;              // how many models have each
-  std::map<std::string, KnownBase, std::less<>> bases_;  // configured, or with models or workers
-  Bases listed_;                                         // configured, or with workers
-  Bases aliases_;                                        // the engines' other names for base models
+  mutable Mutex mutex_;
+  Catalogue catalogue_ DYN_GUARDED_BY(mutex_);
+  std::map<Startup, std::size_t> startups_ DYN_GUARDED_BY(mutex_);  // how many models have each
+  // These are configured, or have models or workers.
+  std::map<std::string, KnownBase, std::less<>> bases_ DYN_GUARDED_BY(mutex_);
+  Bases listed_ DYN_GUARDED_BY(mutex_);   // configured, or with workers
+  Bases aliases_ DYN_GUARDED_BY(mutex_);  // the engines' other names for base models
 };
 
 }  // namespace dynamod::gateway

@@ -111,6 +111,8 @@ DOORS = (
               "nothing sleeps: wait on a Clock"),
     Forbidden(r"\bco_spawn\s*\(", r"base/(task_group|interruptible)\.(cc|h)|base/system/(process_doors|loop_thread)\.cc|base/.*_test\.cc|testing/.*|cli/.*",
               "work is started with TaskGroup::spawn"),
+    Forbidden(r"\bstd::\w*mutex\b", r"(?!gateway/).*",
+              "-Wthread-safety cannot check it: use Mutex and DYN_GUARDED_BY from base/mutex.h"),
     Forbidden(r"\bnet::detached\b|\basio::detached\b", r"(?!)", "detached swallows exceptions: use a TaskGroup"),
     Forbidden(r"\b(class|struct)\s+(?!UserInfo\b)\w*(Manager|Helper|Utils?|Info)\b", r"(?!)",
               "name it for what it is"),  # UserInfo is Kubernetes' word

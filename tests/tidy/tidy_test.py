@@ -143,6 +143,8 @@ class Doors(unittest.TestCase):
                 ("net::steady_timer t;", "base/system/clock.cc", "kube/runtime/work_queue.cc"),
                 ("auto n = std::chrono::steady_clock::now();", "http/client/curl_transport.cc", "base/log.cc"),
                 ("net::ip::tcp::socket s;", "http/server/listener.cc", "client/watch.cc"),
+                ("std::mutex mutex_;", "base/mutex.h", "gateway/router.h"),
+                ("std::shared_mutex mutex_;", "http/a.h", "gateway/tenants/accounts.h"),
                 ("co_spawn(ex, f(), g);", "base/task_group.h", "http/server/listener.cc")):
             self.assertEqual([], list(rules.door_problems(allowed, code)), code)
             self.assertEqual(1, len(list(rules.door_problems(refused, code))), code)

@@ -27,7 +27,7 @@ Task<> HeldRequests::wait(const Context& context, std::string model, Duration li
   const auto woken = std::make_shared<Broadcast>();
   Entry entry{*this, std::move(model)};
   {
-    const std::scoped_lock lock(mutex_);
+    const MutexLock lock(mutex_);
     entry.id = ++last_id_;
     by_model_[entry.model].try_emplace(entry.id, context.executor, woken);
   }
@@ -35,7 +35,7 @@ Task<> HeldRequests::wait(const Context& context, std::string model, Duration li
 }
 
 void HeldRequests::wake(std::string_view model) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto found = by_model_.find(model);
   if (found == by_model_.end()) return;
   post_to(found->second);
@@ -43,7 +43,7 @@ void HeldRequests::wake(std::string_view model) {
 }
 
 void HeldRequests::wake_all() {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const auto& [model, waiters] : by_model_) post_to(waiters);
   by_model_.clear();
 }
@@ -55,7 +55,7 @@ void HeldRequests::post_to(const Waiters& waiters) {
 }
 
 void HeldRequests::remove(const std::string& model, std::uint64_t id) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto found = by_model_.find(model);
   if (found == by_model_.end()) return;
   found->second.erase(id);

@@ -4,13 +4,13 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "base/broadcast.h"
 #include "base/context.h"
+#include "base/mutex.h"
 
 namespace dynamod::gateway {
 
@@ -29,9 +29,9 @@ class HeldRequests {
   static void post_to(const Waiters& waiters);
   void remove(const std::string& model, std::uint64_t id);
 
-  std::mutex mutex_;
-  std::uint64_t last_id_ = 0;
-  std::map<std::string, Waiters, std::less<>> by_model_;
+  Mutex mutex_;
+  std::uint64_t last_id_ DYN_GUARDED_BY(mutex_) = 0;
+  std::map<std::string, Waiters, std::less<>> by_model_ DYN_GUARDED_BY(mutex_);
 };
 
 }  // namespace dynamod::gateway

@@ -145,7 +145,7 @@ LookupResult FolderModels::look_up(const Target& target, const Tenant* tenant,
                       folder != nullptr ? folder->name_prefix : ""};
   std::optional<LookupResult> result;
   {
-    const std::scoped_lock lock(mutex_);
+    const MutexLock lock(mutex_);
     result = lookups_.ask(lookup, now);
   }
   if (!result) net::post(context_.executor, [wake = lookups_changed_] { wake->notify_all(); });
@@ -160,7 +160,7 @@ LookupResult FolderModels::look_up(const Target& target, const Tenant* tenant,
 
 Async<> FolderModels::start_lookups() {
   const auto next = [this] {
-    const std::scoped_lock lock(mutex_);
+    const MutexLock lock(mutex_);
     return lookups_.start_next(context_.clock.now());
   };
   for (;;) {
@@ -191,7 +191,7 @@ Async<> FolderModels::run_lookup(Lookup lookup) {
   const bool has_news =
       result.error || (result.is_settled && known->base->demand().awaits_waking());
   {
-    const std::scoped_lock lock(mutex_);
+    const MutexLock lock(mutex_);
     lookups_.finish(lookup, std::move(result), context_.clock.now());
   }
   if (has_news) shared_.router.held().wake(lookup.name);

@@ -14,12 +14,12 @@
 #include <expected>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <set>
 #include <string>
 #include <string_view>
 
 #include "base/broadcast.h"
+#include "base/mutex.h"
 #include "base/task_group.h"
 #include "gateway/attempts/upstream_client.h"
 #include "gateway/folders/folder_target.h"
@@ -74,8 +74,8 @@ class FolderModels {
   client::KubeClient& client_;
   UpstreamClient upstream_;
   Expiry expiry_;
-  std::mutex mutex_;  // It guards only `lookups_`.
-  LookupQueue lookups_;
+  Mutex mutex_;
+  LookupQueue lookups_ DYN_GUARDED_BY(mutex_);
   // A post from another thread may outlive the object.
   std::shared_ptr<Broadcast> lookups_changed_ = std::make_shared<Broadcast>();
   // The catalogue lags behind this gateway's own writes, so these two correct its count.

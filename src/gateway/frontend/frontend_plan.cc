@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <chrono>
-#include <mutex>
 #include <optional>
 #include <set>
 
+#include "base/mutex.h"
 #include "gateway/frontend/frontend_answer.h"
 #include "gateway/frontend/frontend_fleet.h"
 
@@ -43,7 +43,7 @@ struct FrontendPlanner {
   using Offers = std::vector<std::optional<Offer>>;
 
   void add_conflicts(const BaseWorkers& other) {
-    const std::scoped_lock lock(other.mutex_);
+    const MutexLock lock(other.mutex_);
     for (const Pool* pool : {&other.decode_, &other.prefill_}) {
       for (const WorkerId id : find_conflicts(pool->fleet, model->version, model->name)) {
         if (!pool->workers[id]->has_versioned_names) plan.conflicts.push_back(pool->workers[id]);
@@ -53,7 +53,7 @@ struct FrontendPlanner {
 
   void add_holders() {
     const TenantKey owner = retry_owner(model, query.tenant);
-    const std::scoped_lock lock(base.mutex_);
+    const MutexLock lock(base.mutex_);
     if (query.charge == Charge::kRetry && !base.retries_.has_retry(owner, now)) {
       plan.shortage = Shortage::kRetries;
       return;
@@ -64,7 +64,7 @@ struct FrontendPlanner {
     if (query.charge == Charge::kNewRequest) base.retries_.note_request(owner, now);
   }
 
-  void choose_holders() {
+  void choose_holders() DYN_REQUIRES(base.mutex_) {
     if (plan.fleet.generations > 1) base.had_generations_at_ = now;
     plan.has_generations = base.had_generations_at_ > now - kFrontendLagLimit;
     const bool has_prefill = plan.may_be_versioned || !plan.fleet.has_agentless_worker
@@ -89,7 +89,7 @@ struct FrontendPlanner {
       plan.pins = pins;
   }
 
-  [[nodiscard]] Pins wanted_pins(bool has_prefill) const {
+  [[nodiscard]] Pins wanted_pins(bool has_prefill) const DYN_REQUIRES(base.mutex_) {
     // A generation without agents cannot be pinned, and the frontend may draw it every time.
     if (plan.has_generations && plan.fleet.has_agentless_worker && !plan.may_be_versioned)
       return Pins::kNone;
@@ -102,7 +102,7 @@ struct FrontendPlanner {
   [[nodiscard]] bool is_on_demand() const { return model != nullptr && model->is_on_demand; }
 
   // In round-robin mode, the frontend ignores an adapter's pin, and before 1.6 a decode worker's.
-  [[nodiscard]] bool should_steer(bool has_prefill) const {
+  [[nodiscard]] bool should_steer(bool has_prefill) const DYN_REQUIRES(base.mutex_) {
     const bool takes_pins =
         query.mode == RouterMode::kKv ||
         (query.mode == RouterMode::kRoundRobin && model == nullptr && !has_prefill);
@@ -120,7 +120,7 @@ struct FrontendPlanner {
   }
 
   // The content of an OnDemand version is pinned, and a worker need not have it yet.
-  [[nodiscard]] Offers offers_of(Pool& pool) const {
+  [[nodiscard]] Offers offers_of(Pool& pool) const DYN_REQUIRES(base.mutex_) {
     const auto candidates = pool.fleet.candidates(wanted(), {.now = now});
     Offers offers(candidates.size());
     for (WorkerId id = 0; id < offers.size(); ++id) {
@@ -136,7 +136,8 @@ struct FrontendPlanner {
   }
 
   // A canary cannot have the clients' name, which is the stable version's.
-  [[nodiscard]] std::vector<WorkerId> unnamed_workers(const Pool& pool) const {
+  [[nodiscard]] std::vector<WorkerId> unnamed_workers(const Pool& pool) const
+      DYN_REQUIRES(base.mutex_) {
     std::vector<WorkerId> ids;
     for (const WorkerPtr& worker : pool.workers) {
       if (is_canary && worker && !worker->has_versioned_names) ids.push_back(worker->id);
@@ -179,7 +180,7 @@ struct FrontendPlanner {
     }
   }
 
-  bool add_single() {
+  bool add_single() DYN_REQUIRES(base.mutex_) {
     if (!plan.has_generations || pins == Pins::kNone)
       return add_holder(base.decode_, unnamed_workers(base.decode_));
     const Offers all = offers_of(base.decode_);
@@ -188,7 +189,7 @@ struct FrontendPlanner {
     return add_holder(base.decode_, unpaired(drawn, all));
   }
 
-  bool add_pair() {
+  bool add_pair() DYN_REQUIRES(base.mutex_) {
     Offers decode = offers_of(base.decode_);
     const Offers prefill = offers_of(base.prefill_);
     keep_one_generation(decode, prefill);
@@ -196,7 +197,7 @@ struct FrontendPlanner {
            add_holder(base.prefill_, unpaired(prefill, {&decode[plan.holders[0].worker()->id], 1}));
   }
 
-  bool add_holder(Pool& pool, std::vector<WorkerId> excluded) {
+  bool add_holder(Pool& pool, std::vector<WorkerId> excluded) DYN_REQUIRES(base.mutex_) {
     for (const WorkerId id : pool.ids_of(query.tried)) excluded.push_back(id);
     // Two trials in one request could not be told apart.
     const Caution caution = has_trial ? Caution::kAfterFailure : query.caution;

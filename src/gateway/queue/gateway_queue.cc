@@ -20,7 +20,7 @@ GatewayQueue::Ticket::Ticket(const Context& context, std::shared_ptr<GatewayQueu
                              placement::FairQueue::Request request, std::optional<Window> window)
     : context_(context), queue_(std::move(queue)) {
   GatewayQueue& shared = *queue_;
-  const std::scoped_lock lock(shared.mutex_);
+  const MutexLock lock(shared.mutex_);
   // The time is read under the lock, so that the queue sees it advance in order.
   const SteadyTime now = added_at_ = context_.clock.now();
   if (window && std::exchange(shared.window_, *window) != *window) shared.apply_window();
@@ -39,7 +39,7 @@ GatewayQueue::Ticket::Ticket(const Context& context, std::shared_ptr<GatewayQueu
 }
 
 bool GatewayQueue::Ticket::has_turn() const {
-  const std::scoped_lock lock(queue_->mutex_);
+  const MutexLock lock(queue_->mutex_);
   return state_ == State::kAdmitted || state_ == State::kEnded;
 }
 
@@ -51,7 +51,7 @@ Task<bool> GatewayQueue::Ticket::wait(Duration limit) {
 // A wake-up is posted to this thread, so it cannot run between the test and the wait.
 Async<> GatewayQueue::Ticket::wait_without_limit() {
   const auto falls_asleep = [this] {
-    const std::scoped_lock lock(queue_->mutex_);
+    const MutexLock lock(queue_->mutex_);
     is_asleep_ = state_ == State::kWaiting;
     return is_asleep_;
   };
@@ -61,13 +61,13 @@ Async<> GatewayQueue::Ticket::wait_without_limit() {
 
 void GatewayQueue::Ticket::note_output() {
   const SteadyTime now = context_.clock.now();
-  const std::scoped_lock lock(queue_->mutex_);
+  const MutexLock lock(queue_->mutex_);
   queue_->silences_[0] = std::max(queue_->silences_[0], now - admitted_at_);
   queue_->end_silence(*this);
 }
 
 void GatewayQueue::Ticket::end(placement::Ending ending) {
-  const std::scoped_lock lock(queue_->mutex_);
+  const MutexLock lock(queue_->mutex_);
   if (state_ != State::kWaiting && state_ != State::kAdmitted) return;
   const SteadyTime now = context_.clock.now();
   const auto output = static_cast<double>(ending.output_tokens);
@@ -79,27 +79,27 @@ void GatewayQueue::Ticket::end(placement::Ending ending) {
 }
 
 void GatewayQueue::set_window(Window window, SteadyTime now) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   window_ = window;
   apply_window();
   start_requests(now);
 }
 
 void GatewayQueue::set_other_demands(std::vector<std::uint32_t> others, SteadyTime now) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   other_demands_ = std::move(others);
   apply_window();
   start_requests(now);
 }
 
 void GatewayQueue::note_progress(bool has_moved, SteadyTime now) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   queue_.note_progress(has_moved, now);
 }
 
 // Each gateway chooses its own adapters for the slots, so it takes only its part of them.
 std::uint64_t GatewayQueue::review(std::uint32_t batch_slots, SteadyTime now) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   release_silent(now);
   const auto gateways = static_cast<std::uint32_t>(other_demands_.size() + 1);
   const bool shares_slots = is_holding(now) && queue_.shedding(now).overloaded_tenants > 0;
@@ -110,7 +110,7 @@ std::uint64_t GatewayQueue::review(std::uint32_t batch_slots, SteadyTime now) {
 }
 
 GatewayQueue::Counts GatewayQueue::counts(SteadyTime now) const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return {.waiting = queue_.waiting(),
           .running = queue_.running(),
           .share = share_ == SIZE_MAX || !is_holding(now) ? 0 : share_,
@@ -133,9 +133,12 @@ void GatewayQueue::release_silent(SteadyTime now) {
     silences_ = {Duration::zero(), silences_[0]};
     period_start_ = now;
   }
-  while (!silent_.empty() && now - silent_.front()->admitted_at_ >= limit) {
-    queue_.release(silent_.front()->entry_, now);
-    end_silence(*silent_.front());
+  while (!silent_.empty()) {
+    Ticket& oldest = *silent_.front();
+    assert_owns(oldest);
+    if (now - oldest.admitted_at_ < limit) break;
+    queue_.release(oldest.entry_, now);
+    end_silence(oldest);
   }
 }
 
@@ -154,6 +157,7 @@ void GatewayQueue::start_requests(SteadyTime now) {
   const std::size_t window = is_holding(now) ? share_ : SIZE_MAX;
   while (const std::optional<placement::FairQueue::Handle> next = queue_.start_next(window, now)) {
     Ticket& ticket = *waiting_.at((*next)->id);
+    assert_owns(ticket);
     end_wait(ticket, Ticket::State::kAdmitted);
     ticket.admitted_at_ = now;
     if (peer_ == Peer::kFrontend) ticket.silent_ = silent_.insert(silent_.end(), &ticket);
@@ -161,6 +165,7 @@ void GatewayQueue::start_requests(SteadyTime now) {
 }
 
 void GatewayQueue::end_wait(Ticket& ticket, Ticket::State state) {
+  assert_owns(ticket);
   waiting_.erase(ticket.entry_->id);
   ticket.state_ = state;
   if (!std::exchange(ticket.is_asleep_, false)) return;
@@ -169,12 +174,14 @@ void GatewayQueue::end_wait(Ticket& ticket, Ticket::State state) {
 
 void GatewayQueue::remove(Ticket& ticket, Ticket::State state, placement::Ending ending,
                           SteadyTime now) {
+  assert_owns(ticket);
   end_wait(ticket, state);
   end_silence(ticket);
   queue_.remove(ticket.entry_, ending, now);
 }
 
 void GatewayQueue::end_silence(Ticket& ticket) {
+  assert_owns(ticket);
   if (const auto place = std::exchange(ticket.silent_, std::nullopt)) silent_.erase(*place);
 }
 

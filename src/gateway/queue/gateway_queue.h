@@ -9,12 +9,12 @@
 #include <list>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <vector>
 
 #include "base/broadcast.h"
 #include "base/context.h"
+#include "base/mutex.h"
 #include "protocol/placement/queue/fair_queue.h"
 
 namespace dynamod::gateway {
@@ -78,12 +78,12 @@ class GatewayQueue {
     std::optional<Duration> overload_;
     // A wake-up that another thread has posted may outlive the ticket.
     std::shared_ptr<Broadcast> changed_ = std::make_shared<Broadcast>();
-    // The queue's lock guards these.
-    placement::FairQueue::Handle entry_;  // while it waits or is admitted
-    State state_ = State::kWaiting;
-    bool is_asleep_ = false;
-    SteadyTime admitted_at_ = {};
-    std::optional<std::list<Ticket*>::iterator> silent_;
+    // It is valid while the request waits or is admitted.
+    placement::FairQueue::Handle entry_ DYN_GUARDED_BY(queue_->mutex_);
+    State state_ DYN_GUARDED_BY(queue_->mutex_) = State::kWaiting;
+    bool is_asleep_ DYN_GUARDED_BY(queue_->mutex_) = false;
+    SteadyTime admitted_at_ DYN_GUARDED_BY(queue_->mutex_) = {};
+    std::optional<std::list<Ticket*>::iterator> silent_ DYN_GUARDED_BY(queue_->mutex_);
   };
 
   explicit GatewayQueue(Peer peer) : peer_(peer) {}
@@ -108,28 +108,36 @@ class GatewayQueue {
   [[nodiscard]] Counts counts(SteadyTime now) const;
 
  private:
-  // All of these need the lock.
-  [[nodiscard]] bool is_holding(SteadyTime now) const;
-  void apply_window();
-  void release_silent(SteadyTime now);
-  void note_ending(placement::Ending::Kind kind, Duration stay, SteadyTime now);
-  void start_requests(SteadyTime now);
-  void end_wait(Ticket& ticket, Ticket::State state);
-  void remove(Ticket& ticket, Ticket::State state, placement::Ending ending, SteadyTime now);
-  void end_silence(Ticket& ticket);
+  // The analysis cannot see by itself that a ticket's lock is this queue's.
+  void assert_owns(const Ticket& ticket) const DYN_REQUIRES(mutex_)
+      DYN_ASSERTS_HELD(ticket.queue_->mutex_) {
+    DYN_ASSERT(ticket.queue_.get() == this);
+  }
+
+  [[nodiscard]] bool is_holding(SteadyTime now) const DYN_REQUIRES(mutex_);
+  void apply_window() DYN_REQUIRES(mutex_);
+  void release_silent(SteadyTime now) DYN_REQUIRES(mutex_);
+  void note_ending(placement::Ending::Kind kind, Duration stay, SteadyTime now)
+      DYN_REQUIRES(mutex_);
+  void start_requests(SteadyTime now) DYN_REQUIRES(mutex_);
+  void end_wait(Ticket& ticket, Ticket::State state) DYN_REQUIRES(mutex_);
+  void remove(Ticket& ticket, Ticket::State state, placement::Ending ending, SteadyTime now)
+      DYN_REQUIRES(mutex_);
+  void end_silence(Ticket& ticket) DYN_REQUIRES(mutex_);
 
   const Peer peer_;
-  mutable std::mutex mutex_;
-  placement::FairQueue queue_{0};
-  std::map<std::uint64_t, Ticket*> waiting_;         // The key is the entry's ID.
-  std::list<Ticket*> silent_;                        // admitted and without output, oldest first
-  std::optional<placement::Departures> departures_;  // Tracks all clients, wherever they waited.
-  std::vector<std::uint32_t> other_demands_;
-  Window window_;
-  std::size_t share_ = SIZE_MAX;
+  mutable Mutex mutex_;
+  placement::FairQueue queue_ DYN_GUARDED_BY(mutex_){0};
+  std::map<std::uint64_t, Ticket*> waiting_ DYN_GUARDED_BY(mutex_);  // The key is the entry's ID.
+  std::list<Ticket*> silent_ DYN_GUARDED_BY(mutex_);  // admitted and without output, oldest first
+  // Tracks all clients, wherever they waited.
+  std::optional<placement::Departures> departures_ DYN_GUARDED_BY(mutex_);
+  std::vector<std::uint32_t> other_demands_ DYN_GUARDED_BY(mutex_);
+  Window window_ DYN_GUARDED_BY(mutex_);
+  std::size_t share_ DYN_GUARDED_BY(mutex_) = SIZE_MAX;
   // The longest times until a first output, in the current period and in the one before.
-  std::array<Duration, 2> silences_ = {};
-  SteadyTime period_start_ = {};
+  std::array<Duration, 2> silences_ DYN_GUARDED_BY(mutex_) = {};
+  SteadyTime period_start_ DYN_GUARDED_BY(mutex_) = {};
 };
 
 }  // namespace dynamod::gateway

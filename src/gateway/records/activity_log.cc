@@ -75,7 +75,7 @@ void ActivityLog::begin(Request& request, const Target& target, SteadyTime now, 
   const Canary* canary = target.model ? target.model->canary.get() : nullptr;
   request.arrived_ = now;
   request.output_at_ = now;
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   Entry& entry = entries_[target.model ? target.model->name : base];
   if (entry.base != base) entry.base = base;
   if (target.model && entry.uid != target.model->version.uid) {
@@ -100,7 +100,7 @@ void ActivityLog::begin(Request& request, const Target& target, SteadyTime now, 
 
 void ActivityLog::end_wait(const Request& request, const Waited& waited, SteadyTime now) {
   if (request.entry_ == nullptr) return;
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   Period& period = current(request.entry_->periods, now);
   auto& measures = period.requests.measures;
   ++measures[Measure::kWaits];
@@ -120,7 +120,7 @@ void ActivityLog::count_version(const Request& request, bool is_canary,
                                 const telemetry::VersionTotals& totals, Outcome outcome,
                                 SteadyTime now) {
   if (!request.is_compared()) return;
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   telemetry::Comparison& comparison = request.versions_->totals;
   (is_canary ? comparison.canary : comparison.stable) += totals;
   count_past(*request.entry_, outcome, now,
@@ -159,7 +159,7 @@ void ActivityLog::count_for_tenant(Names names, Outcome outcome, SteadyTime arri
 
 void ActivityLog::end(Request& request, Names names, Outcome outcome, SteadyTime now,
                       WallTime wall) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   Entry* entry = std::exchange(request.entry_, nullptr);
   past_.count(outcome, now);
   count_for_tenant(names, outcome, entry != nullptr ? request.arrived_ : now, now);
@@ -182,7 +182,7 @@ void ActivityLog::end(Request& request, Names names, Outcome outcome, SteadyTime
 }
 
 void ActivityLog::review(SteadyTime now) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   for (auto& [base, seconds] : delays_) seconds <<= 1;
   for (const Request& request : open_) {
     if (now - request.arrived_ < telemetry::kQueueDelay) break;  // the later ones are younger
@@ -196,7 +196,7 @@ void ActivityLog::review(SteadyTime now) {
 void ActivityLog::prune(const Router& router, SteadyTime now) {
   std::vector<std::string> idle;
   {
-    const std::scoped_lock lock(mutex_);
+    const MutexLock lock(mutex_);
     const auto is_over = [now](const Periods& periods) {
       return periods.empty() || periods.back().number < period_at(now) - kWindowPeriods;
     };
@@ -214,7 +214,7 @@ void ActivityLog::prune(const Router& router, SteadyTime now) {
     }
   }
   std::erase_if(idle, [&router](const std::string& name) { return router.find(name).has_value(); });
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const std::string& name : idle) {
     const auto entry = entries_.find(name);
     if (entry != entries_.end() && entry->second.open == 0) {
@@ -252,7 +252,7 @@ bool ActivityLog::has_standing_queue(const std::string& base) const {
 }
 
 WallTime ActivityLog::last_use(const std::string& model, WallTime wall) const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto entry = entries_.find(model);
   if (entry == entries_.end()) return {};
   return entry->second.open > 0 ? wall : entry->second.last_used;
@@ -266,7 +266,7 @@ telemetry::Activity ActivityLog::report(const Router& router, Scope scope, Stead
   std::unordered_map<std::string, Versions> compared;
   const auto uptime = std::chrono::duration_cast<Duration>(wall - start_);
   {
-    const std::scoped_lock lock(mutex_);
+    const MutexLock lock(mutex_);
     std::unordered_map<const Entry*, Period> open;
     for (const Request& request : open_) count_open(request, now, open[request.entry_]);
     for (const auto& [name, entry] : entries_) {

@@ -8,7 +8,6 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <unordered_map>
@@ -16,6 +15,7 @@
 
 #include <boost/intrusive/list.hpp>
 
+#include "base/mutex.h"
 #include "gateway/records/past_totals.h"
 #include "gateway/router.h"
 #include "protocol/telemetry/activity.h"
@@ -158,24 +158,26 @@ class ActivityLog {
   // `answered_at` is the arrival of the newest successful request.
   [[nodiscard]] static Period sum(const Periods& periods, SteadyTime answered_at, SteadyTime now);
   static void count_open(const Request& request, SteadyTime now, Period& counts);
-  void count_past(Entry& entry, telemetry::Outcome outcome, SteadyTime now,
-                  PastTotals::Share share);
-  void count_for_tenant(Names names, telemetry::Outcome outcome, SteadyTime arrived,
-                        SteadyTime now);
-  [[nodiscard]] bool has_standing_queue(const std::string& base) const;
+  void count_past(Entry& entry, telemetry::Outcome outcome, SteadyTime now, PastTotals::Share share)
+      DYN_REQUIRES(mutex_);
+  void count_for_tenant(Names names, telemetry::Outcome outcome, SteadyTime arrived, SteadyTime now)
+      DYN_REQUIRES(mutex_);
+  [[nodiscard]] bool has_standing_queue(const std::string& base) const DYN_REQUIRES(mutex_);
 
   const WallTime start_;
-  mutable std::mutex mutex_;
-  std::unordered_map<std::string, Entry> entries_;  // The key is the name that clients use.
-  Periods unnamed_;
-  PastTotals past_;
-  std::size_t adapters_with_past_ = 0;
-  std::map<std::string, Periods> unknown_;
-  std::map<std::string, RefusedTenant> tenants_;
+  mutable Mutex mutex_;
+  // The key is the name that clients use.
+  std::unordered_map<std::string, Entry> entries_ DYN_GUARDED_BY(mutex_);
+  Periods unnamed_ DYN_GUARDED_BY(mutex_);
+  PastTotals past_ DYN_GUARDED_BY(mutex_);
+  std::size_t adapters_with_past_ DYN_GUARDED_BY(mutex_) = 0;
+  std::map<std::string, Periods> unknown_ DYN_GUARDED_BY(mutex_);
+  std::map<std::string, RefusedTenant> tenants_ DYN_GUARDED_BY(mutex_);
   // The latest arrival of a request that was answered, for any model.
-  SteadyTime answered_at_ = SteadyTime::min();
-  boost::intrusive::list<Request> open_;
-  std::map<std::string, Delays> delays_;  // The key is the base model's name.
+  SteadyTime answered_at_ DYN_GUARDED_BY(mutex_) = SteadyTime::min();
+  boost::intrusive::list<Request> open_ DYN_GUARDED_BY(mutex_);
+  // The key is the base model's name.
+  std::map<std::string, Delays> delays_ DYN_GUARDED_BY(mutex_);
 };
 
 // Returns Prometheus series for alerts, for at most 100 models. Those with the most troubled

@@ -31,7 +31,7 @@ auto ranked(const Entries& entries, std::size_t sorted_count) {
 
 std::shared_ptr<AdapterUsage::Counters> AdapterUsage::begin(const std::string& name,
                                                             Versions versions) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   auto known = entries_.find(name);
   if (known == entries_.end()) {
     const std::size_t extra = versions == Versions::kTwo ? kReportedMax : 0;
@@ -47,7 +47,7 @@ std::shared_ptr<AdapterUsage::Counters> AdapterUsage::begin(const std::string& n
 }
 
 void AdapterUsage::age() {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   for (auto& [name, entry] : entries_) entry.recent /= 2;
   if (entries_.size() <= kTrackedMax / 2) return;
   const auto ranks = ranked(entries_, entries_.size());
@@ -63,7 +63,7 @@ std::string AdapterUsage::metrics_text() const {
   std::vector<std::pair<std::string, std::shared_ptr<Counters>>> busiest;
   std::vector<VersionSeries> versions;
   {
-    const std::scoped_lock lock(mutex_);
+    const MutexLock lock(mutex_);
     const auto has_canary = [](const auto& named) {
       return named.second.versions == Versions::kTwo;
     };

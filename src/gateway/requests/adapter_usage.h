@@ -5,10 +5,10 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <unordered_map>
 
+#include "base/mutex.h"
 #include "base/result.h"
 #include "gateway/requests/version_usage.h"
 
@@ -52,8 +52,8 @@ class AdapterUsage {
     Versions versions = Versions::kOne;  // Its last request has set this.
   };
 
-  mutable std::mutex mutex_;
-  std::unordered_map<std::string, Entry> entries_;
+  mutable Mutex mutex_;
+  std::unordered_map<std::string, Entry> entries_ DYN_GUARDED_BY(mutex_);
 };
 
 }  // namespace dynamod::gateway

@@ -13,7 +13,7 @@ namespace dynamod::gateway {
 namespace {
 
 Account::Totals totals_of(Account& account) {
-  const std::scoped_lock lock(account.mutex);
+  const MutexLock lock(account.mutex);
   return account.totals;
 }
 
@@ -21,7 +21,7 @@ Account::Totals totals_of(Account& account) {
 
 TenantRequest::TenantRequest(AccountPtr account, const TenantLimits& limits, SteadyTime now)
     : account_(std::move(account)), limits_(limits) {
-  const std::scoped_lock lock(account_->mutex);
+  const MutexLock lock(account_->mutex);
   earlier_requests_ = account_->totals.in_flight++;
   refusal_ = account_->limiter.admit(limits_, now);
   is_admitted_ = !refusal_;
@@ -29,7 +29,7 @@ TenantRequest::TenantRequest(AccountPtr account, const TenantLimits& limits, Ste
 
 std::optional<inference::ApiError> TenantRequest::reserve(std::uint64_t tokens, SteadyTime now) {
   if (limits_.tokens_per_minute == 0) return std::nullopt;
-  const std::scoped_lock lock(account_->mutex);
+  const MutexLock lock(account_->mutex);
   refusal_ = account_->limiter.reserve(limits_, tokens, now);
   if (!refusal_) reserved_ = account_->limiter.last_reserved(tokens);
   return refusal_;
@@ -37,13 +37,13 @@ std::optional<inference::ApiError> TenantRequest::reserve(std::uint64_t tokens, 
 
 void TenantRequest::add_headers(SteadyTime now, http::Headers& headers) const {
   if (!limits_.any()) return;
-  const std::scoped_lock lock(account_->mutex);
+  const MutexLock lock(account_->mutex);
   account_->limiter.add_headers(limits_, now, headers);
 }
 
 void TenantRequest::finish(const End& end, SteadyTime now) {
   const inference::Usage& usage = end.usage;
-  const std::scoped_lock lock(account_->mutex);
+  const MutexLock lock(account_->mutex);
   if (is_admitted_) account_->limiter.finish(limits_, reserved_, usage.input + usage.output, now);
   Account::Totals& totals = account_->totals;
   --totals.in_flight;
@@ -61,18 +61,18 @@ void TenantRequest::finish(const End& end, SteadyTime now) {
 }
 
 AccountPtr Accounts::of_tenant(const std::string& name) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return entries_[name].account;
 }
 
 AccountPtr Accounts::of_model(const std::string& name) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   if (const auto known = entries_.find(name); known != entries_.end()) return known->second.account;
   return entries_[entries_.size() < kModelsMax ? name : std::string(kOtherTenants)].account;
 }
 
 void Accounts::age(SteadyTime now) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   if (entries_.size() <= kModelsMax / 2) return;
   for (auto next = entries_.begin(); next != entries_.end();) {
     Entry& entry = next->second;
@@ -88,7 +88,7 @@ void Accounts::age(SteadyTime now) {
 std::string Accounts::metrics_text() const {
   std::vector<std::pair<std::string, Account::Totals>> all;
   {
-    const std::scoped_lock lock(mutex_);
+    const MutexLock lock(mutex_);
     for (const auto& [name, entry] : entries_) {
       const Account::Totals totals = totals_of(*entry.account);
       if (totals.requests + totals.in_flight > 0 || entries_.size() <= kUnusedExportedMax)

@@ -5,11 +5,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <unordered_map>
 
+#include "base/mutex.h"
 #include "gateway/tenants/rate_limiter.h"
 #include "protocol/inference/usage_reader.h"
 
@@ -30,9 +30,9 @@ struct Account {
     double first_byte_seconds = 0;
   };
 
-  std::mutex mutex;  // It guards the other members.
-  Totals totals;
-  RateLimiter limiter;
+  Mutex mutex;
+  Totals totals DYN_GUARDED_BY(mutex);
+  RateLimiter limiter DYN_GUARDED_BY(mutex);
 };
 
 using AccountPtr = std::shared_ptr<Account>;
@@ -96,8 +96,8 @@ class Accounts {
     std::optional<SteadyTime> idle_since = std::nullopt;
   };
 
-  mutable std::mutex mutex_;
-  std::unordered_map<std::string, Entry> entries_;
+  mutable Mutex mutex_;
+  std::unordered_map<std::string, Entry> entries_ DYN_GUARDED_BY(mutex_);
 };
 
 }  // namespace dynamod::gateway

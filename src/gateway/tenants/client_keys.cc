@@ -34,13 +34,13 @@ Result<std::size_t> ClientKeys::replace(std::string_view text, std::vector<std::
   }
   const std::size_t count = tenants->by_digest.size();
   std::shared_ptr<const Tenants> replaced = std::move(tenants);  // freed after the lock
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   tenants_.swap(replaced);
   return count;
 }
 
 std::shared_ptr<const ClientKeys::Tenants> ClientKeys::current() const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return tenants_;
 }
 

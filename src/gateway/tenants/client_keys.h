@@ -3,13 +3,13 @@
 
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
 #include <vector>
 
+#include "base/mutex.h"
 #include "base/result.h"
 #include "gateway/tenants/accounts.h"
 #include "gateway/tenants/model_access.h"
@@ -60,8 +60,8 @@ class ClientKeys {
   [[nodiscard]] std::shared_ptr<const Tenants> current() const;
 
   Accounts accounts_;
-  mutable std::mutex mutex_;
-  std::shared_ptr<const Tenants> tenants_;
+  mutable Mutex mutex_;
+  std::shared_ptr<const Tenants> tenants_ DYN_GUARDED_BY(mutex_);
 };
 
 }  // namespace dynamod::gateway

@@ -45,7 +45,7 @@ std::shared_ptr<Worker> BaseWorkers::add(WorkerPod pod) {
   auto worker = std::make_shared<Worker>();
   worker->response_tag = response_tag_for(pod.uid);
   worker->pod = std::move(pod);
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   Pool& pool = pool_of(*worker);
   worker->id = pool.fleet.add_worker(worker->pod.uid);
   pool.workers.resize(pool.fleet.size());
@@ -60,7 +60,7 @@ std::shared_ptr<Worker> BaseWorkers::add(WorkerPod pod) {
 }
 
 void BaseWorkers::remove(const Worker& worker) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   Pool& pool = pool_of(worker);
   if (!pool.has(worker)) return;
   if (engine_models_.erase(&worker) > 0) combine_engine_models();
@@ -71,18 +71,18 @@ void BaseWorkers::remove(const Worker& worker) {
 }
 
 void BaseWorkers::set_terminating(const Worker& worker) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   if (Pool& pool = pool_of(worker); pool.has(worker)) pool.fleet.set_terminating(worker.id);
 }
 
 void BaseWorkers::disconnect(const Worker& worker) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   if (Pool& pool = pool_of(worker); pool.has(worker)) pool.fleet.disconnect(worker.id);
 }
 
 Result<> BaseWorkers::apply(const Worker& worker, const placement::HoldingsUpdate& update,
                             SteadyTime now) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   Pool& pool = pool_of(worker);
   if (!pool.has(worker)) return {};
   CHECK_OK(pool.fleet.apply(worker.id, update, now));
@@ -107,35 +107,35 @@ void BaseWorkers::combine_engine_models() {
 }
 
 std::size_t BaseWorkers::usable() const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return decode_.fleet.usable_workers() + prefill_.fleet.usable_workers();
 }
 
 WorkerPtr BaseWorkers::find_response_tag(std::string_view tag) const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   const std::optional<WorkerId> id = decode_.find_tag(tag);
   return id ? decode_.workers[*id] : nullptr;
 }
 
 void BaseWorkers::presume_served_names(std::vector<std::string> names) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   if (served_names_.empty()) served_names_ = std::move(names);
 }
 
 std::vector<std::string> BaseWorkers::served_names() const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return served_names_;
 }
 
 std::optional<engines::ServingEngine> BaseWorkers::isolation_obstacle(
     const inference::Route& route) const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return decode_.fleet.usable_workers() > 0 ? decode_.engines.obstacle(route) : std::nullopt;
 }
 
 void BaseWorkers::for_each_worker(
     const Model* model, const std::function<void(const WorkerPtr&, WorkerState)>& visit) const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const Pool* pool : {&decode_, &prefill_}) {
     const std::vector<bool> is_holder =
         pool->fleet.loaded_on(model == nullptr ? kBaseVersion : model->version);
@@ -150,7 +150,7 @@ void BaseWorkers::for_each_worker(
 
 std::vector<BaseWorkers::Keeper> BaseWorkers::keepers(const placement::Version* version) const {
   std::vector<Keeper> found;
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const Pool* pool : {&decode_, &prefill_}) {
     const std::vector<bool> keeps = pool->fleet.loaded_on(
         version == nullptr ? kBaseVersion : *version, FleetView::Copies::kKept);
@@ -164,7 +164,7 @@ std::vector<BaseWorkers::Keeper> BaseWorkers::keepers(const placement::Version* 
 
 std::vector<BaseWorkers::ReplacedCopy> BaseWorkers::replaced_copies() const {
   std::vector<ReplacedCopy> found;
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const Pool* pool : {&decode_, &prefill_}) {
     for (const auto& [id, held] : pool->fleet.replaced_copies()) {
       const WorkerPtr& worker = pool->workers[id];
@@ -175,7 +175,7 @@ std::vector<BaseWorkers::ReplacedCopy> BaseWorkers::replaced_copies() const {
 }
 
 void BaseWorkers::review(SteadyTime now, std::vector<WorkerHealth>& all) {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   retries_.forget_idle_tenants(now);
   for (Pool* pool : {&decode_, &prefill_}) {
     pool->fleet.expire_history(now);
@@ -192,7 +192,7 @@ std::expected<Assignments, Shortage> BaseWorkers::assign(const Model* model,
                                                          const Clock& clock) {
   const SteadyTime now = clock.now();
   const TenantKey owner = retry_owner(model, query.tenant);
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   if (query.charge == Charge::kRetry && !retries_.has_retry(owner, now))
     return std::unexpected(Shortage::kRetries);
   const Wanted wanted = wanted_of(model, query);
@@ -221,7 +221,7 @@ Assignments BaseWorkers::relieve(Assignment& waiting, const Model* model, const 
   const Clock& clock = *waiting.clock_;
   const Wanted wanted = wanted_of(model, query);
   const SteadyTime now = clock.now();
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   const Balancer::Relief relief =
       decode_.balancer.relieve(waiting.route_, wanted, waited, decode_.ids_of(left),
                                {.excluded = decode_.excluded_by(query), .now = now});
@@ -233,7 +233,7 @@ Assignments BaseWorkers::reconsider(Assignment& waiting, const Model* model,
   const Clock& clock = *waiting.clock_;
   const SteadyTime now = clock.now();
   const Wanted wanted = wanted_of(model, query);
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   const Balancer::Relief relief = decode_.balancer.reconsider(
       waiting.route_, wanted, {.excluded = decode_.excluded_by(query), .now = now});
   return assignments_of(relief, wanted, clock);
@@ -261,7 +261,7 @@ Assignment BaseWorkers::unsent(Pool& pool, const WorkerRoute& route, const Clock
 
 LoadHints BaseWorkers::hints_for(const Model& model, const Worker& loader) const {
   LoadHints hints;
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   for (const Pool* pool : {&decode_, &prefill_}) {
     const auto id = pool->has(loader) ? std::optional(loader.id) : std::nullopt;
     FleetView::Peers peers = pool->fleet.peers_for(model.version, id);
@@ -275,7 +275,7 @@ LoadHints BaseWorkers::hints_for(const Model& model, const Worker& loader) const
 }
 
 std::string BaseWorkers::known_digest(const Model& model) const {
-  const std::scoped_lock lock(mutex_);
+  const MutexLock lock(mutex_);
   return decode_.fleet.peers_for(model.version, std::nullopt).digest;
 }
 

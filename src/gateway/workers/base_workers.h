@@ -7,11 +7,11 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <span>
 #include <string>
 #include <vector>
 
+#include "base/mutex.h"
 #include "gateway/catalogue/model.h"
 #include "gateway/queue/gateway_queue.h"
 #include "gateway/routing/balancer.h"
@@ -119,8 +119,10 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
 
   [[nodiscard]] std::uint32_t max_model_len() const { return max_model_len_; }
 
-  // Returns which parts of a prompt the engines ignore on `route`.
-  [[nodiscard]] engines::Omissions omissions(const inference::Route& route) const {
+  // Returns which parts of a prompt the engines ignore on `route`. It needs no lock, because
+  // WorkerEngines::omissions() reads only an atomic.
+  [[nodiscard]] engines::Omissions omissions(const inference::Route& route) const
+      DYN_NO_THREAD_SAFETY_ANALYSIS {
     return decode_.engines.omissions(route);
   }
 
@@ -209,15 +211,15 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
     WorkerEngines engines = {};
   };
 
-  // All of these need the lock.
-  [[nodiscard]] Pool& pool_of(const Worker& worker) {
+  [[nodiscard]] Pool& pool_of(const Worker& worker) DYN_REQUIRES(mutex_) {
     return worker.pod.role == Role::kPrefill ? prefill_ : decode_;
   }
 
-  [[nodiscard]] Assignment unsent(Pool& pool, const WorkerRoute& route, const Clock& clock);
+  [[nodiscard]] Assignment unsent(Pool& pool, const WorkerRoute& route, const Clock& clock)
+      DYN_REQUIRES(mutex_);
   [[nodiscard]] Assignments assignments_of(const Balancer::Relief& relief, const Wanted& wanted,
-                                           const Clock& clock);
-  void combine_engine_models();
+                                           const Clock& clock) DYN_REQUIRES(mutex_);
+  void combine_engine_models() DYN_REQUIRES(mutex_);
 
   const std::string name_;
   const std::string hash_;
@@ -230,14 +232,16 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
       std::make_shared<GatewayQueue>(GatewayQueue::Peer::kFrontend);
   const std::shared_ptr<GatewayQueue> memory_queue_ =
       std::make_shared<GatewayQueue>(GatewayQueue::Peer::kWorker);
-  mutable std::mutex mutex_;
-  Pool decode_;
-  Pool prefill_;
-  RetryBudget retries_;
-  SteadyTime frontend_changes_paid_at_ = {};           // when the loads so far fit its budget
-  SteadyTime had_generations_at_ = SteadyTime::min();  // A request last found several then.
-  std::map<const Worker*, placement::EngineModels> engine_models_;
-  std::vector<std::string> served_names_;
+  mutable Mutex mutex_;
+  Pool decode_ DYN_GUARDED_BY(mutex_);
+  Pool prefill_ DYN_GUARDED_BY(mutex_);
+  RetryBudget retries_ DYN_GUARDED_BY(mutex_);
+  // This is when the loads so far fit the frontend's budget.
+  SteadyTime frontend_changes_paid_at_ DYN_GUARDED_BY(mutex_) = {};
+  // This is when a request last found several generations.
+  SteadyTime had_generations_at_ DYN_GUARDED_BY(mutex_) = SteadyTime::min();
+  std::map<const Worker*, placement::EngineModels> engine_models_ DYN_GUARDED_BY(mutex_);
+  std::vector<std::string> served_names_ DYN_GUARDED_BY(mutex_);
 };
 
 }  // namespace dynamod::gateway

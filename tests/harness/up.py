@@ -2,13 +2,15 @@
 
 import json
 import os
+import signal
 import subprocess
+import time
 from pathlib import Path
 from typing import Any, Self
 
 from .paths import DYNAMOD, PROGRAMS
 from .ports import free_port
-from .process import Process
+from .process import Process, ProcessFailed
 
 WAIT_SECONDS = 120  # for a build with sanitizers on a busy machine
 _COMMAND_SECONDS = 600  # only ends a command that hangs
@@ -50,7 +52,12 @@ class Up:
         self.wait_printed("export KUBECONFIG")
 
     def stop(self) -> int:
-        return self.process.stop(WAIT_SECONDS)
+        """Returns the exit code. Fails with the end of the logs if the process had to be killed."""
+        began = time.monotonic()
+        code = self.process.stop(WAIT_SECONDS)
+        if code == -signal.SIGKILL and time.monotonic() - began >= WAIT_SECONDS:
+            raise ProcessFailed(f"up did not stop within {WAIT_SECONDS} s:\n{self.process.log_tail()}{self.log_tail()}")
+        return code
 
     def clean(self) -> None:
         """Also ends the pods of a run that was killed, which only the next run can do."""

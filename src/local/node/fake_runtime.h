@@ -21,6 +21,7 @@ class FakeRuntime final : public PodRuntime {
     std::vector<int> signals = {};
     bool ignores_term = false;
     bool is_frozen = false;  // the supervisor, as by SIGSTOP
+    bool delays_start_answers = false;  // The run is reported before start() returns.
     bool gone = false;
     std::uint64_t version = 1;
     Broadcast changed = {};
@@ -94,6 +95,7 @@ class FakeRuntime final : public PodRuntime {
                             .running = true,
                             .started_ns = runtime_.clock_.wall().time_since_epoch().count()});
       pod_->change();
+      while (pod_->delays_start_answers) co_await pod_->changed.wait();
       co_return Result<>{};
     }
 

@@ -190,6 +190,23 @@ TEST_F(NodeTest, ContainersThatEndStartAgainWithBackOff) {
   EXPECT_EQ(runtime_.only().starts.back().attempt, 2);
 }
 
+TEST_F(NodeTest, ACrashThatOvertakesTheAnswerToItsStartIsNoticed) {
+  create(R"("command":["serve"])");
+  FakeRuntime::Pod& supervised = runtime_.only();
+  supervised.delays_start_answers = true;
+  runtime_.exit(supervised, 3);
+  while (supervised.starts.size() < 2) loop_.run_for(std::chrono::microseconds(10));
+  runtime_.exit(supervised, 4);
+  // The deletion changes the status, and ended runs are forgotten once a status is written.
+  ask("DELETE", std::string(kPods) + "/web");
+  loop_.run_for(std::chrono::seconds(1));
+  supervised.delays_start_answers = false;
+  supervised.change();
+  loop_.run_for(std::chrono::seconds(2));
+  EXPECT_TRUE(supervised.gone);
+  EXPECT_EQ(ask("GET", std::string(kPods) + "/web").status, 404);
+}
+
 TEST_F(NodeTest, APodThatNeverRestartsEnds) {
   create(R"("command":["job"])", R"("restartPolicy":"Never",)");
   runtime_.exit(runtime_.only(), 0);

@@ -287,6 +287,9 @@ void PodWorker::note_last_words(std::size_t index) {
 // Ended runs that the API server knows of, or that newer ones have replaced.
 void PodWorker::forget_runs() {
   if (!supervisor_ || !status_.written()) return;
+  // A run can end before the answer to its start is read, and is in no state until then. If it were
+  // forgotten, its container would count as running for ever.
+  if (std::ranges::count(states_, Work::kStarting, &ContainerState::work) > 0) return;
   std::erase_if(runs_, [this](const shim::RunStatus& run) {
     const bool current = std::ranges::any_of(
         states_, [&](const ContainerState& state) { return state.run && state.run->id == run.id; });

@@ -186,7 +186,8 @@ TEST(WhyIdle, TellsAWakeFromItsFailure) {
 }
 
 TEST(WhyFolder, AdvisesNoEditOfTheGatewaysObject) {
-  for (const char* reason : {"SourceNotFound", "SourceDenied", "InvalidAdapter", "NameConflict"}) {
+  for (const char* reason :
+       {"SourceNotFound", "SourceDenied", "SourceChanged", "InvalidAdapter", "NameConflict"}) {
     World world;
     world.add_agent();
     world.model().metadata.labels.emplace("dynamod.dev/from-folder", "true");

@@ -283,6 +283,11 @@ Remedy source_unavailable(const Scene& scene, const Problem& problem) {
 }
 
 Remedy source_changed(const Scene& scene, const Problem& /*problem*/) {
+  if (kinds::is_folder_model(scene.model.metadata)) {
+    return {.advice =
+                "The adapter's files in the folder have changed. They become its new version by "
+                "themselves, so finish any copy that is under way, and send the request again."};
+  }
   return {.advice =
               "The files behind the URI have changed. Restore them, or load the present ones "
               "on all workers.",

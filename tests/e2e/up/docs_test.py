@@ -24,6 +24,7 @@ from walkthrough import Step, Walkthrough, matches, steps_of
         ("docs/demo.md", "mock answer from adapter captain", 2),
         ("docs/publishing.md", "mock answer from adapter policy@", 1),
         ("docs/folders.md", "mock answer from adapter acme/support@", 1),
+        ("docs/idle.md", "mock answer from adapter support@", 1),
         ("docs/serving.md", "mock answer from adapter robot", 1),
         ("docs/rollouts.md", "mock answer from adapter support", 1),
         ("docs/retraining.md", "mock answer from adapter support@", 2),

@@ -11,6 +11,7 @@
 #include "controllers/graph/apply/restart.h"
 #include "controllers/graph/generations/generation_plan.h"
 #include "controllers/graph/generations/handover.h"
+#include "controllers/graph/idle/idle_review.h"
 #include "controllers/graph/picker/endpoint_picker.h"
 #include "controllers/graph/render/disruption_budget.h"
 #include "controllers/graph/status/report_component.h"
@@ -275,6 +276,15 @@ Async<runtime::Requeue> GraphController::report(GraphPtr graph, GraphOutcome out
 void GraphController::record_idling(const DynamoGraphDeployment& graph, const IdlePlan& plan) {
   using enum kinds::IdleState;
   idle_gauges_.show(graph.metadata.key(), plan);
+  // The condition is absent when idling was just turned on, and outdated after an edit.
+  const auto* reported = kube::find_condition(graph.status.conditions, kinds::kIdleCondition);
+  if (!plan.bases.empty() &&
+      (reported == nullptr || reported->observed_generation != graph.metadata.generation)) {
+    for (const kinds::Component& component : inherited_components(graph)) {
+      if (auto warning = idle_download_warning(graph, component))
+        record(graph, runtime::EventType::kWarning, "CheckIdling", *std::move(warning));
+    }
+  }
   for (const IdlePlan::Base& base : plan.bases) {
     const kinds::IdleState state = base.step.state;
     if (state == base.before || state == kAwake || (state == kStarting && base.before != kIdle))

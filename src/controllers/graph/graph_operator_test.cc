@@ -71,6 +71,26 @@ TEST_F(GraphOperatorTest, MakesEachObjectWithOneWriteAndThenNone) {
   EXPECT_THAT(events(), ElementsAre("CommandAdded g", "LoRAEnabled g", "LoRAEnabled g", "Ready g"));
 }
 
+TEST_F(GraphOperatorTest, WarnsOfDownloadsOnceAndRepeatsNoEventAtAStop) {
+  install_kinds();
+  start({.agent_image = "x/dynamod:1"});
+  apply(edited(kGraph, "namespace: default",
+               "namespace: default, annotations: {dynamod.dev/gateway: 'true'}"));
+  run();
+  serve_pods();
+  patch(graph_path("g"), R"({"metadata":{"annotations":{"dynamod.dev/idle-after":"15m"}}})");
+  run();
+  EXPECT_THAT(events(), Contains("CheckIdling g"));
+
+  ask("DELETE", path_of("events.k8s.io/v1", "events"));
+  const std::string worker = path_of("nvidia.com/v1beta1", "dynamocomponentdeployments/g-worker");
+  rewrite_annotation(worker, "dynamod.dev/idle-state", "Idle");
+  patch(graph_path("g"), R"({"metadata":{"annotations":{"dynamod.dev/idle-after":"never"}}})");
+  run(std::chrono::minutes(10));
+  EXPECT_THAT(events(), Contains("Waking g"));
+  EXPECT_THAT(events(), Not(Contains(::testing::AnyOf("CheckIdling g", "LoRAEnabled g"))));
+}
+
 TEST_F(GraphOperatorTest, CountsThePodsOfGraphs) {
   install_kinds();
   const OperatorLife& life = start();

@@ -152,6 +152,14 @@ void follow_idle_plan(const IdlePlan& plan, RenderedGraph& rendered) {
     annotations.erase(kinds::kIdleStateAnnotation);
     if (state != IdleState::kAwake) annotations[kinds::kIdleStateAnnotation] = to_string(state);
     if (state == IdleState::kIdle) make_object(object, "spec")["replicas"] = 0;
+    // Additions become events at each write, but a stop or a wake changes nothing that they
+    // describe. An edit leads to kStarting.
+    const auto stops_or_wakes = [&](const IdlePlan::Base& base) {
+      return (base.before != IdleState::kAwake || state != IdleState::kAwake) &&
+             std::ranges::count(base.components, component.name) > 0;
+    };
+    if (state != IdleState::kStarting && std::ranges::any_of(plan.bases, stops_or_wakes))
+      component.additions.clear();
   }
 }
 

@@ -167,7 +167,7 @@ TEST(IdleReview, WarnsIfEachStartDownloadsTheBaseWeights) {
   }
 }
 
-TEST(IdleReview, WarningsReachAdmissionAndEvents) {
+TEST(IdleReview, WarningsReachAdmission) {
   const std::pair<std::string_view, std::string> rows[] = {
       {kIdlingAnnotations, "downloads its base weights again"},
       {"dynamod.dev/idle-after: 15m", "only a gateway can wake"}};
@@ -176,15 +176,6 @@ TEST(IdleReview, WarningsReachAdmissionAndEvents) {
     request.ns = "demo";
     request.object = idling_manifest(kHubEngine, "", annotations);
     EXPECT_THAT(plan_admission(request, {}).verdict.warnings, Contains(HasSubstr(text)));
-    std::vector<std::string> events;
-    const RenderedGraph rendered = render_graph(idling_graph(request.object), {});
-    for (const Addition& addition : rendered.components.front().additions) {
-      if (addition.is_warning && addition.reason == "CheckIdling")
-        events.push_back(addition.message);
-    }
-    // The condition Idle reports an annotation that has no effect.
-    EXPECT_EQ(events.size(), annotations == kIdlingAnnotations ? 1 : 0);
-    EXPECT_THAT(events, ::testing::Each(HasSubstr(text)));
   }
 }
 

@@ -10,7 +10,6 @@
 #include "base/document/json_fields.h"
 #include "controllers/graph/apply/documents.h"
 #include "controllers/graph/gateway/dynamo_gateway.h"
-#include "controllers/graph/idle/idle_review.h"
 #include "controllers/graph/picker/endpoint_picker.h"
 #include "controllers/graph/render/accounts.h"
 #include "controllers/graph/render/disruption_budget.h"
@@ -168,8 +167,6 @@ RenderedComponent render_one(const Component& written, const Shared& shared,
   if (auto warning = review_runtime(spec)) result.additions.push_back(*std::move(warning));
   if (auto warning = review_dynamo_worker(graph, spec))
     result.additions.push_back(*std::move(warning));
-  if (auto warning = idle_download_warning(graph, spec))
-    result.additions.push_back({"CheckIdling", *std::move(warning), true});
   if (const auto ignored = text_in(leftovers, "dynamoNamespace"); !ignored.empty())
     result.additions.push_back(
         {"FieldIgnored",

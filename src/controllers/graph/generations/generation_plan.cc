@@ -10,6 +10,7 @@
 #include "controllers/graph/generations/compatibility.h"
 #include "controllers/graph/generations/suffix.h"
 #include "controllers/graph/generations/update_plan.h"
+#include "kinds/graph/pause_reasons.h"
 #include "kinds/graph/pod_template.h"
 #include "kinds/worker/dynamo_pod.h"
 #include "protocol/engines/dynamo_namespace.h"
@@ -113,7 +114,7 @@ class GenerationPlanner {
   [[nodiscard]] bool was_rejected() const {
     const auto* paused =
         kube::find_condition(graph_.status.conditions, kinds::kUpdatePausedCondition);
-    return paused != nullptr && paused->reason == kFrontendRejectsWorkers &&
+    return paused != nullptr && paused->reason == kinds::kFrontendRejectsWorkers &&
            paused->observed_generation == graph_.metadata.generation;
   }
 

@@ -13,6 +13,7 @@
 #include "controllers/graph/render/dynamo_settings.h"
 #include "controllers/graph/weights/base_weights_change.h"
 #include "controllers/graph/workload/workload.h"
+#include "kinds/graph/pause_reasons.h"
 #include "kinds/graph/pod_template.h"
 #include "kinds/worker/next_to_stop.h"
 #include "protocol/lora/base_model.h"
@@ -225,7 +226,7 @@ class UpdatePlanner {
                    ? "waiting for a ready frontend"
                    : "waiting for the frontend to use " + pod.metadata.name);
     if (verdict.state == kRejected && !plan_.report.pause)
-      plan_.report.pause = {kFrontendRejectsWorkers, rejection_text(pod, verdict)};
+      plan_.report.pause = {kinds::kFrontendRejectsWorkers, rejection_text(pod, verdict)};
     return false;
   }
 

@@ -10,8 +10,6 @@
 
 namespace dynamod::controllers::graph {
 
-inline constexpr const char* kFrontendRejectsWorkers = "FrontendRejectsWorkers";
-
 struct UpdatePause {
   std::string reason = {};
   std::string message = {};

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "kinds/graph/pause_reasons.h"
 #include "kinds/model/reasons.h"
 #include "kinds/names.h"
 #include "ui/diagnosis/why/idle_workers.h"
@@ -34,7 +35,7 @@ const kube::Condition* pause_of(const DynamoGraphDeployment& graph) {
 }
 
 bool is_rejected_by_frontend(const kube::Condition& pause) {
-  return pause.reason == "FrontendRejectsWorkers";
+  return pause.reason == kinds::kFrontendRejectsWorkers;
 }
 
 // `models` are the DynamoModels that the user may suspend to release the pause.

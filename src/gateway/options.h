@@ -9,10 +9,10 @@
 
 #include "base/result.h"
 #include "base/text/url.h"
-#include "gateway/folders/folder.h"
 #include "gateway/publishing/sources.h"
 #include "gateway/workers/worker_pod.h"
 #include "http/body/memory_limits.h"
+#include "kinds/model/folder.h"
 #include "protocol/inference/request_body.h"
 #include "protocol/telemetry/trace_settings.h"
 
@@ -63,7 +63,7 @@ struct GatewayOptions {
   std::size_t request_bytes = http::kRequestBytes;
   telemetry::TraceSettings traces = {};
   PublishOptions publish = {};
-  std::vector<Folder> folders = {};
+  std::vector<kinds::Folder> folders = {};
 };
 
 [[nodiscard]] inline http::MemoryLimits limits_of(const GatewayOptions& options) {

@@ -7,7 +7,7 @@ dynamod_layer(kinds
     graph/graph_admission.cc graph/graph_defaults.cc graph/graph_leftovers.cc graph/graph_validation.cc
     graph/pod_template.cc graph/runtime_version.cc graph/scaled_replicas.cc
     model/dynamo_model_admission.cc model/dynamo_model_validation.cc
-    model/canary_validation.cc model/source_validation.cc model/snapshots.cc
+    model/canary_validation.cc model/folder.cc model/source_validation.cc model/snapshots.cc
     model/source_policy.cc model/source_policy_yaml.cc model/assessment.cc model/reasons.cc model/serving.cc
     model/weights_pin.cc model/wait.cc model/warnings.cc settings/ignored_settings.cc settings/key_table.cc settings/keys.cc
   TESTS
@@ -18,6 +18,6 @@ dynamod_layer(kinds
     graph/graph_defaults_test.cc graph/graph_test.cc graph/graph_validation_test.cc graph/runtime_version_test.cc
     graph/scaled_replicas_test.cc
     model/dynamo_model_admission_test.cc model/dynamo_model_test.cc model/dynamo_model_validation_test.cc
-    model/canary_validation_test.cc model/source_validation_test.cc model/snapshots_test.cc
+    model/canary_validation_test.cc model/folder_test.cc model/source_validation_test.cc model/snapshots_test.cc
   TEST_USES kube/schema local/apiserver/validation testing
   TEST_LIBRARIES rapidcheck)

@@ -12,6 +12,7 @@
 #include "kinds/gateway_pod.h"
 #include "kinds/group_pod.h"
 #include "kinds/model/assessment.h"
+#include "kinds/model/folder.h"
 #include "kinds/names.h"
 #include "kinds/worker/dynamo_pod.h"
 #include "kube/validation.h"
@@ -283,8 +284,8 @@ bool has_folder_for(const kube::Pod& gateway, const std::string& name) {
   const auto covers = [&name](std::string_view argument) {
     constexpr std::string_view kFlag = "--adapters-from=";
     if (!argument.starts_with(kFlag)) return false;
-    argument.remove_prefix(kFlag.size());
-    return name.starts_with(argument.substr(0, argument.find('=')));
+    const Result<kinds::Folder> folder = kinds::parse_folder(argument.substr(kFlag.size()));
+    return folder && name.starts_with(folder->name_prefix);
   };
   return !gateway.spec.containers.empty() &&
          std::ranges::any_of(gateway.spec.containers.front().args, covers);

@@ -108,7 +108,7 @@ Result<serve::ServePlan> read_options(ServeOptions& options, const Env& env) {
   serve::ServePlan plan{.engine = engines::find_engine(options.engine)->kind,
                         .workers = options.workers,
                         .idle_after = options.idle_after};
-  for (const gateway::Folder& folder : options.folders) plan.folders.push_back(folder.text());
+  for (const kinds::Folder& folder : options.folders) plan.folders.push_back(folder.text());
   TRY(plan.engine_flags, serve::read_engine_flags(options.engine_flags));
   CHECK_OK(check_publish_flags(options.publish, !options.api_keys_file.empty()));
   plan.publish_flags = publish_arguments(options.publish);
@@ -203,7 +203,7 @@ Result<> print_cluster_manifests(const ServeOptions& options, const ServeSetup& 
     print_warning(
         "a cluster's workers cannot read this machine's directories: upload each adapter with "
         "`dynamod push DIRECTORY oci://REGISTRY/NAME`, and name that URI");
-  for (const gateway::Folder& folder : options.folders) {
+  for (const kinds::Folder& folder : options.folders) {
     if (const std::string path = kinds::local_path(folder.uri); !path.empty())
       print_warning("the workers need a volume with the adapters at " + path);
   }
@@ -233,6 +233,8 @@ Result<> run_dry(ServeOptions& options, const Env& env, ServeSetup& setup) {
         setup.models.size(), setup.models.size() == 1 ? "" : "s",
         setup.plan.rank_limit == 0 ? ""
                                    : fmt::format(" and rank limit {}", setup.plan.rank_limit))));
+    for (const std::string& line : folder_and_idle_lines(options, *make_real_files()))
+      print_line(line);
   }
   if (setup.refusals.empty()) return {};
   return fail(Error::Kind::kInvalid, "some adapters were refused, and are left out");

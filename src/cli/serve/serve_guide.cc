@@ -41,7 +41,7 @@ bool is_inactive(const DynamoModel& model) {
          model.spec.model_type != kinds::ModelType::kLora || kinds::is_folder_model(model.metadata);
 }
 
-std::string folder_line(const gateway::Folder& folder, const Files& files) {
+std::string folder_line(const kinds::Folder& folder, const Files& files) {
   const std::string path = kinds::local_path(folder.uri);
   const char* remark = "";
   if (!path.empty() && !files.exists(path)) remark = " The directory does not exist yet.";
@@ -59,6 +59,17 @@ bool is_named(const DynamoModel& model, const serve::LastStart& command_line) {
 }
 
 }  // namespace
+
+std::vector<std::string> folder_and_idle_lines(const ServeOptions& options, const Files& files) {
+  std::vector<std::string> lines;
+  lines.reserve(options.folders.size() + 1);
+  for (const kinds::Folder& folder : options.folders)
+    lines.push_back(ui::terminal_line(folder_line(folder, files)));
+  if (!options.idle_after.empty())
+    lines.push_back(
+        fmt::format("  The engine stops after {} without a request.", options.idle_after));
+  return lines;
+}
 
 ServeGuide::ServeGuide(const ServeOptions& options, ServeSetup& setup, Instance& instance,
                        InstanceScreen& screen)
@@ -120,16 +131,13 @@ Async<> ServeGuide::report_serving() {
        std::span(setup_.refused_updates)
            .first(std::min(setup_.refused_updates.size(), kNamedModelsMax)))
     screen_.say("  NOT UPDATED: " + ui::terminal_line(refusal));
-  for (const gateway::Folder& folder : options_.folders)
-    screen_.say(ui::terminal_line(folder_line(folder, *doors_->files)));
+  for (const std::string& line : folder_and_idle_lines(options_, *doors_->files)) screen_.say(line);
   if (options_.watch) screen_.say("  New and changed checkpoints are served as they are saved.");
   for (const gateway::PublishSource& source : options_.publish.sources)
     screen_.say(ui::terminal_line("  Trainers may publish from " +
                                   (source.path.empty() ? source.prefix : source.path)));
   if (const std::uint16_t port = options_.publish.trainer_port; port != 0)
     screen_.say(fmt::format("  They need no key on port {}.", port));
-  if (!options_.idle_after.empty())
-    screen_.say(fmt::format("  The engine stops after {} without a request.", options_.idle_after));
   screen_.say(
       "For kubectl:\n  export KUBECONFIG=" + ui::shell_quote(machine_.plane().kubeconfig()) + "\n");
   if (follower_) screen_.spawn("follow checkpoints", follower_->run(machine_, screen_));

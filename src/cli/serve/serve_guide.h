@@ -13,6 +13,10 @@
 
 namespace dynamod::cli {
 
+// Returns the indented lines that describe --adapters-from and --idle-after, if they are given.
+[[nodiscard]] std::vector<std::string> folder_and_idle_lines(const ServeOptions& options,
+                                                             const Files& files);
+
 class ServeGuide {
  public:
   // All four outlive its use.

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "gateway/folders/folder.h"
 #include "gateway/publishing/sources.h"
+#include "kinds/model/folder.h"
 #include "local/up/machine_settings.h"
 
 namespace dynamod::cli {
@@ -24,7 +24,7 @@ struct ServeOptions {
   std::uint16_t port = 0;  // 0 until one is chosen
   std::string api_keys_file;
   gateway::PublishOptions publish;
-  std::vector<gateway::Folder> folders;
+  std::vector<kinds::Folder> folders;
   std::string idle_after;
   bool watch = false;
   bool fresh = false;

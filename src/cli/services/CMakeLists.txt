@@ -1,6 +1,6 @@
 dynamod_layer(cli/services
   USES
-    base cli/adapters cli/framework controllers/operator gateway gateway/tenants http install kube/client kube/runtime
+    base cli/adapters cli/framework controllers/operator gateway gateway/tenants http install kinds kube/client kube/runtime
     protocol/engines protocol/telemetry ui
   SOURCES
     cluster_session.cc gateway_command.cc gateway_options.cc folder_flag.cc publish_flags.cc operator_command.cc operator_options.cc

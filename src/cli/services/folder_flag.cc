@@ -1,13 +1,9 @@
 #include "cli/services/folder_flag.h"
 
-#include <algorithm>
 #include <cstddef>
 #include <filesystem>
 #include <string>
 #include <system_error>
-#include <utility>
-
-#include <fmt/format.h>
 
 #include "base/result.h"
 #include "cli/framework/flags.h"
@@ -27,18 +23,11 @@ Result<std::string> with_absolute_path(std::string text, RelativePaths relative)
 
 }  // namespace
 
-void add_folder_flag(Command& command, std::vector<gateway::Folder>& folders,
+void add_folder_flag(Command& command, std::vector<kinds::Folder>& folders,
                      RelativePaths relative) {
   const auto add_folder = [&folders, relative](const std::string& text) -> Result<> {
-    if (folders.size() == gateway::kFoldersMax)
-      return fail(Error::Kind::kInvalid,
-                  fmt::format("give at most {} values", gateway::kFoldersMax));
     TRY(const std::string absolute, with_absolute_path(text, relative));
-    TRY(gateway::Folder folder, gateway::parse_folder(absolute));
-    if (std::ranges::count(folders, folder.name_prefix, &gateway::Folder::name_prefix) > 0)
-      return fail(Error::Kind::kInvalid, "give each name prefix only once");
-    folders.push_back(std::move(folder));
-    return {};
+    return kinds::add_folder(folders, absolute);
   };
   add_flag(command, "adapters-from", add_folder,
            "serve the adapters in a folder by name, as NAME_PREFIX=URI or NAME_PREFIX=DIRECTORY; "

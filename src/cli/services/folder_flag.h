@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "gateway/folders/folder.h"
+#include "kinds/model/folder.h"
 
 namespace dynamod::cli {
 
@@ -14,7 +14,6 @@ enum class RelativePaths : std::uint8_t { kRefused, kResolved };
 struct Command;
 
 // `folders` must outlive the command.
-void add_folder_flag(Command& command, std::vector<gateway::Folder>& folders,
-                     RelativePaths relative);
+void add_folder_flag(Command& command, std::vector<kinds::Folder>& folders, RelativePaths relative);
 
 }  // namespace dynamod::cli

@@ -34,7 +34,7 @@ struct Model {
   Text publisher = {};  // "" unless a trainer has published it
   WallTime created = {};
   WallTime used_at = {};        // The stored last use is read only for a model from a folder.
-  bool is_from_folder = false;  // See gateway/folders/folder.h.
+  bool is_from_folder = false;  // See kinds/model/folder.h.
   bool is_accepted = false;     // if not, it is known only to explain why it is not served
   bool is_on_demand = false;    // Agents may load the accepted version for a request.
   bool has_ready_endpoint = false;

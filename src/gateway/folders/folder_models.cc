@@ -140,7 +140,7 @@ LookupResult FolderModels::look_up(const Target& target, const Tenant* tenant,
                                    const std::string& connection, SteadyTime now) {
   if (target.base->usable() == 0) return {.cause = "no worker is ready to look for it"};
   const Model& model = *target.model;
-  const Folder* folder = find_folder(shared_.options.folders, model.name);
+  const kinds::Folder* folder = kinds::find_folder(shared_.options.folders, model.name);
   const Lookup lookup{tenant != nullptr ? tenant->name : "", model.name, connection,
                       folder != nullptr ? folder->name_prefix : ""};
   std::optional<LookupResult> result;

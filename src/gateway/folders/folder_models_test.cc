@@ -20,7 +20,7 @@ using std::chrono::minutes;
 class FolderModelsTest : public GatewayTest {
  protected:
   FolderModelsTest() {
-    options_.folders = {parse_folder("acme/=s3://b/acme/").value()};
+    options_.folders = {kinds::parse_folder("acme/=s3://b/acme/").value()};
     options_.base_models = {"base"};
   }
 
@@ -200,7 +200,7 @@ TEST_F(FolderModelsTest, ADirectoryThatVanishesBeforeItsAcceptanceLeavesNoObject
 }
 
 TEST_F(FolderModelsTest, AsksAnotherWorkerIfOneLacksTheVolume) {
-  options_.folders = {parse_folder("acme/=/mnt").value()};
+  options_.folders = {kinds::parse_folder("acme/=/mnt").value()};
   add_lister().usual = failed_listing("SourceUnavailable");
   start_with_worker();
   for (const char* name : {"acme/a", "acme/b", "acme/c", "acme/d", "acme/e", "acme/f"}) {

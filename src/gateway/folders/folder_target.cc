@@ -15,7 +15,7 @@ std::string FolderAdapter::object() const {
   return published_object(name, "\n" + base->name() + "\n" + uri);
 }
 
-BasePtr base_of_folder(const Folder& folder, std::span<const BasePtr> bases) {
+BasePtr base_of_folder(const kinds::Folder& folder, std::span<const BasePtr> bases) {
   if (bases.size() == 1) return bases.front();
   BasePtr longest;
   for (const BasePtr& base : bases) {
@@ -30,8 +30,9 @@ BasePtr base_of_folder(const Folder& folder, std::span<const BasePtr> bases) {
 // Base models without workers count too. Otherwise a folder would move to another base model while
 // its own is idle.
 std::optional<FolderAdapter> find_adapter(const SharedState& shared, std::string_view name) {
-  const Folder* folder = find_folder(shared.options.folders, name);
-  std::optional<std::string> uri = folder != nullptr ? adapter_uri(*folder, name) : std::nullopt;
+  const kinds::Folder* folder = kinds::find_folder(shared.options.folders, name);
+  std::optional<std::string> uri =
+      folder != nullptr ? kinds::adapter_uri(*folder, name) : std::nullopt;
   if (!uri) return std::nullopt;
   return FolderAdapter{std::string(name), *std::move(uri), folder->uri,
                        base_of_folder(*folder, shared.router.bases())};
@@ -40,7 +41,7 @@ std::optional<FolderAdapter> find_adapter(const SharedState& shared, std::string
 bool needs_lookup(const GatewayOptions& options, const Target& target) {
   if (target.is_accepted() || !target.model->is_from_folder) return false;
   return target.is_placeholder() || (!target.model->source_failure.empty() &&
-                                     find_folder(options.folders, target.name()) != nullptr);
+                                     kinds::find_folder(options.folders, target.name()) != nullptr);
 }
 
 std::expected<Target, ApiError> find_or_placeholder(const SharedState& shared, const Tenant* tenant,

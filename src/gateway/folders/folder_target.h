@@ -11,8 +11,8 @@
 #include <string>
 #include <string_view>
 
-#include "gateway/folders/folder.h"
 #include "gateway/shared_state.h"
+#include "kinds/model/folder.h"
 #include "protocol/inference/api_error.h"
 
 namespace dynamod::gateway {
@@ -30,7 +30,7 @@ struct FolderAdapter {
 
 // Returns the only base model, or else the one with the longest name that the folder's name prefix
 // starts with, or null.
-[[nodiscard]] BasePtr base_of_folder(const Folder& folder, std::span<const BasePtr> bases);
+[[nodiscard]] BasePtr base_of_folder(const kinds::Folder& folder, std::span<const BasePtr> bases);
 
 // Returns nothing unless `name` is a valid name under a folder. The base model may be null.
 [[nodiscard]] std::optional<FolderAdapter> find_adapter(const SharedState& shared,

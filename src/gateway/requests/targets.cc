@@ -51,7 +51,7 @@ std::expected<void, ApiError> check_usable(const Target& target, const GatewayOp
                                            SteadyTime now) {
   if (target.is_accepted() || needs_lookup(options, target)) return {};
   const bool is_awaited = options.awaits_models || target.model->is_from_folder ||
-                          find_folder(options.folders, target.name()) != nullptr;
+                          kinds::find_folder(options.folders, target.name()) != nullptr;
   if (target.model->failure.empty() && (is_awaited || is_starting(*target.base, now))) return {};
   return std::unexpected(unusable_model(*target.model));
 }

@@ -82,6 +82,14 @@ def test_the_engine_ends_and_a_name_in_a_folder_wakes_it_unless_serve_ends(serve
     assert served.ask("my/legal") == answer
 
 
+def test_a_dry_run_describes_both_settings(served):  # noqa: F811
+    done = served.run("org/base", "--adapters-from=acme/=s3://loras/acme/", "--idle-after=15m", "--dry-run")
+    assert done.stdout.splitlines()[-2:] == [
+        "  Each adapter NAME in s3://loras/acme/ is served as acme/NAME.",
+        "  The engine stops after 15m without a request.",
+    ], done.stdout + done.stderr
+
+
 def test_the_manifests_for_a_cluster_have_both_settings(served):  # noqa: F811
     folders = "--adapters-from=acme/=s3://loras/acme/", "--adapters-from=my/=/mnt/own"
     done = served.run("org/base", *folders, "--idle-after=15m", "--dry-run", "-o", "json")

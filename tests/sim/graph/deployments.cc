@@ -18,10 +18,10 @@
 #include "base/document/json_fields.h"
 #include "base/result.h"
 #include "base/system/clock.h"
-#include "gateway/folders/folder.h"
 #include "gateway/options.h"
 #include "http/handler.h"
 #include "http/message.h"
+#include "kinds/model/folder.h"
 #include "kinds/names.h"
 #include "protocol/worker/frontend_api.h"
 #include "sim/gateway/environment.h"
@@ -52,7 +52,7 @@ gateway::GatewayOptions rendered_gateway_options(const json::object& container) 
     if (flag.starts_with("--base-model=")) options.base_models.push_back(value);
     if (flag.starts_with("--frontend-url=")) options.frontend = url_of(kFrontendAddress);
     if (flag.starts_with("--adapters-from="))
-      options.folders.push_back(gateway::parse_folder(value).value());
+      options.folders.push_back(kinds::parse_folder(value).value());
   }
   for (const json::value& variable : array_in(container, "env")) {
     const std::string name = string_at(variable, "name");

@@ -217,7 +217,9 @@ void review_workers(const kube::AdmissionRequest& request, const std::vector<Par
                          R"(it must be "true" or "false")"));
   }
   if (const auto args = parse_gateway_args(graph.metadata.annotation(kGatewayArgs))) {
-    for (const std::string& warning : unknown_flag_warnings(*args))
+    std::vector<std::string> warnings = unknown_flag_warnings(*args);
+    if (auto warning = folder_warning(*args)) warnings.push_back(*std::move(warning));
+    for (const std::string& warning : warnings)
       verdict.warnings.push_back(
           fmt::format("metadata.annotations[{}]: {}", kGatewayArgs, warning));
   }

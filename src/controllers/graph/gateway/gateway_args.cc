@@ -11,6 +11,7 @@
 #include "base/text/duration.h"
 #include "base/text/edit_distance.h"
 #include "base/text/host_names.h"
+#include "kinds/model/folder.h"
 #include "kube/validation.h"
 
 namespace dynamod::controllers::graph {
@@ -169,6 +170,22 @@ std::vector<std::string> unknown_flag_warnings(const GatewayArgs& args) {
     if (warnings.size() == kWarningsMax) break;
   }
   return warnings;
+}
+
+std::optional<std::string> folder_warning(const GatewayArgs& args) {
+  constexpr std::string_view kFlag = "--adapters-from";
+  std::vector<kinds::Folder> folders;
+  for (const std::string_view flag : args.flags) {
+    if (flag_name(flag) != kFlag) continue;
+    const Result<> added =
+        kinds::add_folder(folders, flag.substr(std::min(kFlag.size() + 1, flag.size())));
+    // The value is left out, because a refused URI may contain a password.
+    if (!added) {
+      return fmt::format("the gateway refuses a value of {}, so its new pods will not start: {}",
+                         kFlag, added.error().message);
+    }
+  }
+  return std::nullopt;
 }
 
 }  // namespace dynamod::controllers::graph

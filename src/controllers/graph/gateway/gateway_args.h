@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -45,5 +46,8 @@ struct GatewayArgs {
 // Returns a warning for each flag that is not among them. It is no error, because the gateway's
 // image may be newer.
 [[nodiscard]] std::vector<std::string> unknown_flag_warnings(const GatewayArgs& args);
+
+// Returns a warning for the first value of --adapters-from that this release's gateway refuses.
+[[nodiscard]] std::optional<std::string> folder_warning(const GatewayArgs& args);
 
 }  // namespace dynamod::controllers::graph

@@ -389,6 +389,29 @@ TEST(RenderGateway, AddsTheUsersFlagsInPlaceOfItsOwn) {
   }
 }
 
+TEST(RenderGateway, AdmissionWarnsOfAFolderThatTheGatewayRefuses) {
+  const std::pair<const char*, const char*> rows[] = {
+      {"--adapters-from a/=s3://b/a --adapters-from=b/=/mnt", nullptr},
+      {"--adapters-from", "write NAME_PREFIX=URI"},
+      {"--adapters-from=s3://loras/acme/", "write NAME_PREFIX=URI"},
+      {"--adapters-from=acme=s3://loras/acme/", "end the name prefix with a separator"},
+      {"--adapters-from=a/=loras", "the URI"},
+      {"--adapters-from=a/=https://user:secret@host/x", "the URI"},
+      {"--adapters-from=a/=/x --adapters-from=a/=/y", "only once"}};
+  for (const auto& [flags, advice] : rows) {
+    kube::AdmissionRequest request;
+    request.ns = "demo";
+    request.object = graph_document(fmt::format("{}, {}: '{}'", kGatewayOn, kGatewayArgs, flags),
+                                    worker_yaml("command: [vllm, serve, m]"));
+    std::vector<std::string> warnings = plan_admission(request, {}).verdict.warnings;
+    std::erase_if(warnings, [](const std::string& one) { return !one.contains(kGatewayArgs); });
+    ASSERT_EQ(warnings.size(), advice == nullptr ? 0U : 1U) << flags;
+    if (advice == nullptr) continue;
+    EXPECT_THAT(warnings.front(), ::testing::HasSubstr(advice));
+    EXPECT_THAT(warnings.front(), ::testing::Not(::testing::HasSubstr("secret")));
+  }
+}
+
 TEST(RenderGateway, FitsThePodAndTheServiceToTheFlags) {
   const auto objects = render_gateway(
       gateway_plan_with(

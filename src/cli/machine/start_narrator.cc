@@ -2,6 +2,7 @@
 #include "cli/machine/start_narrator.h"
 
 #include <algorithm>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -33,12 +34,19 @@ std::string start_obstacle(const kube::Pod& pod) {
   return "";
 }
 
+bool is_serving_worker(const kube::Pod& pod) {
+  const std::string_view type = pod.metadata.label(kinds::kComponentTypeLabel);
+  return type != kinds::kGatewayType && type != kinds::kFrontend && kube::is_ready(pod) &&
+         !kube::terminating(pod);
+}
+
 }  // namespace
 
 NarratedGraph narrated_graph(const serve::ServePlan& plan) {
   return {.name = serve::graph_name(plan.base_name),
           .workers = plan.workers,
           .is_mock = plan.engine == engines::EngineKind::kMock,
+          .has_idle_time = !plan.idle_after.empty(),
           .engine_url = plan.engine_url};
 }
 
@@ -79,9 +87,12 @@ Async<std::string> StartNarrator::phase(OneMachine& machine) {
       .ns = std::string(kDefaultNamespace),
       .label_selector = fmt::format("{}={}", kinds::kGraphDeploymentLabel, graph_.name)};
   CO_TRY(const std::vector<kube::Pod> pods, co_await machine.client().list<kube::Pod>(query));
-  // The state is read after the pods, because it is written before they stop.
-  CO_TRY(const kinds::IdleState state, co_await follow_idle_state(&machine));
-  if (state == kinds::IdleState::kIdle || state == kinds::IdleState::kWaking) co_return "";
+  if (graph_.has_idle_time || is_idle_ ||
+      (is_serving_ && std::ranges::none_of(pods, is_serving_worker))) {
+    // The state is read after the pods, because it is written before they stop.
+    CO_TRY(const kinds::IdleState state, co_await follow_idle_state(&machine));
+    if (state == kinds::IdleState::kIdle || state == kinds::IdleState::kWaking) co_return "";
+  }
   const kube::Pod* unready = nullptr;
   int ready = 0;
   bool has_gateway = false;
@@ -120,6 +131,7 @@ Async<kinds::IdleState> StartNarrator::follow_idle_state(OneMachine* machine) {
       .label_selector = fmt::format("{}={}", kinds::kGraphDeploymentLabel, graph_.name)};
   CO_TRY(const auto components,
          co_await machine->client().list<kinds::DynamoComponentDeployment>(query));
+  // kinds::GraphStates would hide kStarting, whose phases are shown.
   kinds::IdleState state = kinds::IdleState::kAwake;
   for (const auto& component : components)
     state = std::max(state, kinds::idle_state_of(component.metadata));

@@ -20,6 +20,7 @@ struct NarratedGraph {
   int workers = 1;
   bool is_mock = false;  // Otherwise the engine is vLLM, or the one at `engine_url`.
   bool has_gateway = true;
+  bool has_idle_time = false;  // The user can also add the annotation later.
   std::string engine_url = {};
 };
 

@@ -14,6 +14,7 @@ include(Layer)
 
 enable_testing()
 add_subdirectory(src)
+include(SingleProgram)
 add_subdirectory(tests)
 add_subdirectory(bench)
 include(Install)

@@ -7,16 +7,19 @@ SHELL := /bin/bash
   test-browser test-monitoring test-monitoring-go test-traces test-trainers test-standalone test-sim test-threads test-upgrade test-cluster-ipv6 test-cluster-users \
   bench bench-apiserver bench-engines bench-fetch bench-folders bench-gateway bench-placement bench-publishing bench-rollout clean configure-dev dev release release-for-tests \
   dist test-cluster-upgrade test-cluster-weights deb portable portable-root image-root-arm64 test-arm64 test-multinode test-kubernetes-lws docs \
-  test-local test-combinations test-slice test-rebuilds test-go test-root test-real-engines test-dist test-generations test-dynamo-vllm
+  test-local test-combinations test-slice test-rebuilds test-go test-root test-real-engines test-dist test-generations test-dynamo-vllm \
+  test-sim-short test-dynamo-short
 MAKEFLAGS += --no-print-directory
 
 PYTHON := tools/python
 PRESET := $(if $(SANITIZE),asan,dev)
 DEV := build/$(PRESET)
-# The end-to-end tests run the program of this preset. CI chooses `quick`.
+# The end-to-end tests run the program of this preset. CI chooses `dev`, whose objects are then linked into a single program.
 RELEASE_PRESET ?= release
 RELEASE := build/$(RELEASE_PRESET)
-ifneq ($(RELEASE_PRESET),release)
+ifeq ($(RELEASE_PRESET),dev)
+export DYNAMOD_BINARY ?= $(CURDIR)/$(RELEASE)/single/dynamod
+else ifneq ($(RELEASE_PRESET),release)
 export DYNAMOD_BINARY ?= $(CURDIR)/$(RELEASE)/src/cli/dynamod
 endif
 RUN_FLAGS :=
@@ -134,11 +137,15 @@ test-slice: release-for-tests ## Run the five minutes of the combinations that C
 	@tools/bootstrap combinations
 	@tests/soak/run --slice --jobs 1
 
+test-sim-short: configure-dev ## Run the three seeds of each simulation that CI runs
+	@cmake --build $(DEV) --target simulations
+	@$(PYTHON) tools/run-ctest $(DEV) --build-config short --tests-regex '^short/'
+
 SEEDS := 200
 test-sim: ## Simulate the operator, the agent and the gateway with SEEDS (200) seeds, on the libraries of the release build
 	@tools/bootstrap build
 	@cmake --preset $(RELEASE_PRESET) --log-level=WARNING
-	@cmake --build $(RELEASE) --target sim_test agent_sim_test gateway_sim_test graph_sim_test oracle_sim_test weights_sim_test
+	@cmake --build $(RELEASE) --target simulations
 	@DYNAMOD_SIM_SEEDS=$(SEEDS) $(PYTHON) tools/run-ctest $(RELEASE) --tests-regex '^seeds/' --parallel $$(nproc)
 
 test-threads: release-for-tests ## Run the gateway on four threads and its agents under ThreadSanitizer, with load and faults
@@ -212,6 +219,9 @@ test-gateway: release-for-tests ## Send the gateway aiperf's load and bad input,
 
 test-dynamo: release-for-tests ## Release versions, fail workers and flood a gateway in front of Dynamo's real runtime and frontend
 	@tests/e2e/dynamo/run
+
+test-dynamo-short: release-for-tests ## Run the part of that which CI runs: a canary and updates with prefill and decode workers
+	@tests/e2e/dynamo/run graphs_test.py -k 'disaggregated-kv and (canary or ten_updates or publishing)'
 
 test-generations: release-for-tests ## Edit prefill and decode workers under traffic, with Kubernetes' own controllers (Go 1.26 in PATH)
 	@tools/bootstrap previous-release
@@ -340,9 +350,9 @@ dev: configure-dev
 	@cmake --build $(DEV)
 
 release:
-	@tools/bootstrap release
+	@tools/bootstrap $(if $(filter dev,$(RELEASE_PRESET)),build,release)
 	@cmake --preset $(RELEASE_PRESET) --log-level=WARNING
-	@cmake --build $(RELEASE) --target dynamod
+	@cmake --build $(RELEASE) --target $(if $(filter dev,$(RELEASE_PRESET)),dynamod-single,dynamod)
 
 release-for-tests: release
 	@tools/bootstrap kubernetes

@@ -24,9 +24,25 @@ add_subdirectory(graph)
 add_subdirectory(oracle)
 add_subdirectory(weights)
 
+set(programs sim_test agent_sim_test gateway_sim_test graph_sim_test oracle_sim_test weights_sim_test)
+add_custom_target(simulations)
+add_dependencies(simulations ${programs})
+
+# `make test-sim-short` runs three seeds of the workloads in which the seed decides most, and of those that cost little.
+function(dynamod_short_simulation program filter)
+  add_test(NAME short/${program} CONFIGURATIONS short COMMAND ${program} --gtest_brief=1 --gtest_filter=${filter})
+  set_tests_properties(short/${program} PROPERTIES TIMEOUT 2700 ENVIRONMENT DYNAMOD_SIM_SEEDS=3)
+endfunction()
+dynamod_short_simulation(sim_test "-*.TwoHundredKills*:*.KilledAtEveryPlace*")
+dynamod_short_simulation(agent_sim_test "*")
+dynamod_short_simulation(gateway_sim_test "*ActionsSim.*:*/CanarySim.*:*/ChaosSim.*:*/EditSim.*:*/ServiceSim.*")
+dynamod_short_simulation(graph_sim_test "*/RandomDaysSim.*:*/FolderSim.*:*.ARequestThatRacesTheStop*-*.AFloodOf*")
+dynamod_short_simulation(oracle_sim_test "Seeds/*")
+dynamod_short_simulation(weights_sim_test "*/Transfers.*")
+
 # The release build has these programs only for `make test-sim`, which sets the number of seeds.
 if(NOT DYNAMOD_UNIT_TESTS)
-  foreach(program sim_test agent_sim_test gateway_sim_test graph_sim_test oracle_sim_test weights_sim_test)
+  foreach(program ${programs})
     set_target_properties(${program} PROPERTIES EXCLUDE_FROM_ALL ON)
     foreach(shard RANGE 7)
       add_test(NAME seeds/${program}/${shard} COMMAND ${program} --gtest_brief=1)

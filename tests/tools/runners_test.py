@@ -57,8 +57,8 @@ def test_a_failure_in_the_background_fails_the_run(project):
 
 
 def test_suites_alongside_are_counted(project):
-    status, lines = run("run-suites", "--alongside=broken", "--alongside=good", "good", cwd=project)
-    assert (status, lines[-1]) == (1, "6 passed, 1 failed, 4 skipped")
+    status, lines = run("run-suites", "--alongside=broken,good", "--alongside=good", "good", cwd=project)
+    assert (status, lines[-1]) == (1, "9 passed, 1 failed, 6 skipped")
 
 
 def test_a_first_target_is_made_once_and_its_failure_ends_the_run(project):

@@ -25,7 +25,7 @@ CHANGELOG = """# Changelog
 
 def suites_after_run_suites(text):
     command = re.search(r"tools/run-suites (.*)", text.replace("\\\n", " "))[1]
-    return {word for word in command.split() if word.startswith("test")}
+    return {word for word in re.split(r"[ ,]", command) if word.startswith("test")}
 
 
 def test_the_schedule_runs_the_suites_that_ci_omits():
@@ -33,7 +33,7 @@ def test_the_schedule_runs_the_suites_that_ci_omits():
     everything = suites_after_run_suites(recipe) | {"soak", "fuzz"}
     in_ci = suites_after_run_suites((ROOT / ".ci/run").read_text())
     scheduled = re.findall(r"^ +- ([a-z0-9-]+)$", (ROOT / ".github/workflows/suites.yml").read_text(), re.M)
-    # CI runs `test` only without the sanitizers and the simulations.
+    # CI runs `test` only without the sanitizers.
     assert sorted(scheduled) == sorted(everything - in_ci | {"test"})
 
 

@@ -94,8 +94,8 @@ Result<> check_running(const std::string& data_dir, const Env& env) {
                                  ? fmt::format("start it with `{}`", start_command(data_dir))
                                  : "start `dynamod demo`, `dynamod serve` or `dynamod up`";
   return fail(Error::Kind::kNotFound,
-              fmt::format("nothing runs on {}: {}{}", data_dir, advice,
-                          running_elsewhere(env, "status")));
+              fmt::format("nothing runs on {}: {}; for a cluster, use `dynamod kubectl status`{}",
+                          data_dir, advice, running_elsewhere(env, "status")));
 }
 
 bool has_leftover_pods(const std::string& data_dir) {

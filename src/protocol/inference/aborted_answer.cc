@@ -74,8 +74,11 @@ bool has_abort_status(const json::object& document, AnswerFormat format) {
 // Anthropic's API has no word for an abort, so vLLM ends the message without a reason.
 bool lacks_stop_reason(const json::object& document, AnswerFormat format) {
   const std::string_view type = text_in(document, "type");
-  if (format == AnswerFormat::kEvents)
-    return type == "message_delta" && text_at(document, "delta.stop_reason").empty();
+  if (format == AnswerFormat::kEvents) {
+    // An event that only reports the usage says nothing about the message's end.
+    return type == "message_delta" && document.contains("delta") &&
+           text_at(document, "delta.stop_reason").empty();
+  }
   return type == "message" && text_in(document, "stop_reason").empty();
 }
 

@@ -49,6 +49,7 @@ TEST(AbortedAnswer, CountsOnlyTheMemberInItsOwnPlace) {
            {kMessages, R"({"type":"message_delta","delta":{"stop_reason":null}})", false, true},
            {kMessages, R"({"type":"message_delta","delta":{"stop_reason":"end_turn"}})", false,
             false},
+           {kMessages, R"({"type":"message_delta","usage":{"output_tokens":3}})", false, false},
            {kMessages, R"({"type":"message_start","message":{"stop_reason":null}})", false, false},
            {kMessages, R"({"type":"content_block_delta","delta":{"text":"message_delta"}})", false,
             false},

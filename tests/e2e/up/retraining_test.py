@@ -1,5 +1,6 @@
 """Training again into the same directory, and restarting `dynamod serve`. tests/e2e/trainers has the real engine."""
 
+import base64
 import json
 import os
 import shutil
@@ -21,6 +22,7 @@ from trainer import BASE, FEW_SLOTS, Trainer
 
 WEIGHTS = "adapter_model.safetensors"
 CANARY = {"x_dynamod_version": "canary"}
+RELEASES = ["3e5fac71", "522072c1"]
 OWN_MOUNTS = ("unshare", "--user", "--map-root-user", "--mount")
 
 
@@ -329,13 +331,18 @@ def test_the_base_model_comes_from_the_adapters_config(user):
     assert user.weights("output") == digest
 
 
-def test_what_release_0_4_left_is_remembered(user, tmp_path):
-    with tarfile.open(FIXTURES / "3e5fac71-serve.tar.xz") as archive:
+@pytest.fixture(params=RELEASES)
+def expected(request, user, tmp_path):
+    """Gives the user what a release has left. make-serve-fixture records it."""
+    with tarfile.open(FIXTURES / f"{request.param}-serve.tar.xz") as archive:
         archive.extraction_filter = lambda member, _: member
         archive.extractall(tmp_path)
-    expected = json.loads((tmp_path / "expected.json").read_text())
     # The stored URIs name /mnt.
     user.prefix = (*OWN_MOUNTS, "sh", "-c", f'mount --bind {tmp_path}/mnt /mnt && exec "$@"', "sh")
+    return json.loads((tmp_path / "expected.json").read_text())
+
+
+def test_what_a_release_left_is_remembered(user, expected):
     user.serve(*expected["arguments"])
     assert {name: user.weights(name) for name in expected["serving"]} == expected["serving"]
     user.await_weights("tried", expected["canary"], **CANARY)
@@ -344,6 +351,29 @@ def test_what_release_0_4_left_is_remembered(user, tmp_path):
     user.down()
     user.serve(*expected["arguments"])
     assert user.weights("promoted") == expected["previous"]
+
+
+@pytest.mark.parametrize("expected", RELEASES[1:], indirect=True)
+def test_what_a_release_has_parked_survives_a_full_cache_and_is_served_again(user, expected):
+    # Without the agents' holds, only the lists of snapshots protect the files.
+    shutil.rmtree(user.cache.parent / "holds")
+    before = user.snapshots()
+    user.do("cache", "gc", f"--cache-dir={user.cache.parent}", "--cache-size=1")
+    assert user.snapshots() < before
+
+    user.serve("--publish-from=/mnt/run", *expected["arguments"])
+    assert user.weights("policy") == expected["published"]
+    assert user.weights("promoted") == expected["serving"]["promoted"]
+    assert user.get("secret", "settings")["data"] == {"colour": base64.b64encode(b"green").decode()}
+
+    shutil.copytree(user.folder / "mnt/merged", user.folder / "other/merged")
+    assert "Kept for a start with /mnt/merged: 1 adapter" in user.restart(base="other/merged")
+    # The adapter's directory is empty, so only the data directory knows its base model.
+    user.restart(base="/mnt/output")
+    first, second = expected["otherBase"]
+    assert user.weights("output") == second
+    user.do("rollout", "undo", "output")
+    user.await_weights("output", first)
 
 
 @pytest.mark.parametrize("seed", range(1, 1 + int(os.environ.get("DYNAMOD_E2E_WALKS", "1"))))

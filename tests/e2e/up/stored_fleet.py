@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import Any
 
 from harness.base_models import WEIGHTS, digest_of, sharded_model
-from harness.mock_fleet import Answer, post
+from harness.mock_fleet import CHAT, Answer, chat, post
 from harness.up import WAIT_SECONDS
 from stored_state import BASE_MODEL, kubectl
 
@@ -19,12 +19,16 @@ INITIAL_WORKERS, WORKERS = 3, 2
 KEY = "key-of-acme"
 
 
-def graph(run: Path) -> dict[str, Any]:
-    """Its gateway publishes from the directory `run`."""
+def mock_worker() -> dict[str, Any]:
     flags = ["--engine=mock", f"--base-model={BASE_MODEL}", "--cache-dir=adapters"]
     probe = {"httpGet": {"path": "/health", "port": 9090}, "periodSeconds": 1, "failureThreshold": 600}
     main = {"name": "main", "image": "dynamod:old", "args": ["agent", *flags], "readinessProbe": probe}
     worker = {"name": "Worker", "type": "worker", "modelRef": {"name": BASE_MODEL}}
+    return worker | {"podTemplate": {"spec": {"containers": [main]}}}
+
+
+def graph(run: Path) -> dict[str, Any]:
+    """Its gateway publishes from the directory `run`."""
     scaling = {"replicas": INITIAL_WORKERS, "scalingAdapter": {}}
     annotations = {
         WEIGHTS: f"base@{digest_of(BASE_FILES)}, draft@{digest_of(RULE_1_FILES)}",
@@ -37,7 +41,7 @@ def graph(run: Path) -> dict[str, Any]:
         "apiVersion": "nvidia.com/v1beta1",
         "kind": "DynamoGraphDeployment",
         "metadata": {"name": "fleet", "annotations": annotations},
-        "spec": {"components": [worker | scaling | {"podTemplate": {"spec": {"containers": [main]}}}]},
+        "spec": {"components": [mock_worker() | scaling]},
     }
 
 
@@ -74,3 +78,10 @@ def holders(data: Path) -> set[str]:
 def call_gateway(data: Path, path: str, body: dict[str, Any]) -> Answer:
     address = pods(data, "gateway")[0]["status"]["podIP"]
     return post(HTTPConnection(address, 8000, timeout=WAIT_SECONDS), body, path, {"Authorization": f"Bearer {KEY}"})
+
+
+def ask(data: Path, model: str) -> Answer:
+    """Waits until the gateway is ready, and sends it a chat request."""
+    gateway = ("pods", "--selector=nvidia.com/dynamo-component-type=gateway")
+    kubectl(data, "wait", "--for=condition=Ready", f"--timeout={WAIT_SECONDS}s", *gateway)
+    return call_gateway(data, CHAT, chat(model, max_tokens=1))

@@ -7,6 +7,7 @@ from typing import Any
 from stored_state import BASE_MODEL, kubectl
 
 SUFFIX, RELEASED_PODS = "dynamod.dev/worker-suffix", "dynamod.dev/released-pods"
+AWAITS_GENERATIONS = "dynamod.dev/awaits-generations"
 ROLES = ("prefill", "decode")
 _IMAGE = "example.test/vllm-runtime:1.6.1"
 
@@ -25,6 +26,19 @@ def graph(context_length: int) -> dict[str, Any]:
         "metadata": {"name": "pairs"},
         "spec": {"backendFramework": "vllm", "components": [component("frontend", 1), *components]},
     }
+
+
+def awaiting_graph(*command: str) -> dict[str, Any]:
+    """Returns a graph that can have generations only if its worker's command is one of Dynamo's own."""
+    pod = {"containers": [{"name": "main", "image": _IMAGE, "command": command, "args": ["--model", BASE_MODEL]}]}
+    awaiting = graph(context_length=1024) | {"metadata": {"name": "awaiting"}}
+    awaiting["spec"]["components"][1:] = [{"name": "worker", "type": "worker", "podTemplate": {"spec": pod}}]
+    return awaiting
+
+
+def awaiting_annotations(data: Path) -> dict[str, str]:
+    get = ("get", "dynamocomponentdeployment/awaiting-worker", "--ignore-not-found")
+    return json.loads(kubectl(data, *get, "--output=jsonpath={.metadata.annotations}") or "{}")
 
 
 def workers(data: Path) -> dict[str, Any]:

@@ -2,10 +2,12 @@
 
 import itertools
 import json
+import os
 import socket
 import subprocess
 import sys
 import urllib.request
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
@@ -19,6 +21,8 @@ FIXTURES = Path(__file__).resolve().parent / "testdata" / "upgrade"
 BASE_MODEL = "Qwen/Qwen3-0.6B"
 ADAPTER = "my-custom-lora"
 SOURCE = "s3://my-bucket/loras/my-lora"
+BOOT_ID = Path("/proc/sys/kernel/random/boot_id")
+RECORDED_BOOT_ID = "00000000-0000-0000-0000-000000000000"
 WORKLOAD = """
 apiVersion: apps/v1
 kind: Deployment
@@ -36,6 +40,21 @@ _KINDS = (
 )
 # These describe the running program, and each start writes them again.
 _REWRITTEN = ("kube-root-ca.crt", "dynamo-operator-controller-manager")
+
+
+def hide_machine(directory: Path) -> None:
+    """Replaces the host's names and its boot ID. The caller must have UTS and mount namespaces of its own."""
+    socket.sethostname("fixture")
+    for path, text in ((BOOT_ID, RECORDED_BOOT_ID), (Path("/etc/hosts"), "127.0.0.1 localhost fixture")):
+        (directory / path.name).write_text(f"{text}\n")
+        subprocess.run(["mount", "--bind", directory / path.name, path], check=True)
+
+
+def hide_kernel(database: Path) -> None:
+    """Overwrites the kernel's version in the status of the Node. The length stays, so the closed database is intact."""
+    version = os.uname().release.encode()
+    field = b'"kernelVersion":"'
+    database.write_bytes(database.read_bytes().replace(field + version, field + b"0" * len(version)))
 
 
 def store_environment(url: str) -> dict[str, str]:
@@ -75,6 +94,11 @@ def kubectl(data: Path, *arguments: str, stdin: str = "") -> str:
     return subprocess.run([*command, *arguments], input=stdin, text=True, stdout=subprocess.PIPE, check=True).stdout
 
 
+def dynamod_apply(data: Path, manifest: dict[str, Any]) -> None:
+    command = [str(DYNAMOD), "apply", f"--kubeconfig={data}/kubeconfig", "--wait=false", "-f", "-"]
+    subprocess.run(command, input=json.dumps(manifest), text=True, check=True)
+
+
 def objects(data: Path) -> dict[str, Any]:
     """Returns the identity and content of the objects on the API server of a data directory."""
     found = {}
@@ -109,12 +133,12 @@ class Programs:
     def stop_last(self) -> None:
         self._processes.pop().stop(limit_seconds=_START_SECONDS)
 
-    def up(self, data: Path, *flags: str) -> Process:
-        """Starts `dynamod up` with the vLLM stand-in as the engine."""
+    def up(self, data: Path, *flags: str, store: dict[str, str] | None = None, wrapper: Sequence[str] = ()) -> Process:
+        """Starts `dynamod up` with the vLLM stand-in, which `wrapper` runs. `store` is the agents' environment."""
         images = self._directory / "images.yaml"
-        store = store_environment("http://store.dynamo-system:9000")
+        store = store or store_environment("http://store.dynamo-system:9000")
         patterns = [
-            {"pattern": "vllm/*", "entrypoint": [sys.executable, str(PLAIN_VLLM)]},
+            {"pattern": "vllm/*", "entrypoint": [*wrapper, sys.executable, str(PLAIN_VLLM)]},
             {"pattern": "*dynamod:*", "entrypoint": [str(DYNAMOD)], "env": store},
         ]
         images.write_text(json.dumps({"images": patterns}))

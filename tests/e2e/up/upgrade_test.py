@@ -3,6 +3,7 @@
 import contextlib
 import hashlib
 import json
+import os
 import shutil
 import subprocess
 import tarfile
@@ -12,10 +13,14 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 import pytest
 import yaml
 
+import stored_download
 import stored_fleet
 import stored_generation
+import stored_idle
+import stored_pause
 import stored_state
 from conftest import START_SECONDS, eventually
+from harness.folder_fleet import FolderStore, adapter_files, files_digest, outcome
 from harness.mock_fleet import CHAT, chat
 from harness.paths import DYNAMOD, REPOSITORY
 from harness.ports import free_port
@@ -24,11 +29,12 @@ from harness.workers import call
 from listing_engine import listing_engine
 from stored_state import ADAPTER, FIXTURES, SOURCE, Programs, auth_flags, http, kubectl, listed_adapters
 
-RELEASES = ["f94cd18", "c286421", "0dfa4170", "7345901e", "3e5fac71"]
+RELEASES = ["f94cd18", "c286421", "0dfa4170", "7345901e", "3e5fac71", "522072c1"]
 since_c286421 = pytest.mark.parametrize("state", RELEASES[1:], indirect=True)
 since_0dfa4170 = pytest.mark.parametrize("state", RELEASES[2:], indirect=True)
 since_7345901e = pytest.mark.parametrize("state", RELEASES[3:], indirect=True)
 since_3e5fac71 = pytest.mark.parametrize("state", RELEASES[4:], indirect=True)
+since_522072c1 = pytest.mark.parametrize("state", RELEASES[5:], indirect=True)
 LOAD = "POST /v1/load_lora_adapter"
 
 
@@ -324,10 +330,11 @@ def test_inject_updates_an_earlier_injection(state):
         command = [DYNAMOD, "inject", "-f", "-", "--image=dynamod:new", *flags]
         return yaml.safe_load(subprocess.check_output(command, input=text, text=True))
 
-    # The period that an earlier injection wrote cannot be told from one of the user's, so it stays.
-    workload = yaml.safe_load(stored_state.WORKLOAD)
-    workload["spec"]["template"]["spec"]["terminationGracePeriodSeconds"] = 120
-    assert injected((state / "injected.yaml").read_text()) == injected(yaml.safe_dump(workload), "--gateway")
+    workload, earlier = yaml.safe_load(stored_state.WORKLOAD), (state / "injected.yaml").read_text()
+    # The period that an injection up to 0.4.0 wrote cannot be told from one of the user's, so it stays.
+    if "dynamod.dev/shutdown-seconds" not in earlier:
+        workload["spec"]["template"]["spec"]["terminationGracePeriodSeconds"] = 120
+    assert injected(earlier) == injected(yaml.safe_dump(workload), "--gateway")
 
 
 @since_0dfa4170
@@ -347,14 +354,18 @@ def test_the_gateway_knows_the_tenant_of_a_keys_file(programs, state, expected):
     assert call("GET", f"http://127.0.0.1:{port}/v1/models")[0] == 401
 
 
-@pytest.fixture
-def fleet(programs, state):
-    """The data directory of a running graph, whose models' sources no longer exist."""
-    data = state / "fleet"
+def start_apiserver_of_up(programs, data):
     # The recording has no CA. Pods that start before `up` has published a new one would trust the recorded certificate.
     programs.apiserver(data)
     patch = json.dumps({"data": {"ca.crt": (data / "ca.crt").read_text()}})
     kubectl(data, "patch", "--namespace=dynamo-system", "configmap/kube-root-ca.crt", f"--patch={patch}")
+
+
+@pytest.fixture
+def fleet(programs, state):
+    """The data directory of a running graph, whose models' sources no longer exist."""
+    data = state / "fleet"
+    start_apiserver_of_up(programs, data)
     programs.stop()
     programs.up(data)
     stored_fleet.wait_until_ready(data)
@@ -427,3 +438,124 @@ def test_a_command_finds_a_recorded_instance(programs, state):
     programs.up(state / "up")  # It registers itself in another XDG_STATE_HOME.
     environment = {"HOME": str(state / "home"), "XDG_STATE_HOME": str(state / "home")}
     assert str(state / "up") in subprocess.check_output([DYNAMOD, "status"], env=environment, text=True)
+
+
+@since_522072c1
+def test_agent_keeps_an_adapters_rank_and_warnings(programs, state, expected, engine):
+    [files] = (state / "warned" / "adapters").iterdir()
+    engine.adapters = {"pissa": str(files)}
+    port = programs.agent(state / "warned", engine.server_port, free_port())
+    assert {"rank", "answerWarnings"} <= expected["warned"].keys()
+    assert expected["warned"].items() <= listed_adapters(port)["pissa"].items()
+    assert engine.changes == []
+
+
+@since_522072c1
+def test_an_interrupted_download_fetches_only_its_missing_parts(state):
+    cache, files = state / "download", stored_download.files()
+    # Parts are trusted only until the machine restarts.
+    [lock] = cache.glob("partial/*.lock")
+    lock.write_text(lock.read_text().replace(stored_state.RECORDED_BOOT_ID, stored_state.BOOT_ID.read_text().strip()))
+    with stored_download.store() as store:
+        subprocess.run(stored_download.command(cache), env=os.environ | store.variables(), check=True)
+    [fetched] = (cache / "adapters").iterdir()
+    assert files_digest({path.name: path.read_bytes() for path in fetched.iterdir()}) == files_digest(files)
+    assert sum(store.sent) <= store.size - stored_download.STALL_OFFSET
+
+
+@since_522072c1
+def test_apply_removes_only_the_fields_that_it_has_applied_before(programs, state):
+    data = state / "idle"
+    programs.apiserver(data)
+    kubectl(data, "config", "set-context", "--current", "--namespace=dynamo-system")
+    kubectl(data, "patch", "dynamomodel/kept", "--type=merge", '--patch={"spec":{"suspend":true}}')
+    before = stored_idle.models(data)["kept"][0]["spec"]
+    stored_state.dynamod_apply(data, stored_idle.model("kept"))
+    del before["canary"]
+    assert stored_idle.models(data)["kept"][0]["spec"] == before
+
+
+@since_522072c1
+def test_a_graph_that_awaits_generations_gets_one_with_dynamos_own_worker(programs, state):
+    data = state / "generations"
+    programs.apiserver(data)
+    before = stored_generation.awaiting_annotations(data)
+    assert (stored_generation.AWAITS_GENERATIONS in before, stored_generation.SUFFIX in before) == (True, False)
+    programs.operator(data, free_port())
+    edited = stored_generation.awaiting_graph("python3", "-m", "dynamo.vllm")
+    kubectl(data, "apply", "-f", "-", stdin=json.dumps(edited))
+    eventually(lambda: stored_generation.SUFFIX in stored_generation.awaiting_annotations(data), "a generation")
+
+
+@pytest.fixture
+def store():
+    with FolderStore() as started:
+        yield started
+
+
+def date_the_last_uses(data):
+    """Makes one of the folder's models expired and the other not, however old the recording is."""
+    models = stored_idle.models(data)
+    for name, year in ((stored_idle.UNUSED, "2000"), (stored_idle.USED, "2096")):
+        metadata = models[name][0]["metadata"]
+        time = year + metadata["annotations"][stored_idle.USED_AT][len(year) :]
+        kubectl(data, "annotate", "--overwrite", "dynamomodel", metadata["name"], f"{stored_idle.USED_AT}={time}")
+
+
+@since_522072c1
+def test_an_idle_graph_stays_idle_until_a_request_and_keeps_its_folder(programs, state, expected, store):
+    data, statuses = state / "idle", expected["idle"]["statuses"]
+    digests = {path: store.put(path, files) for path, files in stored_idle.adapters().items()}
+    start_apiserver_of_up(programs, data)
+    kubectl(data, "config", "set-context", "--current", "--namespace=dynamo-system")
+    date_the_last_uses(data)
+    used = stored_idle.models(data)[stored_idle.USED][0]["metadata"]["uid"]
+    kubectl(data, "patch", "dgd/sleepy", "--subresource=status", "--type=merge", '--patch={"status":null}')
+    programs.stop()
+
+    programs.up(data, store=store.variables())
+    eventually(lambda: stored_idle.UNUSED not in stored_idle.models(data), "the expiry of the unused model")
+    eventually(lambda: stored_idle.is_idle(data), "the condition Idle")
+    # The Deployment's generation would show even a short start of the workers.
+    workloads = {name: one for name, one in expected["idle"]["objects"].items() if "/sleepy" in name}
+    assert workloads.items() <= stored_state.objects(data).items()
+    del statuses[stored_idle.UNUSED]
+    assert stored_idle.statuses(data) == statuses
+    assert statuses["kept"]["ready"] == [["True", "Idle"]]
+    assert statuses["missing"]["ready"] == [["False", "SourceNotFound"]]
+    listed = subprocess.check_output([DYNAMOD, "list", f"--data-dir={data}"], text=True)
+    assert all(text in " ".join(listed.split()) for text in ("from a folder", "ignores init_lora_weights")), listed
+
+    # The waking request gets the files that the folder has now, through the recorded model.
+    newer = store.put(stored_idle.USED, adapter_files(9))
+    assert outcome(stored_fleet.ask(data, stored_idle.USED)) == newer
+    assert outcome(stored_fleet.ask(data, "kept")) == digests["kept"]
+    assert [model["metadata"]["uid"] for model in stored_idle.models(data)[stored_idle.USED]] == [used]
+    stored_state.dynamod_apply(data, stored_idle.model("trial", modelName=stored_idle.USED))
+    eventually(lambda: used not in json.dumps(stored_idle.models(data)), "its replacement by a declared model")
+
+
+@since_522072c1
+def test_a_paused_update_keeps_its_old_worker_until_the_model_is_suspended(programs, state, expected, store):
+    data, recorded, may_start = state / "paused", expected["pause"], state / "may-start"
+    store.put(stored_pause.MODEL, adapter_files(0))
+    start_apiserver_of_up(programs, data)
+    programs.stop()
+    # An operator that has just started protects only the copies that it has seen, so the new worker starts last.
+    wait = f'case "$*" in *--revision*) until [ -e "{may_start}" ]; do sleep 0.1; done;; esac; exec "$@"'
+    programs.up(data, store=store.variables(), wrapper=["sh", "-c", wait, "sh"])
+
+    def answering_worker():
+        return stored_fleet.ask(data, stored_pause.MODEL).headers.get("x-dynamod-worker")
+
+    eventually(lambda: answering_worker() == recorded["old"], "an answer from the old worker")
+    may_start.touch()
+    kubectl(data, "wait", "--for=condition=Ready", f"--timeout={START_SECONDS}s", "pods", *recorded["workers"])
+    assert recorded["report"].keys() == {"UpdatePaused", "pausedBy", "BaseWeightsChanged"}
+    eventually(lambda: stored_pause.report(data) == recorded["report"], "the pause")
+    assert stored_pause.workers(data) == recorded["workers"]
+
+    kubectl(data, "patch", "dynamomodel", stored_pause.MODEL, "--type=merge", '--patch={"spec":{"suspend":true}}')
+    del recorded["workers"][recorded["old"]]
+    eventually(lambda: stored_pause.workers(data) == recorded["workers"], "the end of the old worker")
+    eventually(lambda: "UpdatePaused" not in stored_pause.report(data), "the end of the pause")

@@ -35,3 +35,9 @@ while(pending)
     list(APPEND pending ${used})
   endif()
 endwhile()
+
+# kubectl finds the plugin and its completion under these names.
+file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/single)
+foreach(name kubectl-dynamo kubectl_complete-dynamo)
+  file(CREATE_LINK dynamod ${CMAKE_BINARY_DIR}/single/${name} SYMBOLIC)
+endforeach()

@@ -161,7 +161,7 @@ test-upgrade: release-for-tests ## Upgrade from the previous release under traff
 # These files of tests/e2e/up have a target of their own, so that CI can run them beside the others.
 SERVE_TESTS := front_door_test.py retraining_test.py serve_folders_test.py serve_test.py served_names_test.py warnings_test.py
 test-up: release-for-tests ## Run `dynamod up` with unmodified kubectl: the quick start, and what people do next
-	@tests/e2e/up/run $(addprefix --ignore=,$(SERVE_TESTS))
+	@tests/e2e/up/run $(addprefix --ignore=,$(SERVE_TESTS)) $(if $(SHORT),-m 'not costly')
 
 test-serve: release-for-tests ## Start, retrain and restart with `dynamod serve` and `dynamod demo`, on the mock engine
 	@tests/e2e/up/run $(SERVE_TESTS)
@@ -171,7 +171,7 @@ test-browser: release ## Drive the dashboard in headless Chromium, against `dyna
 	@tests/e2e/browser/run
 
 test-kubernetes: release-for-tests ## Run the tests that need a real Kubernetes API server (Go 1.26 in PATH; faster with micromamba)
-	@tests/e2e/kubernetes/run
+	@tests/e2e/kubernetes/run $(if $(SHORT),-m 'not costly and not lws_controller')
 
 test-kubernetes-lws: release-for-tests ## Scale, update and take over multinode graphs with the real LeaderWorkerSet controller
 	@tests/e2e/kubernetes/run -m lws_controller

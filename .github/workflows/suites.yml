@@ -1,4 +1,4 @@
-# The suites of `make test-all` that .ci/run omits, the soak test and the fuzzers. Each has a machine of its own, because their
+# The suites of `make test-all` that .ci/run omits or shortens, the soak test and the fuzzers. Each has a machine of its own, because their
 # downloads do not fit on one disk together.
 name: Suites
 
@@ -18,6 +18,9 @@ jobs:
       matrix:
         target:
           - test
+          - test-up
+          - test-kubernetes
+          - test-browser
           - test-combinations
           - test-streams
           - test-clients

@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 
+import pytest
 import yaml
 
 from conftest import beside_webhooks, wait_for
@@ -138,6 +139,7 @@ def later_refusal(api: Kube, item: dict) -> str:
     return ""
 
 
+@pytest.mark.costly
 def test_every_admitted_graph_gets_its_objects(cluster, tmp_path):
     api = cluster.api
     Kubelet(api, _NAMESPACE).prepare()

@@ -7,6 +7,7 @@ from harness import apply_orders
 pytestmark = pytest.mark.usefixtures("without_webhooks")
 
 
+@pytest.mark.costly
 def test_apply_means_what_kubectl_means_in_any_order(cluster):
     apply_orders.ApplyOrders(cluster.kubeconfig).check()
 

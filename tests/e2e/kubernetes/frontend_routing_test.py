@@ -4,6 +4,8 @@ import json
 import time
 from collections import Counter
 
+import pytest
+
 from harness import workers
 from harness.dynamo_up import STORE, DynamoUp
 
@@ -28,6 +30,7 @@ def generating_workers() -> int:
     return sum(instance["endpoint"] == "generate" for instance in instances)
 
 
+@pytest.mark.costly
 def test_no_request_fails_during_a_scale_up(tmp_path, monkeypatch):
     with DynamoUp(tmp_path) as up:
         up.kubectl("wait", "dm/my-lora", "--for=jsonpath={.status.readyEndpoints}=2", f"--timeout={LIMIT_SECONDS}s")

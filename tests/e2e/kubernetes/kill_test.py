@@ -99,6 +99,7 @@ def world(cluster, installed, make_stage, tmp_path):
         wait_for(world.settled, "everything gone")
 
 
+@pytest.mark.costly
 def test_it_converges_after_any_number_of_kills(world):
     stage, world, operator = world
     chance = random.Random(_SEED + 1)

@@ -85,6 +85,7 @@ def test_the_plugin_works_for_a_user_of_one_namespace(cluster, machine, tmp_path
     assert kubectl("__complete", "dynamo", "ask", "").startswith("acme-greeter\n:4\n")
 
 
+@pytest.mark.costly
 def test_a_gated_rollout_takes_no_adapter_away(machine, tmp_path):
     space = machine.make_namespace("gated")
     store = Store()
@@ -189,6 +190,7 @@ def test_a_rollout_that_cannot_finish_says_why(machine, tmp_path, trouble):
     machine.kubectl(space, "delete", "dynamomodel", "my-lora", "--timeout=60s")
 
 
+@pytest.mark.costly
 def test_an_image_that_cannot_be_pulled_is_named(cluster, machine, tmp_path):
     """Our node pulls none: what a kubelet writes then is written here."""
     space = machine.make_namespace("image")

@@ -65,6 +65,7 @@ def unload_refusals(before: dict[str, set[str]], after: dict[str, set[str]]) -> 
     return {(name, 400) for name in ADAPTERS if before[name] - after[name]}
 
 
+@pytest.mark.costly
 def test_every_adapter_has_a_holder_while_copies_move(tmp_path, monkeypatch):
     with DynamoUp(tmp_path) as up:
 

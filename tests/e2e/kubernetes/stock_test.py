@@ -19,6 +19,7 @@ _SUFFIX = re.compile("d0d0[0-9a-f]{4}")  # Its last digits come from that hash.
 
 
 @pytest.mark.parametrize("version", ["v1beta1", "v1alpha1"])
+@pytest.mark.costly
 def test_stock_manifests_become_the_committed_objects(version, cluster, tmp_path):
     environment = shell_environment(cluster.user("author", "system:masters", _NAMESPACE))
 

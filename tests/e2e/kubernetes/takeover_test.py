@@ -3,6 +3,8 @@
 import json
 import subprocess
 
+import pytest
+
 from conftest import shell_environment, wait_for
 from harness.kubelet import Kubelet
 from harness.operator import Operator
@@ -15,6 +17,7 @@ _GRAPHS = {"lora": "54838f73", "disagg": "b85a12d1", "mocker": "7fa1a258"}  # an
 _OWN = "vllm-agg"  # one that dynamod has made itself
 
 
+@pytest.mark.costly
 def test_no_pod_is_made_anew(cluster, without_webhooks, tmp_path):
     stage = Stage(cluster)
     for graph, worker_hash in _GRAPHS.items():

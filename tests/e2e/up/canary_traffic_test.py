@@ -35,6 +35,7 @@ def version(fleet: MockFleet, source: str, served_as: str) -> canary.Version:
 
 
 @pytest.mark.parametrize("policy", POLICIES)
+@pytest.mark.costly
 def test_a_release_and_its_rollback_fail_no_request(fleet, policy):
     name = fleet.names[POLICIES.index(policy)]
     subject = canary.Subject(

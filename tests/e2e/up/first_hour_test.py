@@ -124,6 +124,7 @@ def test_settings_without_an_effect_are_named(user):
     assert "adapters/robbot does not exist" in user.run("dynamod set support adapters/robbot", status=2)
 
 
+@pytest.mark.costly
 def test_keys_for_the_demo_never_lapse_silently(user):
     user.run("dynamod demo --engine mock --detach")
     assert "2 of 2 workers ready" in user.run("dynamod why Qwen/Qwen3-0.6B")

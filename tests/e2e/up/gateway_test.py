@@ -190,6 +190,7 @@ def test_adapters_are_loaded_evicted_updated_and_deleted_under_traffic(machine, 
     eventually(lambda: "gateway" not in machine.kubectl("get", kinds, "--output=name"), "the gateway gone")
 
 
+@pytest.mark.costly
 def test_no_request_fails_while_workers_and_gateway_restart(machine, fleet):
     service, answers = fleet
     old = machine.pods("-l", "nvidia.com/dynamo-graph-deployment-name=fleet").keys()
@@ -225,6 +226,7 @@ def test_a_dynamo_graph_gets_a_gateway_that_needs_an_api_key(machine, monkeypatc
         assert f"mock answer from adapter {name} " in done.stdout
 
 
+@pytest.mark.costly
 def test_the_demo_loads_one_of_a_thousand_adapters_and_finds_it(machine):
     machine.start("--engine=mock", "--on-demand", verb="demo")
     eventually(lambda: "Ctrl-C stops everything" in machine.printed(), "next steps", 3 * START_SECONDS)

@@ -54,6 +54,7 @@ def test_flags_reach_the_gateway_and_a_wrong_one_leaves_it_serving(machine):
     assert machine.pods(*WORKERS).keys() == workers
 
 
+@pytest.mark.costly
 def test_an_engine_outlives_its_agent_and_is_restarted_after_a_stall(machine):
     start_graph(machine, {"dynamod.dev/stall-limit": "1s", "dynamod.dev/stall-restart-limit": "2s"})
     [name] = machine.pods(*WORKERS)

@@ -2,6 +2,8 @@
 
 import json
 
+import pytest
+
 from conftest import EXAMPLES, eventually
 
 
@@ -39,6 +41,7 @@ def test_the_plugin_acts_as_another_user(plugin):
         assert "portforward" in plugin.dynamo("ask", "Qwen/Qwen3-0.6B", "Hello", *flags, status=1, **variables).stderr
 
 
+@pytest.mark.costly
 def test_the_demo_starts_whatever_an_earlier_run_left(machine):
     demo = [
         "demo",

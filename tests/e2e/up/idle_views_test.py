@@ -3,6 +3,8 @@
 import json
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
+
 from conftest import EXAMPLES, eventually
 from harness.copying_fleet import BASE, CopyingFleet
 
@@ -31,6 +33,7 @@ class Fleet(CopyingFleet):
         eventually(lambda: IDLE in self.dynamod("status").stdout and not self.pods("worker"), "the stop")
 
 
+@pytest.mark.costly
 def test_commands_are_calm_while_workers_idle_and_wake(tmp_path):
     with Fleet(tmp_path, EXAMPLES / "adapters/hello", workers=1) as fleet:
         fleet.declare("kept", "All")

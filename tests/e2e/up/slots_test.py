@@ -175,6 +175,7 @@ def clients(address: str, names: list[str]) -> Iterator[None]:
 
 
 @pytest.mark.parametrize("flags", [[], ["--max-loras", "4", "--max-cpu-loras=20"]], ids=["default", "written"])
+@pytest.mark.costly
 def test_a_graph_gets_the_slots_that_its_requests_wait_for(machine: Machine, flags: list[str]) -> None:
     names = start(machine, json.dumps(graph(engine(machine, *flags))), 16)
     assert advice(machine) == []

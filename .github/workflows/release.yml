@@ -64,7 +64,7 @@ jobs:
       contents: read
     uses: ./.github/workflows/debian.yml
     with:
-      command: SANITIZE=1 RELEASE_PRESET=release .ci/run && make test-cluster
+      command: SANITIZE=1 RELEASE_PRESET=release SHORT= .ci/run && make test-browser test-cluster
       privileged: true
 
   registry:

@@ -333,7 +333,7 @@ bench-placement: release-for-tests ## Measure the first token and misses on simu
 bench-folders: release-for-tests ## Measure the adapters of a folder beside declared ones, with 10,000 folders (2 minutes)
 	@bench/folders/run
 
-bench-rollout: release-for-tests ## Count the requests that fail in a rolling update on Dynamo's runtime, with and without the adapter gate (3 minutes)
+bench-rollout: release-for-tests ## Count the requests that fail in a rolling update on Dynamo's runtime, with and without the adapter gate
 	@bench/rollout/run
 
 bench-publishing: release-for-tests ## Measure a publishing call beside loads into real vLLM (6 GB of packages, 8 GB of memory; 10 minutes)

@@ -18,10 +18,12 @@ from pathlib import Path
 
 import pytest
 
+from harness.folder_fleet import FOLDER, FolderStore, adapter_files, outcome
+from harness.idling_fleet import IdlingFleet
 from harness.mock_fleet import BASE, WAIT_SECONDS, WORKERS, MockFleet
 from harness.paths import REPOSITORY
 from harness.ports import free_port
-from harness.publishing_fleet import LOAD, UNLOAD, save
+from harness.publishing_fleet import HELLO, LOAD, UNLOAD, save
 from traffic import Traffic
 
 PROGRAM = Path(os.environ.get("DYNAMOD_TSAN_BINARY") or REPOSITORY / "build/tsan/src/cli/dynamod-core")
@@ -95,6 +97,26 @@ def test_no_race_while_trainers_publish_and_workers_fail(program, tmp_path):
                 stopped.set()
             list(trainers)
         assert all(published)
+
+
+class IdlingFolderFleet(IdlingFleet):
+    annotations = IdlingFleet.annotations | {"dynamod.dev/gateway-args": f"--drain-delay=0s --threads=4 {FOLDER}"}
+    agent_flags = ("--max-lora-rank=16", "--host-slots=4")
+
+
+def test_no_race_while_requests_for_a_folder_wake_the_workers(program, tmp_path):
+    fleet = IdlingFolderFleet(tmp_path, HELLO, 2)
+    with FolderStore() as store:
+        fleet.write_image_map(pattern="dynamod*", entrypoint=[str(program)], env=store.variables())
+        expected = {"acme/missing": "404"}
+        with fleet, ThreadPoolExecutor(32) as pool:
+            # Each round has the adapters of the earlier ones, whose models exist, and new ones.
+            for first in (0, 4, 8):
+                for number in range(first, first + 4):
+                    expected[f"acme/a{number}"] = store.put(f"acme/a{number}", adapter_files(number))
+                names = list(expected) * 8
+                fleet.wait_idle()
+                assert list(map(outcome, pool.map(fleet.post, names))) == [expected[name] for name in names]
 
 
 def change_models(fleet, traffic):

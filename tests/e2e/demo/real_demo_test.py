@@ -8,7 +8,7 @@ import time
 
 import pytest
 
-from artifacts import DEB, REPOSITORY, TARBALL, assert_serve_answers
+from artifacts import DEB, REPOSITORY, TARBALL
 from roots import HOME, Root, run
 
 CA_BUNDLE = "/etc/ssl/certs/ca-certificates.crt"
@@ -28,6 +28,12 @@ for model in HuggingFaceTB/SmolLM2-135M-Instruct my-lora robot; do
 done
 wait
 $DYNAMOD down --data-dir together
+"""
+SERVE_INSTALLED_EXAMPLE = """
+cp -r /usr/local/share/doc/dynamod/examples .
+dynamod serve HuggingFaceTB/SmolLM2-135M-Instruct examples/adapters/robot --detach --data-dir serve
+KUBECONFIG=serve/kubeconfig dynamod ask robot 'What is the capital of France?'
+dynamod down --data-dir serve
 """
 
 
@@ -91,7 +97,8 @@ def test_from_a_clone_and_make_install(root, tmp_path):
     run("make", "--directory", tmp_path / "clone", "install", f"DESTDIR={root.path}", timeout=None)
     shutil.rmtree(tmp_path / "clone")
     assert_real_answers(demo(root, "/usr/local/bin/dynamod"))
-    assert_serve_answers(root, "/usr/local/bin:$PATH")
+    script = ["env", *network_settings(), "PATH=/usr/local/bin:/usr/bin:/bin", "sh", "-ec", SERVE_INSTALLED_EXAMPLE]
+    assert ANSWERS["robot"] in root.as_user(shlex.join(script)).stdout
 
 
 def test_plain_vllm_with_the_agent(root):

@@ -49,11 +49,10 @@ def assert_demo_answers(root: Root, prefix: str = "") -> None:
     assert len(set(re.findall(r"sha256:[0-9a-f]{8}", printed))) >= 2, f"no answers of two adapters in:\n{printed}"
 
 
-def assert_serve_answers(root: Root, path: str = "$PATH") -> None:
+def assert_serve_answers(root: Root) -> None:
     """`serve` runs the installed examples, which are copied as the manual says."""
     copy = re.search(r"^cp -r .*/examples\" \.$", (REPOSITORY / "docs/install.md").read_text(), re.MULTILINE)[0]
     script = f"""
-        PATH={path}
         {copy}
         dynamod serve Qwen/Qwen3-0.6B examples/adapters --engine mock --detach --data-dir serve
         KUBECONFIG=serve/kubeconfig dynamod ask robot Hello

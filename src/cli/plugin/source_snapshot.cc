@@ -2,25 +2,46 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 
 #include "adapter/local_files.h"
 #include "base/document/json_fields.h"
+#include "cli/plugin/observe.h"
 #include "cli/plugin/source_argument.h"
 #include "kinds/names.h"
 #include "kinds/worker/worker_port.h"
+#include "kube/decode.h"
+#include "kube/documents.h"
 #include "kube/pod.h"
+#include "ui/plugin/base_models.h"
 
 namespace dynamod::plugin {
 
 namespace {
 
+// Returns the pods that the base model's workers will have, if they are idle or waking.
+Task<std::vector<kube::Pod>> pods_after_waking(Session& session, std::string base) {
+  std::vector<kube::Pod> pods;
+  const std::set<std::string> idle = co_await ui::idle_base_models(session.client(), session.ns());
+  if (!idle.contains(base)) co_return pods;
+  const auto visit = [&pods, hash = lora::base_model_hash(base)](const json::object& deployment) {
+    std::vector<kube::Problem> ignored;
+    auto pod = kube::from_json<kube::Pod>(object_at(deployment, "spec.template"), ignored);
+    if (pod.metadata.label(kinds::kBaseModelHashLabel) == hash) pods.push_back(std::move(pod));
+  };
+  const client::ListQuery all{.ns = session.ns()};
+  (void)co_await make_reader(session).scan(kube::kDeployments, all, visit);
+  co_return pods;
+}
+
 Task<bool> has_only_agents(Session& session, std::string base) {
   const client::ListQuery query{.ns = session.ns(),
                                 .label_selector = fmt::format("{}={}", kinds::kBaseModelHashLabel,
                                                               lora::base_model_hash(base))};
-  const auto pods = co_await session.client().list<kube::Pod>(query);
+  auto pods = co_await session.client().list<kube::Pod>(query);
+  if (pods && pods->empty()) pods = co_await pods_after_waking(session, std::move(base));
   if (!pods || pods->empty()) co_return false;
   co_return std::ranges::all_of(*pods, [](const kube::Pod& pod) {
     return std::ranges::any_of(pod.spec.containers, kinds::is_agent) ||

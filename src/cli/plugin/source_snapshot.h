@@ -13,7 +13,8 @@
 namespace dynamod::plugin {
 
 // Returns nothing unless the source is a path on one machine, has no interval, and all workers of
-// `base` have an agent. The digest is "" for an archive, and for files that a worker will refuse.
+// `base`, running or idle, have an agent. The digest is "" for an archive, and for files that a
+// worker will refuse.
 [[nodiscard]] Task<std::optional<kinds::Snapshot>> read_snapshot(Session& session,
                                                                  kinds::ModelSource source,
                                                                  std::string base);

@@ -69,6 +69,31 @@ def test_a_reused_directory_has_canaries_and_a_way_back_across_restarts(user):
     user.await_weights("support", first)
 
 
+def test_commands_pin_a_directory_while_the_workers_are_idle(user):
+    def wait_until_idle():
+        workers = "--selector=nvidia.com/dynamo-component-type=worker"
+        eventually(lambda: not user.get("pods", workers)["items"], "the end of the workers")
+
+    first = user.train("output")
+    user.serve("support=output", "--idle-after=5s")
+    second = user.train("output")
+    wait_until_idle()
+    user.do("set", "support", "output")
+
+    third = user.train("output")
+    wait_until_idle()
+    user.do("canary", "set", "support", "output")
+
+    added = user.train("other")
+    wait_until_idle()
+    user.do("add", "added", "other")
+
+    user.train("output"), user.train("other")
+    wait_until_idle()
+    assert [user.weights("support"), user.weights("support", **CANARY), user.weights("added")] == [second, third, added]
+    assert revisions(user, "support") == [first, second, third]
+
+
 def test_an_adapter_on_demand_is_pinned_when_it_is_first_loaded(user):
     digests = {name: user.train(f"all/{name}") for name in ("a", "b", "called", "uncalled", "untouched")}
     user.serve("all", *FEW_SLOTS)

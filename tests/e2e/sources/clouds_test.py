@@ -135,11 +135,12 @@ def test_lists_the_adapters_of_a_prefix(tmp_path, local, cloud):
 
 
 def test_resumes_a_broken_download(tmp_path, local, cloud):
-    with BreakingProxy(cloud.port, 3 << 20) as proxy:
+    with BreakingProxy(cloud.port, 700_000) as proxy:  # Every range of the weights is longer.
         report = check(f"{cloud.root}large", tmp_path, cloud.environment(proxy.port))
     assert report.get("digest") == content_digest(local / "large"), report
-    starts = [int(start) for start in re.findall(rb"Range: bytes=(\d+)-", b"".join(proxy.requests))]
-    assert proxy.has_cut and any(start % (8 << 20) for start in starts), starts
+    ranges = [tuple(map(int, ends)) for ends in re.findall(rb"Range: bytes=(\d+)-(\d+)", b"".join(proxy.requests))]
+    assert proxy.has_cut
+    assert any(first < resumed <= last for resumed, _ in ranges for first, last in ranges), ranges
 
 
 def test_gs_decompresses_objects_with_content_encoding(tmp_path, local, gs):

@@ -94,6 +94,7 @@ def _wait_for_calm(fleet, models, rng):
     if not record.statuses or record.statuses[-1].attention:
         with Users(fleet, models, Clients.PATIENT, rng):
             fleet.wait("status is calm", lambda: record.statuses and not is_calm_awaited(record))
+        models.folders.remove_new()
 
 
 def _remove_models(fleet, models):

@@ -62,6 +62,14 @@ inline Reply refusal(int status, const std::string& word) {
           .pieces = {R"({"error":{"message":"agent says )" + word + "\"}}"}};
 }
 
+// An older agent tells clients not to retry, whatever the reason.
+inline Reply failed_load(const char* reason) {
+  Reply reply = refusal(502, "failed");
+  reply.headers.add("x-dynamod-reason", reason);
+  reply.headers.add("x-should-retry", "false");
+  return reply;
+}
+
 inline Reply events(std::deque<std::string> pieces, ScriptedBody::End end) {
   return {.headers = {{"content-type", "text/event-stream"}, {"x-dynamod-load", "hit"}},
           .pieces = std::move(pieces),

@@ -27,8 +27,7 @@ Reading reading_of(const AgentAnswer& answer, const placement::Refusal& refusal)
   using Kind = placement::Refusal::Kind;
   if (refusal.kind == Kind::kRevoked) return {AttemptResult::kRevoked};
   if (refusal.kind == Kind::kLoading) return {AttemptResult::kStillLoading};
-  if (refusal.kind == Kind::kFailed && !lora::is_content_fault(refusal.reason))
-    return {AttemptResult::kLoadFailed};
+  if (may_load_elsewhere(refusal)) return {AttemptResult::kLoadFailed};
   if (refusal.kind != Kind::kElsewhere) return {AttemptResult::kDeclined};
   // Another group may load it. This one has already waited for its follower.
   if (refusal.cause == placement::Refusal::Cause::kFollower) return {AttemptResult::kLoadFailed};
@@ -67,6 +66,11 @@ Reading read_agent_answer(const AgentAnswer& answer) {
   if (!inference::is_engine_error(status) || (status == 504 && !is_from_engine))
     return {AttemptResult::kInconclusive};
   return {AttemptResult::kBroken};
+}
+
+bool may_load_elsewhere(const placement::Refusal& refusal) {
+  return refusal.kind == placement::Refusal::Kind::kFailed &&
+         !lora::is_content_fault(refusal.reason);
 }
 
 bool is_passing_load_failure(const std::optional<placement::Refusal>& refusal) {

@@ -51,6 +51,9 @@ struct Reading {
 // - Any other 5xx is kBroken.
 [[nodiscard]] Reading read_agent_answer(const AgentAnswer& answer);
 
+// Returns true if the refusal reports a load failure whose cause may be this worker's alone.
+[[nodiscard]] bool may_load_elsewhere(const placement::Refusal& refusal);
+
 // Returns true if the refusal reports a load failure that may be temporary. Older agents tell
 // clients not to retry even those, which the gateway corrects.
 [[nodiscard]] bool is_passing_load_failure(const std::optional<placement::Refusal>& refusal);

@@ -17,11 +17,6 @@ Reply death() {
   return with_field(refusal(503, "elsewhere"), "x-dynamod-fault", "died");
 }
 
-Reply failed_load(const char* reason) {
-  return with_field(with_field(refusal(502, "failed"), "x-dynamod-reason", reason),
-                    "x-should-retry", "false");
-}
-
 // Four workers. The first holds "a", "b" and "single", which are OnDemand, and "kept".
 class SickWorkersTest : public GatewayTest {
  protected:

@@ -347,12 +347,6 @@ TEST_F(FolderModelsTest, OnlyADirectoryThatStaysMissingEndsItsModel) {
   EXPECT_EQ(send(chat("acme/x")).status, 404);
 }
 
-Reply failed_load(const char* reason) {
-  Reply reply = refusal(502, std::string(placement::kRefusalFailed));
-  reply.headers.add(std::string(placement::kReasonHeader), reason);
-  return reply;
-}
-
 TEST_F(FolderModelsTest, ARequestWaitsForTheFilesThatReplacedItsVersion) {
   start_with_worker();
   serve_first("acme/x");

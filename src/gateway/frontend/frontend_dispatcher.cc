@@ -69,6 +69,12 @@ ApiError error_of_refusal(const Target& target, const placement::Refusal& refusa
   return error;
 }
 
+// A canary that has no other holder falls back to the stable version.
+AttemptResult result_of_refusal(const Target& target, const placement::Refusal& refusal) {
+  if (target.choice == VersionChoice::kCanary) return AttemptResult::kDeclined;
+  return may_load_elsewhere(refusal) ? AttemptResult::kLoadFailed : AttemptResult::kInconclusive;
+}
+
 // Records that a request waits for a host slot, so that a stream gets its comments meanwhile.
 class EnsureObserver final : public CallObserver {
  public:
@@ -130,6 +136,11 @@ Task<AttemptOrShortage> FrontendDispatcher::attempt_once(WorkerQuery query, Stea
     const bool is_distrusted = memory_.distrusts_holders && model && model->is_on_demand;
     if (model && (holder.is_loading() || lacks_digest || is_distrusted)) {
       std::expected<std::string, Attempt> digest = co_await ensure(holder.worker(), hold_end);
+      if (!digest && digest.error().result == AttemptResult::kLoadFailed) {
+        has_failed_load_ = true;
+        // Its copy must not count towards maxReplicas when the next worker is chosen.
+        holder.set_result(AttemptResult::kRefused);
+      }
       if (!digest) co_return std::move(digest).error();
       if (lacks_digest) plan.digest = *std::move(digest);
     }
@@ -160,6 +171,7 @@ FrontendQuery FrontendDispatcher::plan_query(const WorkerQuery& query) const {
           .tenant = query.tenant,
           .steering = pins_prefill || pins_decode ? Steering::kNever : memory_.steering,
           .has_own_prefill_pin = pins_prefill,
+          .repeats_load = has_failed_load_,
           .draw = services_.rng.next()};
 }
 
@@ -182,10 +194,12 @@ Task<Attempt> FrontendDispatcher::clear_conflicts(std::vector<WorkerPtr> workers
   for (const WorkerPtr& worker : workers) {
     if (exchange_.target.model->base != worker->pod.base) continue;
     std::expected<std::string, Attempt> ensured = co_await ensure(worker, hold_end);
-    if (!ensured && ensured.error().result != AttemptResult::kRefused &&
-        ensured.error().result != AttemptResult::kUnsent) {
-      co_return std::move(ensured).error();
-    }
+    if (ensured) continue;
+    AttemptResult& result = ensured.error().result;
+    if (result == AttemptResult::kRefused || result == AttemptResult::kUnsent) continue;
+    // A load on another worker would not end the conflict.
+    if (result == AttemptResult::kLoadFailed) result = AttemptResult::kInconclusive;
+    co_return std::move(ensured).error();
   }
   co_return Attempt{.result = AttemptResult::kRefused,
                     .cause = fmt::format("worker {} still has other weights under this name",
@@ -228,12 +242,9 @@ Task<std::expected<std::string, Attempt>> FrontendDispatcher::ensure(WorkerPtr w
   refused.response.headers.set(placement::kRefusalHeader, std::string(refusal->word()));
   if (refusal->kind == placement::Refusal::Kind::kFailed)
     refused.response.headers.set(placement::kReasonHeader, std::string(to_string(refusal->reason)));
-  // A canary that has no other holder falls back to the stable version.
-  const bool may_fall_back = exchange_.target.choice == VersionChoice::kCanary;
-  co_return std::unexpected(
-      Attempt{.result = may_fall_back ? AttemptResult::kDeclined : AttemptResult::kInconclusive,
-              .answer = std::move(refused),
-              .worker = worker});
+  co_return std::unexpected(Attempt{.result = result_of_refusal(exchange_.target, *refusal),
+                                    .answer = std::move(refused),
+                                    .worker = worker});
 }
 
 // While an edit renames the base model, only one name may be served. So a request tries each.

@@ -58,6 +58,7 @@ class FrontendDispatcher final : public Dispatcher {
   std::optional<std::vector<Assignment>> queued_holders_;
   std::string load_ = "hit";
   FrontendMemory memory_;
+  bool has_failed_load_ = false;
   bool may_lag_ = false;              // the frontend may not know the name yet
   std::vector<Assignment> unjudged_;  // Holds the workers of the pinned attempts that failed.
 };

@@ -185,6 +185,49 @@ TEST_F(FrontendDispatchTest, AnAgentsRefusalReachesTheClientInItsApisShape) {
   EXPECT_TRUE(frontend_.seen.empty());
 }
 
+TEST_F(FrontendDispatchTest, AWorkerThatCannotLoadIsPassedOverInEachRole) {
+  for (ScriptedAgent* broken : {&agent_, &add_prefill_worker()})
+    broken->usual = failed_load("VolumeFailed");
+  add_worker().usual = loaded();
+  add_prefill_worker().usual = loaded();
+  const int count = 60;  // They exceed the burst of loads that a frontend gets at once.
+  for (int number = 0; number < count; ++number)
+    declare(fmt::format("cold-{}", number), parsed(R"({"spec":{"placement":{"maxReplicas":1}}})"));
+  start();
+  for (int number = 0; number < count; ++number)
+    EXPECT_EQ(send(chat(fmt::format("cold-{}", number))).status, 200) << number;
+  EXPECT_FALSE(agent_.seen.empty());
+  EXPECT_EQ(frontend_.seen.size(), count);
+}
+
+TEST_F(FrontendDispatchTest, ALoadIsTriedOnThreeWorkersUnlessTheContentIsAtFault) {
+  const std::array agents{&agent_, &add_worker(), &add_worker(), &add_worker()};
+  start();
+  for (const auto& [reason, loads] :
+       {std::pair("SourceUnavailable", 3), std::pair("InvalidAdapter", 1)}) {
+    for (ScriptedAgent* agent : agents) agent->usual = failed_load(reason);
+    const ClientCall& call = send(chat("a"));
+    EXPECT_EQ(call.status, 502) << reason;
+    EXPECT_EQ(call.error("code"), reason);
+    std::size_t seen = 0;
+    for (ScriptedAgent* agent : agents) seen += std::exchange(agent->seen, {}).size();
+    EXPECT_EQ(seen, loads) << reason;
+  }
+  EXPECT_TRUE(frontend_.seen.empty());
+}
+
+TEST_F(FrontendDispatchTest, AFailedReplacementOfAnOutdatedCopyIsNotRepeated) {
+  ScriptedAgent& other = add_worker();
+  agent_.state.copies = {copy_of("a")};
+  agent_.state.copies[0].version.revision = "previous";
+  agent_.usual = failed_load("VolumeFailed");
+  start();
+  EXPECT_EQ(send(chat("a")).status, 502);
+  EXPECT_EQ(agent_.seen.size(), 1);
+  EXPECT_TRUE(other.seen.empty());
+  EXPECT_TRUE(frontend_.seen.empty());
+}
+
 TEST_F(FrontendDispatchTest, APodThatTheFrontendDoesNotUseIsNoHolder) {
   ScriptedAgent& unready = add_worker(parsed(R"({"status":{"conditions":[]}})"));
   unready.state.copies = {copy_of("a")};

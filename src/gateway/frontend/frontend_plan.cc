@@ -207,7 +207,8 @@ struct FrontendPlanner {
     // A prefill copy completes a change that the decode role has begun, or it would never catch up.
     const bool completes_change = !plan.holders.empty() && plan.holders.back().is_loading();
     SteadyTime& paid_at = base.frontend_changes_paid_at_;
-    if (paid_at >= now + kChangeBurst && !completes_change) asked.demand.copies_max = 0;
+    if (paid_at >= now + kChangeBurst && !completes_change && !query.repeats_load)
+      asked.demand.copies_max = 0;
     std::optional<WorkerRoute> route = pool.balancer.route(asked, constraints);
     if (!route) return false;
     if (route->adds_copy || route->background_copy)

@@ -26,7 +26,8 @@ struct FrontendQuery {
   TenantKey tenant = 0;
   Steering steering = Steering::kIfInDoubt;
   bool has_own_prefill_pin = false;
-  std::uint64_t draw = 0;  // This random number chooses the generation of the pins.
+  bool repeats_load = false;  // The load that failed before has waited for its turn already.
+  std::uint64_t draw = 0;     // This random number chooses the generation of the pins.
 };
 
 struct FrontendPlan {

@@ -92,8 +92,10 @@ void decode_into(const json::value& value, T& out, const FieldPath& path, Decode
     if (!array) return context.wrong_type(path, "array", value);
     out.clear();
     out.reserve(array->size());
-    for (const auto& element : *array)
-      decode_into(element, out.emplace_back(), FieldPath::at_index(path, out.size() - 1), context);
+    for (const auto& element : *array) {
+      const std::size_t index = out.size();
+      decode_into(element, out.emplace_back(), FieldPath::at_index(path, index), context);
+    }
   } else if constexpr (kIsMap<T>) {
     const auto* object = value.if_object();
     if (!object) return context.wrong_type(path, "object", value);

@@ -111,7 +111,8 @@ TEST_F(RealClockTest, GoesAwayWithTimersLeft) {
 
 TEST_F(RealClockTest, KnowsTheTime) {
   EXPECT_GT(clock_->wall(), WallTime(std::chrono::seconds(1'700'000'000)));
-  EXPECT_LE(clock_->now(), clock_->now());
+  const auto earlier = clock_->now();
+  EXPECT_LE(earlier, clock_->now());
 }
 
 }  // namespace

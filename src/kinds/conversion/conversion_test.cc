@@ -455,7 +455,7 @@ RC_GTEST_PROP(ConversionOfAnyGraph, SurvivesWrongTypes, ()) {
   request.object = object;
   (void)admit_graph_deployment(request);
   const auto done = convert_graph_object(object, is_alpha ? kBeta : kAlpha);
-  RC_ASSERT(done || !done.error().message.empty());
+  if (!done) RC_ASSERT(!done.error().message.empty());
 }
 
 // An object of one version, seen and changed in the other: the change stays, whatever the

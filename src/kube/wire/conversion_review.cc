@@ -44,8 +44,8 @@ Result<std::string> answer_conversion_review(std::string_view body, const Conver
   json::object& asked = request->get_object();
 
   json::object response{{"uid", text_in(asked, "uid")}};
-  auto converted = convert_all(std::move(make_array(asked, "objects")),
-                               text_in(asked, "desiredAPIVersion"), convert);
+  json::array objects = std::move(make_array(asked, "objects"));
+  auto converted = convert_all(std::move(objects), text_in(asked, "desiredAPIVersion"), convert);
   if (converted) {
     response["convertedObjects"] = *std::move(converted);
     response["result"] = json::object{{"status", "Success"}};

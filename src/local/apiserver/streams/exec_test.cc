@@ -87,7 +87,9 @@ TEST_F(ExecTest, TellsTheExitCode) {
 
 TEST_F(ExecTest, KeepsStdoutAndStderrApart) {
   start_web_socket({"shout", "hi"}, "");
-  EXPECT_EQ(next() + next() + next() + next(), "11hi2hiend");
+  std::string received;
+  for (int count = 0; count < 4; ++count) received += next();
+  EXPECT_EQ(received, "11hi2hiend");
 }
 
 TEST_F(ExecTest, AClientThatLeavesEndsTheSession) {

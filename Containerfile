@@ -1,11 +1,14 @@
 # The image of `make image`, for those who have a container engine: docker build -f Containerfile -t localhost/dynamod .
 # Keep the configuration in step with packaging/image; tests/e2e/packages compares them.
-ARG BUILDER=debian:12
+# The builder is Debian with GCC 16. Debian's own Python, Node.js and CMake are too old.
+ARG BUILDER=gcc:16
 
 FROM ${BUILDER} AS build
-RUN apt-get update -q && apt-get install -q -y --no-install-recommends make
+COPY --from=python:3.14 /usr/local /usr/local
+COPY --from=node:26 /usr/local /usr/local
+RUN ldconfig && python3 -m pip install 'cmake~=4.4'
 WORKDIR /src
-COPY tools/bootstrap tools/
+COPY tools/bootstrap tools/check-prerequisites tools/check-versions tools/conda-toolchain tools/
 RUN tools/bootstrap release image
 COPY . .
 RUN make image-root

@@ -8,7 +8,7 @@ SHELL := /bin/bash
   bench bench-apiserver bench-engines bench-fetch bench-folders bench-gateway bench-placement bench-publishing bench-rollout clean configure-dev dev release release-for-tests \
   dist test-cluster-upgrade test-cluster-weights deb portable portable-root image-root-arm64 test-arm64 test-multinode test-kubernetes-lws docs \
   test-local test-combinations test-slice test-rebuilds test-go test-root test-real-engines test-dist test-generations test-dynamo-vllm \
-  test-sim-short test-dynamo-short
+  test-sim-short test-dynamo-short check-gcc test-gcc
 MAKEFLAGS += --no-print-directory
 
 PYTHON := tools/python
@@ -37,7 +37,6 @@ PORTABLE_PRESET := portable
 ifeq ($(TOOLCHAIN),conda)
 export PATH := $(CONDA_BIN):$(PATH)
 export CMAKE_TOOLCHAIN_FILE := $(CURDIR)/cmake/Conda.cmake
-export DYNAMOD_PYTHON := python3
 PORTABLE_PRESET := release
 endif
 
@@ -59,7 +58,7 @@ else
 endif
 	@$(DEV)/src/cli/dynamod demo $(if $(ENGINE),--engine $(ENGINE)) $(if $(filter mock,$(ENGINE)),--data-dir build/up) $(RUN_FLAGS)
 
-run-kubernetes: release-for-tests ## The same on a real Kubernetes API server, with Dynamo's own workers (micromamba or Go 1.26 in PATH)
+run-kubernetes: release-for-tests ## The same on a real Kubernetes API server, with Dynamo's own workers (micromamba or Go 1.27 in PATH)
 	@$(PYTHON) tools/run
 
 core: configure-dev ## Build only the operator, the agent and the gateway, as build/dev/src/cli/dynamod-core
@@ -101,7 +100,7 @@ test-core: configure-dev ## Run the unit tests and the simulations of the operat
 
 # Apart from `test` and `test-combinations`, a suite is a list of targets that need the same things.
 LOCAL_TESTS := test-up test-serve test-browser test-gateway test-dynamo test-monitoring test-streams test-kill test-openapi
-REBUILD_TESTS := test-sim test-threads test-standalone test-upgrade
+REBUILD_TESTS := test-sim test-threads test-gcc test-standalone test-upgrade
 GO_TESTS := test-kubernetes test-generations test-kubernetes-lws test-clients test-differential test-oracles test-sources test-monitoring-go
 ROOT_TESTS := test-cluster test-cluster-weights test-cluster-ipv6 test-cluster-users test-cluster-upgrade test-multinode
 ENGINE_TESTS := test-engines test-dynamo-vllm test-engine-rules test-traces test-trainers
@@ -114,16 +113,16 @@ test-combinations: release-for-tests ## Test every pair of fleet, event and clie
 	@tools/bootstrap combinations previous-release
 	@tests/soak/run --seed $(or $(SEED),1)
 
-test-rebuilds: ## Run the tests that need further builds: 200 seeds, ThreadSanitizer, single sources, old releases
+test-rebuilds: ## Run the tests that need further builds: 200 seeds, ThreadSanitizer, GCC, single sources, old releases
 	@$(PYTHON) tools/run-suites $(REBUILD_TESTS)
 
-test-go: ## Test against Kubernetes and other projects' servers and clients (needs Go 1.26)
+test-go: ## Test against Kubernetes and other projects' servers and clients (needs Go 1.27)
 	@$(PYTHON) tools/run-suites $(GO_TESTS)
 
-test-root: ## Test the chart and the image on a real kubelet (needs root and Go 1.26)
+test-root: ## Test the chart and the image on a real kubelet (needs root and Go 1.27)
 	@$(PYTHON) tools/run-suites $(ROOT_TESTS)
 
-test-real-engines: ## Test with real vLLM and SGLang (needs Go 1.26, 15 GB of downloads and 8 GB of memory)
+test-real-engines: ## Test with real vLLM and SGLang (needs Go 1.27, 15 GB of downloads and 8 GB of memory)
 	@$(PYTHON) tools/run-suites $(ENGINE_TESTS)
 
 test-dist: ## Test the packages and images of a release (needs root, micromamba and 8 GB of memory)
@@ -134,7 +133,6 @@ test-all: ## Run lint and these eight suites, go on after a failure, and sum up
 	  $(ENGINE_TESTS) $(DIST_TESTS)
 
 test-slice: release-for-tests ## Run the five minutes of the combinations that CI runs
-	@tools/bootstrap combinations
 	@tests/soak/run --slice --jobs 1
 
 test-sim-short: configure-dev ## Run the three seeds of each simulation that CI runs
@@ -170,7 +168,7 @@ test-browser: release ## Drive the dashboard in headless Chromium, against `dyna
 	@tools/bootstrap browser
 	@tests/e2e/browser/run
 
-test-kubernetes: release-for-tests ## Run the tests that need a real Kubernetes API server (Go 1.26 in PATH; faster with micromamba)
+test-kubernetes: release-for-tests ## Run the tests that need a real Kubernetes API server (Go 1.27 in PATH; faster with micromamba)
 	@tests/e2e/kubernetes/run $(if $(SHORT),-m 'not costly and not lws_controller')
 
 test-kubernetes-lws: release-for-tests ## Scale, update and take over multinode graphs with the real LeaderWorkerSet controller
@@ -180,7 +178,7 @@ test-cluster: image ## Install the Helm chart and the image on a real kubelet an
 	@tools/bootstrap kubernetes
 	@tests/e2e/cluster/run -k 'not weights_test or eight_cold_workers or follower'
 
-test-cluster-weights: image ## Run every test of base weights on that kubelet; test-cluster runs two (needs root and Go 1.26)
+test-cluster-weights: image ## Run every test of base weights on that kubelet; test-cluster runs two (needs root and Go 1.27)
 	@tools/bootstrap kubernetes
 	@DYNAMOD_CLUSTER_VARIANT=lws tests/e2e/cluster/run weights_test.py
 
@@ -194,7 +192,7 @@ test-cluster-upgrade: image ## Upgrade the previous release's chart and image on
 	@tools/bootstrap kubernetes previous-release
 	@DYNAMOD_CLUSTER_VARIANT=upgrade tests/e2e/cluster/run upgrade_test.py
 
-test-multinode: image ## Run engines that span pods, with the LeaderWorkerSet controller on a real kubelet (needs root and Go 1.26)
+test-multinode: image ## Run engines that span pods, with the LeaderWorkerSet controller on a real kubelet (needs root and Go 1.27)
 	@tools/bootstrap kubernetes
 	@DYNAMOD_CLUSTER_VARIANT=lws tests/e2e/cluster/run multinode_test.py
 
@@ -211,7 +209,7 @@ test-demo: package ## Run the demo with the real model from the packages (needs 
 	@tools/bootstrap package-tests
 	@tests/e2e/demo/run
 
-test-sources: release-for-tests ## Fetch adapters from servers that others wrote, beside their official clients (Go 1.26, Node.js and npm in PATH)
+test-sources: release-for-tests ## Fetch adapters from servers that others wrote, beside their official clients (Go 1.27, Node.js and npm in PATH)
 	@tests/e2e/sources/run
 
 test-gateway: release-for-tests ## Send the gateway aiperf's load and bad input, and stop and kill its workers
@@ -223,7 +221,7 @@ test-dynamo: release-for-tests ## Release versions, fail workers and flood a gat
 test-dynamo-short: release-for-tests ## Run the part of that which CI runs: a canary and updates with prefill and decode workers
 	@tests/e2e/dynamo/run graphs_test.py -k 'disaggregated-kv and (canary or ten_updates or publishing)'
 
-test-generations: release-for-tests ## Edit prefill and decode workers under traffic, with Kubernetes' own controllers (Go 1.26 in PATH)
+test-generations: release-for-tests ## Edit prefill and decode workers under traffic, with Kubernetes' own controllers (Go 1.27 in PATH)
 	@tools/bootstrap previous-release
 	@tests/e2e/dynamo/run -m real_controllers
 
@@ -234,14 +232,14 @@ test-monitoring: release-for-tests ## Scrape the demo with Prometheus, test the 
 	@tools/bootstrap monitoring
 	@tests/e2e/monitoring/run
 
-test-monitoring-go: release-for-tests ## Judge statuses with Flux's kstatus, and the chart's monitoring with its projects' schemas (Go 1.26 in PATH)
+test-monitoring-go: release-for-tests ## Judge statuses with Flux's kstatus, and the chart's monitoring with its projects' schemas (Go 1.27 in PATH)
 	@tools/bootstrap monitoring
 	@tests/e2e/monitoring/run --go
 
-test-traces: release-for-tests ## Send traces to a real OpenTelemetry collector, also from vLLM (Go 1.26 in PATH, 6 GB of packages)
+test-traces: release-for-tests ## Send traces to a real OpenTelemetry collector, also from vLLM (Go 1.27 in PATH, 6 GB of packages)
 	@tests/e2e/traces/run
 
-test-trainers: release-for-tests ## Publish with TRL's client, and publish and retrain with PEFT on real vLLM (12 GB of packages; Go 1.26 in PATH)
+test-trainers: release-for-tests ## Publish with TRL's client, and publish and retrain with PEFT on real vLLM (12 GB of packages; Go 1.27 in PATH)
 	@tests/e2e/trainers/run
 
 test-engines: release-for-tests ## Load adapters into vLLM, SGLang and a Dynamo worker on this machine's CPUs (9 GB of packages, 8 GB of memory)
@@ -253,13 +251,13 @@ test-engine-rules: configure-dev ## Check our table of engines against the code 
 	@DYNAMOD_BUILD=$(abspath $(DEV)) tests/engine_rules/run
 
 SERVER := dynamod
-test-clients: release-for-tests ## Run other projects' clients on our API server, or on SERVER=kubernetes (Go 1.26 in PATH)
+test-clients: release-for-tests ## Run other projects' clients on our API server, or on SERVER=kubernetes (Go 1.27 in PATH)
 	@tests/apiserver/conformance/run --server $(SERVER)
 
 test-openapi: release-for-tests ## Send our API server what schemathesis makes of its own OpenAPI documents (ten minutes)
 	@tests/apiserver/conformance/run --server $(SERVER) openapi/core openapi/groups
 
-test-oracles: dev ## Compare our API server's kinds, patches and CEL with Kubernetes' and Google's own code (Go 1.26 in PATH)
+test-oracles: dev ## Compare our API server's kinds, patches and CEL with Kubernetes' and Google's own code (Go 1.27 in PATH)
 	@tools/bootstrap kubernetes
 	@$(PYTHON) tools/run-ctest $(DEV) --label-regex apiserver_oracle
 
@@ -271,8 +269,16 @@ test-streams: configure-dev ## Run kubectl logs, exec, attach, cp, port-forward 
 test-kill: release-for-tests ## Kill our API server 200 times under writers and watchers (DYNAMOD_KILLS is another number)
 	@DYNAMOD_KILLS=$${DYNAMOD_KILLS:-200} tests/apiserver/kill/run -s
 
-test-differential: release-for-tests ## Send the same requests to a real Kubernetes API server and to ours (Go 1.26 in PATH)
+test-differential: release-for-tests ## Send the same requests to a real Kubernetes API server and to ours (Go 1.27 in PATH)
 	@tests/apiserver/differential/run
+
+check-gcc: ## Compile the program with GCC, without optimisation, as CI does
+	@tools/bootstrap build
+	@cmake --preset gcc --log-level=WARNING
+	@cmake --build build/gcc --target dynamod
+
+test-gcc: ## Run the unit tests with GCC, which compiles the release, in place of Clang
+	@$(MAKE) test PRESET=gcc SANITIZE=
 
 test-standalone: ## Compile each source by itself, which finds the missing includes that unity groups hide
 	@tools/bootstrap build
@@ -280,7 +286,6 @@ test-standalone: ## Compile each source by itself, which finds the missing inclu
 	@cmake --build build/standalone -- -k 0
 
 soak: release-for-tests ## Check weights, memory and descriptors for MINUTES (30) under traffic, edits and kills (SEED=1)
-	@tools/bootstrap combinations
 	@tests/soak/run --minutes $(or $(MINUTES),30) --seed $(or $(SEED),1)
 
 fuzz: ## Search for inputs that break a parser: MINUTES (1) of CPU time for each fuzz target, or for those in TARGET="json patch"
@@ -301,11 +306,11 @@ docs: ## Build the manual as a site with search, in build/site (SERVE=1 serves i
 	@tools/bootstrap docs
 	@$(PYTHON) tools/site/build $(if $(SERVE),--serve)
 
-bench: release-for-tests ## Measure the operator against a real API server (micromamba or Go 1.26 in PATH; half an hour)
+bench: release-for-tests ## Measure the operator against a real API server (micromamba or Go 1.27 in PATH; half an hour)
 	@cmake --build $(RELEASE) --target bench_programs
 	@bench/converge/run
 
-bench-apiserver: release-for-tests ## Measure our API server beside kube-apiserver and etcd, its store beside SQLite (Go 1.26 in PATH)
+bench-apiserver: release-for-tests ## Measure our API server beside kube-apiserver and etcd, its store beside SQLite (Go 1.27 in PATH)
 	@cmake --build $(RELEASE) --target store_bench api_load
 	@$(RELEASE)/bench/store_bench $(RELEASE)
 	@bench/apiserver/run
@@ -314,19 +319,18 @@ bench-engines: release-for-tests ## Measure conversations on two real vLLM worke
 	@tools/bootstrap proxies
 	@bench/conversations/run
 
-bench-fetch: release-for-tests ## Measure how adapters come, beside curl, s5cmd, aws and hf (Go 1.26 in PATH for s5cmd; 25 GB of disk, 20 of memory; GIGABYTES=1 for less)
+bench-fetch: release-for-tests ## Measure how adapters come, beside curl, s5cmd, aws and hf (Go 1.27 in PATH for s5cmd; 25 GB of disk, 20 of memory; GIGABYTES=1 for less)
 	@tools/bootstrap fetch
 	@cmake --build $(RELEASE) --target assignment_bench
 	@$(RELEASE)/bench/assignment_bench
 	@bench/fetch/run --gigabytes $(or $(GIGABYTES),8)
 
 bench-gateway: release-for-tests ## Measure the gateway and the agent beside nginx and vllm-router (over an hour; BASELINE=PROGRAM, PARTS=capacity)
-	@tools/bootstrap proxies plot
+	@tools/bootstrap proxies
 	@cmake --build $(RELEASE) --target gpu_engine inference_load workload model_load slow_clock
 	@bench/gateway/run --plot build/routers.svg $(if $(BASELINE),--baseline "$(BASELINE)") $(if $(PARTS),--parts $(PARTS))
 
-bench-placement: release-for-tests ## Measure the first token and misses on simulated workers, and 10,000 OnDemand models on kube-apiserver (micromamba or Go 1.26 in PATH; TRACES=DIR)
-	@tools/bootstrap plot
+bench-placement: release-for-tests ## Measure the first token and misses on simulated workers, and 10,000 OnDemand models on kube-apiserver (micromamba or Go 1.27 in PATH; TRACES=DIR)
 	@cmake --build $(RELEASE) --target ttft_sim model_load bare_client
 	@bench/placement/run --plot build/placement.svg --first-token-plot build/first-token.svg $(if $(TRACES),--traces $(TRACES))
 
@@ -362,7 +366,7 @@ image-root: release
 	@packaging/image-root $(RELEASE)/src/cli/dynamod build/image-root
 
 image-root-arm64:
-	@tools/bootstrap release image
+	@tools/bootstrap release clang image
 	@packaging/sysroot arm64 build/sysroot-arm64
 	@cmake --preset arm64 --log-level=WARNING $(ARM64_CMAKE_FLAGS)
 	@cmake --build build/arm64 --target dynamod

@@ -6,8 +6,8 @@ set(CMAKE_CXX_COMPILER_TARGET aarch64-linux-gnu)
 get_filename_component(CMAKE_SYSROOT ${CMAKE_CURRENT_LIST_DIR}/../build/sysroot-arm64 ABSOLUTE)
 
 # The host's ld and strip know only the host's processor.
-set(DYNAMOD_LINKER lld-19)
-set(CMAKE_EXE_LINKER_FLAGS_INIT "-fuse-ld=lld-19 -Wl,--strip-all")
+set(DYNAMOD_LINKER lld-22)
+set(CMAKE_EXE_LINKER_FLAGS_INIT "-fuse-ld=lld-22 -Wl,--strip-all")
 
 set(CMAKE_FIND_ROOT_PATH_MODE_PROGRAM NEVER)
 foreach(kind INCLUDE LIBRARY PACKAGE)

@@ -2,10 +2,16 @@
 # Their C library is glibc 2.28, so the program runs on every Linux that has this version or a later one.
 get_filename_component(conda ${CMAKE_CURRENT_LIST_DIR}/../build/conda ABSOLUTE)
 
-set(CMAKE_C_COMPILER ${conda}/bin/clang-19)
-set(CMAKE_CXX_COMPILER ${conda}/bin/clang++-19)
-set(DYNAMOD_LINKER lld)
-set(DYNAMOD_PYTHON ${conda}/bin/python3)
+# The preset has named the compilers.
+foreach(language C CXX)
+  cmake_path(ABSOLUTE_PATH CMAKE_${language}_COMPILER BASE_DIRECTORY ${conda}/bin)
+endforeach()
+if(CMAKE_CXX_COMPILER MATCHES "clang[^/]*$")
+  set(DYNAMOD_LINKER lld)
+else()
+  set(DYNAMOD_LINKER bfd)
+endif()
+set(Python_ROOT_DIR ${conda})
 foreach(tool ar ranlib strip)
   string(TOUPPER ${tool} name)
   file(GLOB path ${conda}/bin/*-conda-linux-gnu-${tool})

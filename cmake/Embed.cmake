@@ -6,7 +6,7 @@ function(dynamod_embed target)
   set(index 0)
   foreach(file ${ARGN})
     set(path ${CMAKE_SOURCE_DIR}/${file})
-    # Not #embed: Clang 19 mistakes its bytes for signed, and ccache does not follow it.
+    # Not #embed: C++23 lacks it, and ccache does not follow it.
     file(READ ${path} hex HEX)
     string(REGEX REPLACE "(..)" "\\\\x\\1" bytes "${hex}")
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${path})

@@ -50,7 +50,7 @@ function(dynamod_compile target)
   set_target_properties(${target} PROPERTIES DEFINE_SYMBOL "")  # the header's macros are those of all
   if(DYNAMOD_UNITS)
     get_target_property(sources ${target} SOURCES)
-    execute_process(COMMAND ${DYNAMOD_PYTHON} ${CMAKE_SOURCE_DIR}/tools/units.py ${sources}
+    execute_process(COMMAND ${Python_EXECUTABLE} ${CMAKE_SOURCE_DIR}/tools/units.py ${sources}
                     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} OUTPUT_VARIABLE units COMMAND_ERROR_IS_FATAL ANY)
     foreach(source unit IN ZIP_LISTS sources units)
       set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${target}_${unit})

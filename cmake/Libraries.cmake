@@ -37,7 +37,7 @@ else()
 endif()
 
 # Headers of libraries are not ours to warn about.
-foreach(lib Boost::headers Boost::json fmt::fmt spdlog::spdlog yaml-cpp prometheus-cpp::core re2::re2 SQLite::SQLite3 ZLIB::ZLIB LibArchive::LibArchive pugixml::pugixml)
+foreach(lib Boost::headers Boost::json fmt::fmt spdlog::spdlog yaml-cpp prometheus-cpp::core re2::re2 SQLite3::SQLite3 ZLIB::ZLIB LibArchive::LibArchive pugixml::pugixml)
   if(TARGET ${lib})
     get_target_property(dirs ${lib} INTERFACE_INCLUDE_DIRECTORIES)
     if(dirs)

@@ -5,8 +5,8 @@ endif()
 target_precompile_headers(dynamod_pch PRIVATE ${CMAKE_CURRENT_LIST_DIR}/pch_layers.h)
 
 # Without optimisation, every object would get its own copy of each inline function and template that it calls.
-# With -fpch-codegen, those of the precompiled header are compiled once, into the library dynamod_pch.
-if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
+# With Clang's -fpch-codegen, those of the precompiled header are compiled once, into the library dynamod_pch.
+if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug" OR NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   return()
 endif()
 list(APPEND CMAKE_CXX_COMPILE_OPTIONS_CREATE_PCH -fpch-codegen)

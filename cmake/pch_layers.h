@@ -24,6 +24,8 @@
 #include "kube/service.h"
 #include "pch.h"
 
+// GCC keeps no instantiations in a precompiled header, and would repeat these in every source.
+#ifdef __clang__
 namespace dynamod::precompiled {
 
 template <class T>
@@ -167,3 +169,4 @@ inline void use_all(const std::string& key) {
 }
 
 }  // namespace dynamod::precompiled
+#endif

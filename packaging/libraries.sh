@@ -33,6 +33,21 @@ foreign_libraries() {
   done
 }
 
+# is_gcc_runtime FILE: whether it is a library of a GCC that does not come from Debian.
+is_gcc_runtime() {
+  [[ ${1##*/} == @(libstdc++|libgcc_s).so.* ]] && ! debian_package "$1" &>/dev/null
+}
+
+# bundle_gcc_runtime DIRECTORY LIBRARY...: copies those of the libraries that are such, and prints the paths of the copies.
+bundle_gcc_runtime() {
+  local library
+  for library in "${@:2}"; do
+    is_gcc_runtime "$library" || continue
+    install -D -m 644 --strip "$library" "$1/${library##*/}"
+    echo "$1/${library##*/}"
+  done
+}
+
 # debian_package FILE: prints the name of the installed package that owns the file.
 debian_package() {
   local path owner

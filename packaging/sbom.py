@@ -3,7 +3,8 @@
 It leaves out the compiler's own headers, code that the libraries vendor, and what is installed separately: the
 dependencies of the .deb, and engines.
 
-As a command, it reads the fields of `debian_component` from standard input, one package on each line, and prints the bill.
+As a command, it reads one component from each line of standard input, and prints the bill. A line has the word `debian` or
+`gcc`, and then the arguments of `debian_component` or `gcc_component`.
 """
 
 import json
@@ -46,6 +47,12 @@ def debian_component(name: str, version: str, architecture: str, source: str, *f
     return library("deb/debian", name, version, qualifiers, [file.lstrip("/") for file in files])
 
 
+def gcc_component(version: str, *files: str) -> Component:
+    """The runtime libraries of a GCC that no package manager knows."""
+    component = library("generic", "gcc", version, {}, [file.lstrip("/") for file in files])
+    return component | {"licenses": [{"expression": "GPL-3.0-or-later WITH GCC-exception-3.1"}]}
+
+
 def conda_component(package: dict[str, Any], files: Iterable[str]) -> Component:
     # The record's own channel is the address of the mirror that the build machine uses.
     qualifiers = {"build": package["build"], "channel": "conda-forge", "subdir": package["subdir"]}
@@ -80,4 +87,6 @@ def library(registry: str, name: str, version: str, qualifiers: dict[str, str], 
 if __name__ == "__main__":
     if len(sys.argv) != 2:
         sys.exit(__doc__)
-    print(of_program(Path(sys.argv[1]), [debian_component(*line.split()) for line in sys.stdin]), end="")
+    lines = map(str.split, sys.stdin)
+    libraries = [gcc_component(*fields) if kind == "gcc" else debian_component(*fields) for kind, *fields in lines]
+    print(of_program(Path(sys.argv[1]), libraries), end="")

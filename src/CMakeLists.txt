@@ -14,6 +14,8 @@ target_link_libraries(dynamod_common INTERFACE $<LINK_ONLY:dynamod_pch>)
 if(DYNAMOD_UNIT_TESTS)
   target_link_libraries(dynamod_pch PUBLIC GTest::gmock)
   target_compile_definitions(dynamod_common INTERFACE DYNAMOD_UNIT_TESTS)
+  # GCC uses the precompiled header only in sources that define the same macros.
+  target_compile_options(dynamod_common INTERFACE $<TARGET_PROPERTY:GTest::gtest,INTERFACE_COMPILE_OPTIONS>)
 endif()
 include(PrecompiledLayers)
 

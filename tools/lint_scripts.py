@@ -4,6 +4,7 @@ import fcntl
 import re
 import shutil
 import subprocess
+import sys
 from pathlib import Path
 
 from new_files import ROOT
@@ -70,7 +71,7 @@ def _install(cache: Path) -> Path:
         if not (directory / "installed").exists():
             print(f"installing {' '.join(_PACKAGES)} (once)", flush=True)
             shutil.rmtree(directory, ignore_errors=True)
-            subprocess.run(["/usr/bin/python3", "-m", "venv", directory], check=True)
+            subprocess.run([sys.executable, "-m", "venv", directory], check=True)
             subprocess.run([directory / "bin" / "pip", "install", "--quiet", *_PACKAGES], check=True)
             (directory / "installed").touch()
     return directory / "bin"

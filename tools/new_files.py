@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Lists the files that lint checks: those added after the baseline commit, committed or not.
 
 A file of the baseline stays exempt wherever it moves. Renames are followed commit by commit, so it may be edited freely

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Which sources can be compiled as one, since their headers cost more than they do: none uses a name local to another.
 
 usage: units.py SOURCE...     prints the number of each one's unit, as a list of CMake's (see cmake/Layer.cmake)

@@ -30,7 +30,7 @@ jobs:
     permissions:
       contents: read
     container:
-      image: buildpack-deps:bookworm
+      image: gcc:16 # Debian, with a newer GCC than its own
       # --init reaps the processes of deleted pods. The cluster suite's containerd needs the host's cgroups, and a /tmp that is
       # not an overlay. vLLM's processes need more shared memory than Docker's 64 MiB.
       options: --init --shm-size=4g ${{ inputs.privileged && '--privileged --cgroupns=host --volume /tmp' || '' }}
@@ -53,8 +53,17 @@ jobs:
           if [ -e "$setting" ]; then echo 0 >"$setting"; fi
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: "26"
+          package-manager-cache: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
+      - name: Install CMake
+        run: python3 -m pip install 'cmake~=4.4'
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

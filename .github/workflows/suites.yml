@@ -41,6 +41,7 @@ jobs:
           - test-packages
           - test-demo
           - test-standalone
+          - test-gcc
           - test-threads
           - test-upgrade
           - test-sim

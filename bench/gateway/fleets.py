@@ -200,7 +200,7 @@ def runnable_seconds(pids: Sequence[int]) -> dict[str, float]:
         for thread in Path(f"/proc/{pid}/task").iterdir():
             try:
                 running, waiting, _ = (thread / "schedstat").read_text().split()
-            except (FileNotFoundError, ProcessLookupError):  # The thread has just ended.
+            except FileNotFoundError, ProcessLookupError:  # The thread has just ended.
                 continue
             seconds[thread.name] = (int(running) + int(waiting)) / 1e9
     return seconds

@@ -31,4 +31,4 @@ dynamod_layer(gateway
     frontend/frontend_dispatcher_test.cc frontend/frontend_plan_test.cc frontend/frontend_queue_test.cc frontend/frontend_retry_test.cc
     frontend/frontend_path_test.cc frontend/steering_test.cc frontend/versioned_names_test.cc queue/standby_window_test.cc queue/worker_queue_test.cc
   TEST_USES testing)
-target_compile_options(dynamod_gateway PRIVATE -Wthread-safety)
+target_compile_options(dynamod_gateway PRIVATE $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>)

@@ -2,11 +2,14 @@
 
 import shutil
 import subprocess
+import sys
 from collections.abc import Callable
 from pathlib import Path
 
 from .paths import CACHE
 from .programs import locked, python_tools, say
+
+_ENVIRONMENTS = CACHE / f"environments-{sys.implementation.cache_tag}"
 
 
 def ensure_environment(name: str, requirements: Path) -> Path:
@@ -17,13 +20,13 @@ def ensure_environment(name: str, requirements: Path) -> Path:
 
 def ensure(name: str, contents: str, fill: Callable[[Path], None], size: str = "small") -> Path:
     """The folder of a virtual environment that `fill` has installed into; a new one when `contents` is another text."""
-    folder = CACHE / "environments" / name
+    folder = _ENVIRONMENTS / name
     installed = folder / "installed.txt"
-    with locked(CACHE / "environments" / f".{name}.lock"):
+    with locked(_ENVIRONMENTS / f".{name}.lock"):
         if not installed.exists() or installed.read_text() != contents:
             say(f"installing {name} ({size}, once)")
             shutil.rmtree(folder, ignore_errors=True)
-            subprocess.run([python_tools() / "uv", "venv", "--quiet", "--python", "/usr/bin/python3", folder], check=True)
+            subprocess.run([python_tools() / "uv", "venv", "--quiet", "--python", sys.executable, folder], check=True)
             fill(folder)
             installed.write_text(contents)
     return folder

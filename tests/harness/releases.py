@@ -50,7 +50,10 @@ def ensure(commit: str) -> None:
 
 
 def ensure_chart_and_image(commit: str) -> None:
-    """The release's own scripts make the image, under the name that its chart expects."""
+    """The release's own script makes the image, under the name that its chart expects.
+
+    Today's script lays out its files, because it also knows a libstdc++ that is not Debian's.
+    """
     ensure(commit)
     if image_of(commit).exists():
         return
@@ -58,7 +61,7 @@ def ensure_chart_and_image(commit: str) -> None:
     with tempfile.TemporaryDirectory() as source:
         _extract(commit, source)
         shutil.copytree(Path(source, "deploy/chart"), chart_of(commit), dirs_exist_ok=True)
-        subprocess.run(["packaging/image-root", program_of(commit), "root"], cwd=source, check=True)
+        subprocess.run([REPOSITORY / "packaging/image-root", program_of(commit), f"{source}/root"], check=True)
         name = f"localhost/dynamod:{version}"
         subprocess.run(["packaging/image", "root", version, name, image_of(commit)], cwd=source, check=True)
 

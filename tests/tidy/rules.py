@@ -128,7 +128,7 @@ def door_problems(path: str, text: str) -> Iterator[str]:
             yield f"{line_of(code, match.start())}: {match[0]}: {rule.reason}"
 
 
-# --- coroutines: what GCC 12 miscompiles and nobody reads well -----------------------------------------------------
+# --- coroutines: what GCC has miscompiled and nobody reads well ----------------------------------------------------
 
 def coroutine_problems(text: str) -> Iterator[str]:
     code = without_comments_and_strings(text)

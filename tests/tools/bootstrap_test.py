@@ -16,7 +16,7 @@ def programs(tmp_path: Path) -> Path:
     """The only directory on PATH."""
     directory = tmp_path / "bin"
     directory.mkdir()
-    for name in ("bash", "awk", "cat", "grep", "dirname", "mkdir", "rm", "uname"):
+    for name in ("bash", "awk", "cat", "grep", "dirname", "mkdir", "rm", "sort", "uname"):
         (directory / name).symlink_to(shutil.which(name) or name)
     return directory
 
@@ -26,7 +26,7 @@ def bootstrap(tmp_path: Path, programs: Path) -> Bootstrap:
     """Runs a copy of the scripts, so that their build directory is a temporary one."""
     (tmp_path / "os-release").write_text("ID=fedora\nVERSION_ID=42\n")
     (tmp_path / "tools").mkdir()
-    for name in ("bootstrap", "check-prerequisites", "conda-toolchain", "conda-packages.txt"):
+    for name in ("bootstrap", "check-prerequisites", "check-versions", "conda-toolchain", "conda-packages.txt"):
         shutil.copy(TOOLS / name, tmp_path / "tools")
 
     def run(*sets: str, **variables: str) -> subprocess.CompletedProcess[str]:
@@ -41,19 +41,32 @@ def add_program(directory: Path, name: str, script: str = "") -> None:
     (directory / name).chmod(0o755)
 
 
+def add_current_tools(directory: Path) -> None:
+    versions = {"g++": "16.2.0", "cmake": "cmake version 4.4.0", "python3": "Python 3.15.1", "node": "v26.0.0"}
+    for name, version in versions.items():
+        add_program(directory, name, f"echo {version}")
+
+
 @pytest.fixture
 def conda_calls(tmp_path: Path, programs: Path) -> Path:
     """Puts a stand-in for micromamba on PATH, and returns the file in which it records its arguments."""
-    add_program(programs, "micromamba", f'echo "$@" >>{tmp_path}/calls; mkdir -p {tmp_path}/build/conda/conda-meta')
+    prefix = tmp_path / "build/conda"
+    (tmp_path / "tools-of-conda").mkdir()
+    add_current_tools(tmp_path / "tools-of-conda")
+    install = f"mkdir -p {prefix}/conda-meta; {shutil.which('cp')} -rT {tmp_path}/tools-of-conda {prefix}/bin"
+    add_program(programs, "micromamba", f'echo "$@" >>{tmp_path}/calls; {install}')
     return tmp_path / "calls"
 
 
 def test_it_lists_only_what_is_missing(bootstrap: Bootstrap, programs: Path) -> None:
-    add_program(programs, "cmake")
+    add_program(programs, "cmake", "echo cmake version 4.10.0")
+    add_program(programs, "g++", "echo 12.2.0")
     done = bootstrap("release")
     assert done.returncode == 1
     assert "micromamba" in done.stderr
-    assert "Clang 19" in done.stderr
+    assert "GCC 16 or later, as g++ (PATH has 12.2.0)" in done.stderr
+    assert "Clang" not in done.stderr
+    assert "Clang 22" in bootstrap("build").stderr
     assert "Ninja" in done.stderr
     assert "CMake" not in done.stderr
     assert "Node.js" in done.stderr
@@ -74,7 +87,7 @@ def test_it_installs_from_conda_forge_once(bootstrap: Bootstrap, conda_calls: Pa
     assert (second.returncode, second.stdout, second.stderr) == (0, "", "")
     [call] = conda_calls.read_text().splitlines()
     assert call.startswith("create ")
-    assert "--override-channels --channel conda-forge clangxx=19" in call
+    assert "--override-channels --channel conda-forge gxx=16" in call
 
 
 def test_it_installs_a_package_that_is_added(bootstrap: Bootstrap, conda_calls: Path, tmp_path: Path) -> None:
@@ -96,12 +109,25 @@ def test_it_lists_what_conda_forge_does_not_supply(bootstrap: Bootstrap) -> None
 
 
 @pytest.mark.usefixtures("conda_calls")
-def test_the_toolchain_is_debians_only_on_debian(bootstrap: Bootstrap, tmp_path: Path) -> None:
+def test_the_toolchain_is_debians_only_with_current_tools(bootstrap: Bootstrap, tmp_path: Path, programs: Path) -> None:
     assert bootstrap("--toolchain").stdout == "conda\n"
     assert bootstrap("--toolchain", DYNAMOD_TOOLCHAIN="system").stdout == "system\n"
     assert bootstrap("--toolchain", DYNAMOD_TOOLCHAIN="gcc").returncode == 2
     (tmp_path / "os-release").write_text("ID=debian\nVERSION_ID=12\n")
+    assert bootstrap("--toolchain").stdout == "conda\n"
+    add_current_tools(programs)
     assert bootstrap("--toolchain").stdout == "debian\n"
+
+
+def test_debians_own_tools_are_named_as_too_old(bootstrap: Bootstrap, tmp_path: Path, programs: Path) -> None:
+    (tmp_path / "os-release").write_text("ID=debian\nVERSION_ID=12\n")
+    add_current_tools(programs)
+    add_program(programs, "cmake", "echo cmake version 3.25.1")
+    done = bootstrap("release")
+    assert done.returncode == 1
+    assert [line for line in done.stderr.splitlines() if line.startswith("  ")] == [
+        "  CMake 4.4 or later, as cmake (PATH has 3.25.1)"
+    ]
 
 
 def test_an_unknown_set_is_named(bootstrap: Bootstrap) -> None:

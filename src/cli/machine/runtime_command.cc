@@ -16,7 +16,7 @@ namespace {
 
 Async<> list_runtimes(RuntimeTools* tools) {
   CO_CHECK(co_await tools->look_for_gpus());
-  constexpr std::string_view kRow = "{:<8} {:<15} {:<10} {}\n";
+  static constexpr std::string_view kRow = "{:<8} {:<15} {:<10} {}\n";
   std::string text = fmt::format(kRow, "NAME", "STATE", "SIZE", "CONTENTS");
   for (const std::string_view name : local::kRuntimeNames) {
     const auto installed = tools->store().find(name);

@@ -6,11 +6,19 @@ namespace dynamod::plugin {
 std::vector<SessionCommand> all_commands() {
   std::vector<SessionCommand> commands = {
       // Everyday use.
-      list_command(), add_command(), apply_command(), set_command(), delete_command(),
-      status_command(), top_command(), ask_command(), ui_command(),
+      list_command(),
+      add_command(),
+      apply_command(),
+      set_command(),
+      delete_command(),
+      status_command(),
+      top_command(),
+      ask_command(),
+      ui_command(),
 
       // Diagnosis.
-      why_command(), doctor_command(),
+      why_command(),
+      doctor_command(),
 
       slots_command(),
 

@@ -210,7 +210,7 @@ Async<> ServerConnection::answer_all() {
     if (!parser_->has_head()) {
       Response response = response_of(*refusal_);
       const Framing framing = frame_response(response, "GET", true, false);
-      co_await write_response(std::move(response), framing);
+      (void)co_await write_response(std::move(response), framing);
       break;
     }
     const Result<bool> kept = co_await answer_one();

@@ -152,7 +152,7 @@ Async<std::optional<WebSocketMessage>> WebSocket::read() {
     Result<std::optional<WebSocketMessage>> message = parser_.next();
     if (!message) {
       const bool too_big = message.error().kind == Error::Kind::kTooLarge;
-      co_await close(too_big ? kTooBig : kProtocolError, message.error().message);
+      (void)co_await close(too_big ? kTooBig : kProtocolError, message.error().message);
       co_return message;
     }
     if (!*message) {

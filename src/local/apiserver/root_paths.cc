@@ -20,6 +20,12 @@ constexpr const char* kPlatform = "linux/arm64";
 constexpr const char* kPlatform = "linux/amd64";
 #endif
 
+#ifdef __clang__
+constexpr const char* kCompiler = "clang";
+#else
+constexpr const char* kCompiler = "gcc";
+#endif
+
 constexpr std::string_view kOpenApiRoot = "/openapi/v3";
 
 // "v1.36.3" is major 1, minor 36.
@@ -79,7 +85,7 @@ json::object RootPaths::version() const {
           {"gitTreeState", "clean"},
           {"buildDate", "1970-01-01T00:00:00Z"},
           {"goVersion", ""},
-          {"compiler", "clang"},
+          {"compiler", kCompiler},
           {"platform", kPlatform}};
 }
 

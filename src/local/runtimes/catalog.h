@@ -12,7 +12,8 @@ inline constexpr std::string_view kVllmRuntime = "vllm";
 inline constexpr std::string_view kDynamoRuntime = "dynamo";
 inline constexpr std::array kRuntimeNames{kVllmRuntime, kDynamoRuntime};
 
-inline constexpr const char* kPythonVersion = "3.11";  // the pins are resolved for it
+// The pins are resolved for this version. Some of vLLM's dependencies have no wheel for 3.15.
+inline constexpr const char* kPythonVersion = "3.14";
 
 enum class Device : std::uint8_t { kCpu, kCuda };
 

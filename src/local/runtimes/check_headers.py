@@ -15,7 +15,7 @@ if compiler and shutil.which(compiler):
     done = subprocess.run(command, input="#include <Python.h>\n", capture_output=True, text=True, check=False)
     if done.returncode != 0:
         sys.exit(
-            f"{done.stderr}\nTriton needs the headers of Python and of the C library. Install python3.11-dev and "
-            "libc6-dev (Fedora, RHEL: python3.11-devel and glibc-devel), or set UV_MANAGED_PYTHON=1 for a Python "
+            f"{done.stderr}\nTriton needs the headers of Python and of the C library. Install python3.14-dev and "
+            "libc6-dev (Fedora, RHEL: python3.14-devel and glibc-devel), or set UV_MANAGED_PYTHON=1 for a Python "
             "that has its own."
         )

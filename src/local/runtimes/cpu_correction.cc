@@ -20,11 +20,20 @@ Result<> write_if_changed(Files& files, const std::string& path, std::string_vie
   return files.write(path, content);
 }
 
+// An earlier release may have made the environment with another version of Python.
+std::string site_packages(const Folders& folders, const std::string& environment) {
+  const auto names = folders.list(environment + "/lib").value_or(std::vector<std::string>());
+  for (const std::string& name : names) {
+    if (name.starts_with("python3."))
+      return fmt::format("{}/lib/{}/site-packages", environment, name);
+  }
+  return fmt::format("{}/lib/python{}/site-packages", environment, kPythonVersion);
+}
+
 }  // namespace
 
 Result<> add_cpu_correction(Files& files, Folders& folders, const std::string& environment) {
-  const std::string packages =
-      fmt::format("{}/lib/python{}/site-packages", environment, kPythonVersion);
+  const std::string packages = site_packages(folders, environment);
   const std::string stem = fmt::format("{}/{}", packages, kCorrectionModule);
   const std::string source = fmt::format("{}/{}.py", kCorrectionSources, kCorrectionModule);
   CHECK_OK(folders.make(packages));

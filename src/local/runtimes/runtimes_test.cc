@@ -167,7 +167,7 @@ TEST_F(RuntimesTest, AFailedDownloadLeavesTheInstalledRuntime) {
 }
 
 TEST_F(RuntimesTest, OnlyVllmForCpusGetsTheCorrection) {
-  const std::string packages = root + "/vllm/lib/python3.11/site-packages";
+  const std::string packages = root + "/vllm/lib/python3.14/site-packages";
   ASSERT_TRUE(install(kVllmRuntime, Device::kCpu));
   EXPECT_THAT(folders->list(packages).value(),
               ElementsAre("dynamod_cpu_lora.pth", "dynamod_cpu_lora.py"));
@@ -176,6 +176,15 @@ TEST_F(RuntimesTest, OnlyVllmForCpusGetsTheCorrection) {
   EXPECT_THAT(files->read(packages + "/dynamod_cpu_lora.py").value(), HasSubstr("bgmv_shrink"));
   ASSERT_TRUE(install(kVllmRuntime, Device::kCuda));
   EXPECT_FALSE(files->exists(packages));
+}
+
+TEST_F(RuntimesTest, ARuntimeWithAnOlderPythonGetsTheCorrectionWhereItReadsIt) {
+  const std::string packages = root + "/vllm/lib/python3.11/site-packages";
+  ASSERT_TRUE(folders->make(packages));
+  ASSERT_TRUE(add_cpu_correction(*files, *folders, root + "/vllm"));
+  EXPECT_THAT(folders->list(packages).value(),
+              ElementsAre("dynamod_cpu_lora.pth", "dynamod_cpu_lora.py"));
+  EXPECT_THAT(folders->list(root + "/vllm/lib").value(), ElementsAre("python3.11"));
 }
 
 TEST_F(RuntimesTest, TheCorrectionCanComeFirstInThePathOfTheRuntimesImages) {

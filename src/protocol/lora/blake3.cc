@@ -129,11 +129,11 @@ Words8 hash_tree(std::string_view data) {
     }
     subtrees.push_back(value);
   }
-  Words8 value = hash_chunk(data, chunks, subtrees.empty() ? kRoot : 0);
+  Words8 value = hash_chunk(data, chunks, subtrees.empty() ? std::uint32_t{kRoot} : 0);
   while (!subtrees.empty()) {
     const Words8 left = subtrees.back();
     subtrees.pop_back();
-    value = join(left, value, subtrees.empty() ? kRoot : 0);
+    value = join(left, value, subtrees.empty() ? std::uint32_t{kRoot} : 0);
   }
   return value;
 }

@@ -14,7 +14,7 @@ endif()
 find_program(DYNAMOD_NODE NAMES node nodejs)
 find_program(DYNAMOD_NPM npm)
 if(NOT DYNAMOD_NODE OR NOT DYNAMOD_NPM)
-  message(FATAL_ERROR "The dashboard needs Node.js 18 or later and npm: apt-get install nodejs npm, "
+  message(FATAL_ERROR "The dashboard needs Node.js 26 or later and npm: put them on PATH, "
                       "or build without it: -DDYNAMOD_DASHBOARD=OFF")
 endif()
 

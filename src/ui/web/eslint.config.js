@@ -6,9 +6,13 @@ import typescript from "typescript-eslint";
 
 export default defineConfig(js.configs.recommended, {
   files: ["**/*.ts", "**/*.tsx"],
-  extends: [typescript.configs.strictTypeChecked, hooks.configs["recommended-latest"]],
+  extends: [typescript.configs.strictTypeChecked],
+  plugins: { "react-hooks": hooks },
   languageOptions: { parserOptions: { projectService: true } },
   rules: {
+    // The plugin's other rules are for React's compiler, which Preact does not have.
+    "react-hooks/rules-of-hooks": "error",
+    "react-hooks/exhaustive-deps": "error",
     "@typescript-eslint/restrict-template-expressions": ["error", { allowNumber: true }],
     "@typescript-eslint/no-floating-promises": [
       "error",

@@ -60,7 +60,8 @@ def assert_real_answers(printed):
 def root(tmp_path_factory):
     """A system with Python and the unpacked tarball."""
     system = Root.bootstrap(tmp_path_factory.mktemp("demo") / "root")
-    system.install("python3-venv", "libnuma1", "ca-certificates")
+    system.install("libnuma1", "ca-certificates")
+    system.install_engine_python()
     shutil.copy(CA_BUNDLE, system / CA_BUNDLE)
     shutil.copy(TARBALL, system / "/tmp")
     system.as_user(f"mkdir dynamod && tar -xf /tmp/{TARBALL.name} -C dynamod --strip-components=1")

@@ -39,7 +39,8 @@ ask("checkpoint-1")
 @pytest.fixture
 def root(tmp_path):
     system = Root.bootstrap(tmp_path / "root")
-    system.install("python3-venv", "libnuma1", "ca-certificates")
+    system.install("libnuma1", "ca-certificates")
+    system.install_engine_python()
     shutil.copy(CA_BUNDLE, system / CA_BUNDLE)
     shutil.copy(WHEEL, system / "/tmp")
     for name in ("pirate", "robot"):

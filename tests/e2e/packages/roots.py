@@ -1,7 +1,10 @@
 """Minimal Debian systems in directories, and commands that run inside them."""
 
 import platform
+import shutil
 import subprocess
+import sys
+import sysconfig
 from pathlib import Path
 
 USER = "tester"
@@ -50,6 +53,14 @@ class Root:
         self.as_root(
             f"DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends {' '.join(packages)}"
         )
+
+    def install_engine_python(self) -> None:
+        """Copies the tests' own Python, which uv would otherwise download from GitHub. Debian's brings its libraries."""
+        self.install("python3-venv")
+        name = f"python{sysconfig.get_python_version()}"
+        shutil.copytree(sys.base_prefix, self / "/opt/python", symlinks=True)
+        (self / "/etc/ld.so.conf.d/python.conf").write_text("/opt/python/lib\n")
+        self.as_root(f"ln -s /opt/python/bin/{name} /usr/bin && ldconfig && {name} -c 'import ssl, ctypes'")
 
     def as_root(self, script: str):
         return run(*self._sandbox("/root"), "sh", "-ec", script)

@@ -31,7 +31,7 @@ esac
 UV_WITH_OTHER_LIST = """#!/bin/sh
 for word; do
   shift
-  case $word in 3.11) word={python} ;; */dynamod-requirements) word={packages} ;; esac
+  case $word in 3.14) word={python} ;; */dynamod-requirements) word={packages} ;; esac
   set -- "$@" "$word"
 done
 exec {uv} "$@"
@@ -110,7 +110,7 @@ def test_an_interrupted_installation_leaves_no_process_and_no_runtime(machine):
 
 def test_a_runtime_of_an_earlier_release_is_corrected_without_a_download(machine):
     assert machine.dynamod("runtime", "install", "vllm", "--device=cpu").returncode == 0
-    packages = machine.folder / "runtimes/vllm/lib/python3.11/site-packages"
+    packages = machine.folder / "runtimes/vllm/lib/python3.14/site-packages"
     correction = {path: path.read_text() for path in packages.iterdir()}
     assert len(correction) == 2
     for run in (lambda: machine.dynamod("runtime", "install", "vllm", "--device=cpu"), machine.start):

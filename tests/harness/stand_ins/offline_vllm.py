@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Stands in for `vllm serve MODEL` without a network. It prints the digest of what it finds in HF_HUB_CACHE at its start.
 
 It waits for nothing and checks nothing, so its log shows any file that an agent should have kept from it.

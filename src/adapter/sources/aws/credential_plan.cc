@@ -50,7 +50,7 @@ std::string_view first_key(const AwsProfile& profile,
 
 Provided complete_keys(AwsCredentials keys, std::string_view secret_name) {
   if (keys.access_key.empty()) return std::nullopt;
-  if (!keys.secret_key.empty()) return std::move(keys);
+  if (!keys.secret_key.empty()) return keys;
   return deny(fmt::format("{} has an access key without {}: add it", keys.origin, secret_name));
 }
 
@@ -86,7 +86,7 @@ Provided from_web_identity(const AwsProfile& profile, const Env& env) {
         profile.name));
   }
   if (identity.role.session_name.empty()) identity.role.session_name = kSessionName;
-  return std::move(identity);
+  return identity;
 }
 
 Provided from_process(const AwsProfile& profile) {
@@ -152,7 +152,7 @@ Provided from_instance(const AwsConfig& config) {
                  kMetadataAttemptsMax));
   metadata.allows_v1 =
       !config.get("AWS_EC2_METADATA_V1_DISABLED", "ec2_metadata_v1_disabled").is_true();
-  return std::move(metadata);
+  return metadata;
 }
 
 // The hosts to which botocore sends a container's token without TLS.

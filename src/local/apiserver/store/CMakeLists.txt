@@ -1,6 +1,6 @@
 dynamod_layer(local/apiserver/store
   USES base kube
-  LIBRARIES SQLite::SQLite3
+  LIBRARIES SQLite3::SQLite3
   SOURCES
     history.cc live_cursor.cc live_store.cc live_store_writer.cc log_room.cc null_journal.cc sqlite.cc
     sqlite_journal.cc sqlite_log.cc

@@ -1,6 +1,6 @@
 module dynamod.dev/tests/oracle
 
-go 1.24
+go 1.27.0
 
 require sigs.k8s.io/yaml v1.6.0
 

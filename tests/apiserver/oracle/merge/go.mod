@@ -1,6 +1,6 @@
 module dynamod.dev/tests/oracle/merge
 
-go 1.26.0
+go 1.27.0
 
 require (
 	gopkg.in/evanphx/json-patch.v4 v4.13.0

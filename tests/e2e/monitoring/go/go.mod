@@ -1,6 +1,6 @@
 module dynamod.dev/tests/monitoring
 
-go 1.24
+go 1.27.0
 
 require (
 	github.com/grafana/grafana-foundation-sdk/go v0.0.22

@@ -1,5 +1,5 @@
 module dynamod.test/etcd
 
-go 1.26.0
+go 1.27.0
 
 require go.etcd.io/etcd/server/v3 v3.6.16

@@ -1,6 +1,6 @@
 module dynamod.test/oras
 
-go 1.26.7
+go 1.27.0
 
 require oras.land/oras v1.3.6
 

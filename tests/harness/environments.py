@@ -18,7 +18,7 @@ def ensure_environment(name: str, requirements: Path) -> Path:
     return ensure(name, requirements.read_text(), lambda folder: install(folder, "--no-deps", "--requirement", requirements))
 
 
-def ensure(name: str, contents: str, fill: Callable[[Path], None], size: str = "small") -> Path:
+def ensure(name: str, contents: str, fill: Callable[[Path], None], size: str = "small", python: str = sys.executable) -> Path:
     """The folder of a virtual environment that `fill` has installed into; a new one when `contents` is another text."""
     folder = _ENVIRONMENTS / name
     installed = folder / "installed.txt"
@@ -26,10 +26,22 @@ def ensure(name: str, contents: str, fill: Callable[[Path], None], size: str = "
         if not installed.exists() or installed.read_text() != contents:
             say(f"installing {name} ({size}, once)")
             shutil.rmtree(folder, ignore_errors=True)
-            subprocess.run([python_tools() / "uv", "venv", "--quiet", "--python", sys.executable, folder], check=True)
+            subprocess.run([python_tools() / "uv", "venv", "--quiet", "--python", python, folder], check=True)
             fill(folder)
             installed.write_text(contents)
     return folder
+
+
+def other_python(version: str) -> str:
+    """What uv's --python takes for this version: conda-forge's interpreter, or without micromamba one that uv finds or downloads."""
+    if not shutil.which("micromamba"):
+        return version
+    prefix = CACHE / "tools" / f"python-{version}"
+    with locked(CACHE / "tools" / ".lock"):
+        if not (prefix / "bin" / "python").exists():
+            subprocess.run(["micromamba", "create", "--yes", "--quiet", "--prefix", prefix, "--override-channels",
+                            "--channel", "conda-forge", f"python={version}"], check=True)
+    return str(prefix / "bin" / "python")
 
 
 def install(folder: Path, *arguments: str | Path) -> None:

@@ -34,7 +34,7 @@ def main(engine: str, source: str, target: str) -> None:
             with contextlib.redirect_stderr(io.StringIO()):
                 parsed = parser.parse_args(["serve", *arguments] if engine == "vllm" else arguments)
             results.append({name: str(value) for name, value in vars(parsed).items()})
-        except SystemExit, ValueError, IndexError:
+        except (SystemExit, ValueError, IndexError):
             results.append(None)
     Path(target).write_text(json.dumps(results))
 

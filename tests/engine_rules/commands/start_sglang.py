@@ -63,7 +63,7 @@ def check_lora_manager(settings) -> None:
 def takes_loads(settings) -> bool:
     try:
         exec(checks_in("managers/tokenizer_control_mixin.py", ".dp_size"), {"get_parallel": lambda: settings})
-    except AssertionError, ValueError:
+    except (AssertionError, ValueError):
         return False
     return bool(settings.enable_lora)
 

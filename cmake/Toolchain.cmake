@@ -6,6 +6,9 @@ option(DYNAMOD_UNITS "Compile several sources as one" ON)
 set(DYNAMOD_SANITIZE "" CACHE STRING "Sanitizers, as -fsanitize= takes them")
 option(CMAKE_COMPILE_WARNING_AS_ERROR "Stop at a warning" ON)
 find_package(Python 3.14 REQUIRED COMPONENTS Interpreter)
+# It runs once for each target, and a version manager's shim would take longer than the script.
+execute_process(COMMAND ${Python_EXECUTABLE} -c "import sys; print(sys.executable, end='')"
+                OUTPUT_VARIABLE Python_EXECUTABLE COMMAND_ERROR_IS_FATAL ANY)
 set(DYNAMOD_PYTHON ${CMAKE_SOURCE_DIR}/tools/python)  # it also has the packages that tests need
 
 # GCC 16 calls its support of C++26 experimental, and the standard a draft.

@@ -16,13 +16,13 @@ class Counts:
     failed: int = 0
     skipped: int = 0
 
-    def __add__(self, other: "Counts") -> "Counts":
+    def __add__(self, other: Counts) -> Counts:
         return Counts(self.passed + other.passed, self.failed + other.failed, self.skipped + other.skipped)
 
     def __str__(self) -> str:
         return f"{self.passed} passed, {self.failed} failed, {self.skipped} skipped"
 
-    def with_failure(self) -> "Counts":
+    def with_failure(self) -> Counts:
         """Returns counts with at least one failure, for a run that failed outside any test."""
         return Counts(self.passed, max(self.failed, 1), self.skipped)
 

@@ -165,7 +165,7 @@ class Testbed:
             finally:
                 client.kill()
 
-    def _finish(self, client: subprocess.Popen[bytes], before: "Sample", after: "Sample", kibibytes: int) -> Run:
+    def _finish(self, client: subprocess.Popen[bytes], before: Sample, after: Sample, kibibytes: int) -> Run:
         output = client.communicate()[0]
         if client.returncode != 0:
             raise SystemExit(f"workload ended with {client.returncode}")
@@ -188,7 +188,7 @@ class Sample:
     taken_at: float
 
     @staticmethod
-    def take(way: Way, client: int) -> "Sample":
+    def take(way: Way, client: int) -> Sample:
         pids = [client, *(process.pid for process in way.site.processes)]
         return Sample(way.counters(), way.kibibytes(), runnable_seconds(pids), time.monotonic())
 

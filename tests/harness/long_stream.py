@@ -24,7 +24,7 @@ class LongStream:
         self._thread = threading.Thread(target=self._run, args=(request, silence_seconds), daemon=True)
         self._thread.start()
 
-    def wait_begun(self) -> "LongStream":
+    def wait_begun(self) -> LongStream:
         self._has_begun.wait()
         assert self.pieces, self.problem
         return self

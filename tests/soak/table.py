@@ -214,8 +214,8 @@ class Scenario(NamedTuple):
         kinds = Shape.__annotations__.values()
         if len(values) not in (len(kinds) - 1, len(kinds)) or any(len(step) > len(Step._fields) for step in steps):
             raise ValueError(f"write {','.join(Shape._fields[:-1]).upper()}[,ROOM]/EVENT[,CLIENTS]/...")
-        shape = Shape(*map(_value_of, values, kinds))
-        steps = tuple(Step(*map(_value_of, step, ([*Event, *SoakEvent], Clients))) for step in steps)
+        shape = Shape(*map(_value_of, values, kinds, strict=False))
+        steps = tuple(Step(*map(_value_of, step, ([*Event, *SoakEvent], Clients), strict=False)) for step in steps)
         for reason, rows in IMPOSSIBLE.items():
             for row, step in itertools.product(rows, (*steps, ())):
                 if set(row) <= {*shape, *step}:

@@ -217,7 +217,7 @@ TEST_F(FrontendDispatchTest, ALoadIsTriedOnThreeWorkersUnlessTheContentIsAtFault
 }
 
 TEST_F(FrontendDispatchTest, AFailedReplacementOfAnOutdatedCopyIsNotRepeated) {
-  ScriptedAgent& other = add_worker();
+  const ScriptedAgent& other = add_worker();
   agent_.state.copies = {copy_of("a")};
   agent_.state.copies[0].version.revision = "previous";
   agent_.usual = failed_load("VolumeFailed");

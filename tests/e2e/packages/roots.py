@@ -32,7 +32,7 @@ class Root:
         self.path = path
 
     @classmethod
-    def bootstrap(cls, path: Path, release: str = "") -> "Root":
+    def bootstrap(cls, path: Path, release: str = "") -> Root:
         """The essential packages of a Debian release, by default this machine's, and an unprivileged user."""
         release = release or platform.freedesktop_os_release()["VERSION_CODENAME"]
         mirrors = run("apt-get", "indextargets", "--format", "$(REPO_URI)", "Label: Debian").stdout.split()
@@ -42,7 +42,7 @@ class Root:
         root.as_root(f"useradd --create-home {USER} && apt-get update")
         return root
 
-    def copy(self, path: Path) -> "Root":
+    def copy(self, path: Path) -> Root:
         run("cp", "--archive", self.path, path)
         return Root(path)
 

@@ -106,7 +106,7 @@ class Traffic:
             except Exception as error:  # It is an answer that the test does not expect.
                 self.answers[name].append(repr(error))
 
-    def __enter__(self) -> "Traffic":
+    def __enter__(self) -> Traffic:
         for thread in self.threads:
             thread.start()
         eventually(lambda: all(self.answers.values()), "the first answers")

@@ -34,7 +34,7 @@ class Terminal:
         os.close(theirs)
         self.text = ""
 
-    def __enter__(self) -> "Terminal":
+    def __enter__(self) -> Terminal:
         return self
 
     def __exit__(self, *_) -> None:

@@ -4,7 +4,9 @@ get_filename_component(conda ${CMAKE_CURRENT_LIST_DIR}/../build/conda ABSOLUTE)
 
 # The preset has named the compilers.
 foreach(language C CXX)
-  cmake_path(ABSOLUTE_PATH CMAKE_${language}_COMPILER BASE_DIRECTORY ${conda}/bin)
+  if(CMAKE_${language}_COMPILER)  # CMake's own trial builds have only one language
+    cmake_path(ABSOLUTE_PATH CMAKE_${language}_COMPILER BASE_DIRECTORY ${conda}/bin)
+  endif()
 endforeach()
 if(CMAKE_CXX_COMPILER MATCHES "clang[^/]*$")
   set(DYNAMOD_LINKER lld)

@@ -74,7 +74,7 @@ struct World {
       const auto shared = std::make_shared<decltype(handler)>(std::move(handler));
       slot.assign([shared](net::cancellation_type) {
         auto resume = std::move(*shared);  // resuming clears the slot, and with it this function
-        std::move(resume)(net::error::operation_aborted);
+        std::move(resume)(boost::system::error_code(net::error::operation_aborted));
       });
     };
     net::use_awaitable_t<Executor> token;

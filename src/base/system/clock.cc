@@ -27,8 +27,8 @@ auto async_sleep(Clock& clock, SteadyTime when, Token token) {
     slot.assign([&clock, id, shared](net::cancellation_type) {
       if (!clock.cancel(id)) return;
       const auto executor = net::get_associated_executor(*shared);
-      net::post(executor,
-                [shared] { std::invoke(std::move(*shared), net::error::operation_aborted); });
+      const boost::system::error_code aborted = net::error::operation_aborted;
+      net::post(executor, [shared, aborted] { std::invoke(std::move(*shared), aborted); });
     });
   };
   return net::async_initiate<Token, void(boost::system::error_code)>(std::move(initiate), token);

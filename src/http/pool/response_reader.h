@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <boost/beast/http/basic_parser.hpp>
+#include <boost/version.hpp>
 
 #include "http/message.h"
 #include "http/server/pour.h"
@@ -74,6 +75,10 @@ class ResponseReader {
     void on_response_impl(int code, View, int, Code&) override { status = code; }
 
     void on_field_impl(boost::beast::http::field, View name, View value, Code&) override;
+
+#if BOOST_VERSION >= 109000  // Earlier versions pass trailers to on_field_impl.
+    void on_trailer_field_impl(boost::beast::http::field, View, View, Code&) override {}
+#endif
 
     void on_header_impl(Code&) override {}
 

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include <boost/beast/http/basic_parser.hpp>
+#include <boost/version.hpp>
 
 #include "http/message.h"
 
@@ -65,6 +66,10 @@ class RequestParser : private boost::beast::http::basic_parser<true> {
 
   void on_field_impl(boost::beast::http::field field, string_view name, string_view value,
                      error_code& error) override;
+#if BOOST_VERSION >= 109000  // Earlier versions pass trailers to on_field_impl.
+  void on_trailer_field_impl(boost::beast::http::field, string_view, string_view,
+                             error_code&) override {}
+#endif
   void on_header_impl(error_code& error) override;
 
   void on_body_init_impl(const boost::optional<std::uint64_t>&, error_code&) override {}

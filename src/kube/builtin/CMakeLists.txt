@@ -9,3 +9,6 @@ set(openapi ${CMAKE_CURRENT_SOURCE_DIR}/openapi.bin)
 set_source_files_properties(openapi_data.cc PROPERTIES
   COMPILE_DEFINITIONS DYNAMOD_OPENAPI_FILE="${openapi}"
   OBJECT_DEPENDS ${openapi})
+# GCC's link-time optimisation separates the symbols that its assembly defines from their users.
+set_property(SOURCE openapi_data.cc APPEND PROPERTY COMPILE_OPTIONS -fno-lto)
+set_property(SOURCE openapi_data.cc PROPERTY SKIP_PRECOMPILE_HEADERS ON)

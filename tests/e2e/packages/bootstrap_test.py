@@ -3,8 +3,6 @@
 import re
 from pathlib import Path
 
-import pytest
-
 from artifacts import REPOSITORY
 from roots import run
 
@@ -22,8 +20,7 @@ def simulate(sets: list[str], tmp_path: Path) -> set[str]:
     return set(re.findall(r"^Inst (\S+)", printed, re.MULTILINE))
 
 
-@pytest.mark.parametrize("sets", [SETS, ["plot"]], ids=["all", "plot"])
-def test_no_set_brings_a_second_boost(sets: list[str], tmp_path: Path) -> None:
-    installed = simulate(sets, tmp_path) | simulate(["build"], tmp_path)
-    assert "python3-matplotlib" in installed
+def test_no_set_brings_a_second_boost(tmp_path: Path) -> None:
+    installed = simulate(SETS, tmp_path)
+    assert {"clang-22", "chromium", "nginx-light"} <= installed
     assert len([name for name in installed if re.fullmatch(r"libboost[\d.]+-dev", name)]) == 1

@@ -32,6 +32,10 @@ CurlMulti::CurlMulti(Executor executor, Clock& clock, CurlTransfers& transfers)
   curl_multi_setopt(multi_, CURLMOPT_TIMERFUNCTION, &CurlMulti::on_timer);
   curl_multi_setopt(multi_, CURLMOPT_TIMERDATA, this);
   curl_multi_setopt(multi_, CURLMOPT_PIPELINING, CURLPIPE_NOTHING);
+#if CURL_AT_LEAST_VERSION(8, 20, 0)
+  // The resolver's threads belong to this handle, and its cleanup would wait for a stalled one.
+  curl_multi_setopt(multi_, CURLMOPT_QUICK_EXIT, 1L);
+#endif
 }
 
 CurlMulti::~CurlMulti() {

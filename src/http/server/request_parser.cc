@@ -33,12 +33,9 @@ std::expected<std::size_t, Refusal> RequestParser::put(std::string_view bytes) {
   if (!head_done_ && bytes.size() - used > limits_.head_bytes_max) {
     return std::unexpected(refusal_of(beast_http::error::header_limit));
   }
-  // Beast has no limit for these at all.
-  if (head_done_ && !is_done() && bytes.size() - used > limits_.head_bytes_max) {
-    return std::unexpected(
-        Refusal{400, fmt::format("a chunk header or the trailer is larger than {} bytes",
-                                 limits_.head_bytes_max)});
-  }
+  // Beast has no limit for a chunk header, and its older versions have none for the trailer.
+  if (head_done_ && !is_done() && bytes.size() - used > limits_.head_bytes_max)
+    return std::unexpected(refusal_of(beast_http::error::header_limit));
   return used;
 }
 
@@ -85,6 +82,10 @@ std::size_t RequestParser::on_chunk_body_impl(std::uint64_t, string_view bytes, 
 }
 
 Refusal RequestParser::refusal_of(error_code error) const {
+  if (error == beast_http::error::header_limit && head_done_) {
+    return {400, fmt::format("a chunk header or the trailer is larger than {} bytes",
+                             limits_.head_bytes_max)};
+  }
   if (error == beast_http::error::header_limit) {
     return {431, fmt::format("the head of the request is larger than {} bytes or {} fields",
                              limits_.head_bytes_max, limits_.headers_max)};

@@ -4,7 +4,6 @@ import platform
 import shutil
 import subprocess
 import sys
-import sysconfig
 from pathlib import Path
 
 USER = "tester"
@@ -57,10 +56,9 @@ class Root:
     def install_engine_python(self) -> None:
         """Copies the tests' own Python, which uv would otherwise download from GitHub. Debian's brings its libraries."""
         self.install("python3-venv")
-        name = f"python{sysconfig.get_python_version()}"
         shutil.copytree(sys.base_prefix, self / "/opt/python", symlinks=True)
         (self / "/etc/ld.so.conf.d/python.conf").write_text("/opt/python/lib\n")
-        self.as_root(f"ln -s /opt/python/bin/{name} /usr/bin && ldconfig && {name} -c 'import ssl, ctypes'")
+        self.as_root("ldconfig && python3 -c 'import ssl, ctypes'")
 
     def as_root(self, script: str):
         return run(*self._sandbox("/root"), "sh", "-ec", script)
@@ -77,7 +75,7 @@ class Root:
             *("bwrap", "--bind", str(self.path), "/", "--proc", "/proc", "--dev", "/dev"),
             *("--ro-bind", "/sys", "/sys"),  # vLLM reads the CPU topology
             *("--perms", "1777", "--tmpfs", "/dev/shm", "--unshare-pid", "--die-with-parent", "--chdir", home),
-            *("--clearenv", "--setenv", "HOME", home, "--setenv", "PATH", f"{home}/bin:/usr/sbin:/usr/bin"),
+            *("--clearenv", "--setenv", "HOME", home, "--setenv", "PATH", f"{home}/bin:/opt/python/bin:/usr/sbin:/usr/bin"),
             *("--setenv", "AWS_EC2_METADATA_DISABLED", "true"),
             *("--setenv", "NO_GCE_CHECK", "true", "--setenv", "AZURE_TOKEN_CREDENTIALS", "dev"),
         ]

@@ -10,12 +10,16 @@ from .paths import CACHE
 from .programs import locked, python_tools, say
 
 _ENVIRONMENTS = CACHE / f"environments-{sys.implementation.cache_tag}"
+# aiperf needs crick, which has no wheel for a newer Python.
+_OLDER_PYTHONS = {"aiperf": "3.13"}
 
 
 def ensure_environment(name: str, requirements: Path) -> Path:
     """The folder of a virtual environment with the packages that the file lists."""
     # --no-deps: the list is complete, and ai-dynamo asks for a package that workers do not use.
-    return ensure(name, requirements.read_text(), lambda folder: install(folder, "--no-deps", "--requirement", requirements))
+    python = other_python(_OLDER_PYTHONS[name]) if name in _OLDER_PYTHONS else sys.executable
+    return ensure(name, requirements.read_text(), lambda folder: install(folder, "--no-deps", "--requirement", requirements),
+                  python=python)
 
 
 def ensure(name: str, contents: str, fill: Callable[[Path], None], size: str = "small", python: str = sys.executable) -> Path:

@@ -10,7 +10,7 @@ from .paths import CACHE
 from .programs import locked, python_tools, say
 
 _ENVIRONMENTS = CACHE / f"environments-{sys.implementation.cache_tag}"
-# aiperf needs crick, which has no wheel for a newer Python.
+# aiperf needs versions of crick and pyzmq that have no wheel for a newer Python.
 _OLDER_PYTHONS = {"aiperf": "3.13"}
 
 

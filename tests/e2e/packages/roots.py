@@ -75,7 +75,15 @@ class Root:
             *("bwrap", "--bind", str(self.path), "/", "--proc", "/proc", "--dev", "/dev"),
             *("--ro-bind", "/sys", "/sys"),  # vLLM reads the CPU topology
             *("--perms", "1777", "--tmpfs", "/dev/shm", "--unshare-pid", "--die-with-parent", "--chdir", home),
-            *("--clearenv", "--setenv", "HOME", home, "--setenv", "PATH", f"{home}/bin:/opt/python/bin:/usr/sbin:/usr/bin"),
+            *(
+                "--clearenv",
+                "--setenv",
+                "HOME",
+                home,
+                "--setenv",
+                "PATH",
+                f"{home}/bin:/opt/python/bin:/usr/sbin:/usr/bin",
+            ),
             *("--setenv", "AWS_EC2_METADATA_DISABLED", "true"),
             *("--setenv", "NO_GCE_CHECK", "true", "--setenv", "AZURE_TOKEN_CREDENTIALS", "dev"),
         ]

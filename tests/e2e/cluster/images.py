@@ -33,11 +33,15 @@ def write_python(archive: Path) -> Path:
     interpreter = Path(sys.executable).resolve()
     extensions = list(library.glob("lib-dynload/*.so"))
     linked = subprocess.run(["ldd", interpreter, *extensions], capture_output=True, text=True, check=True).stdout
-    files = {str(path): path for path in [*library.rglob("*.py"), *extensions]}
-    files |= {path: Path(path) for path in re.findall(r"(/\S+) \(0x", linked)}
+    # The interpreter looks for its library relative to itself, wherever it was installed.
+    inside = Path("/usr", sys.platlibdir, library.name)
+    names = [path.relative_to(library) for path in [*library.rglob("*.py"), *extensions]]
+    files = {str(inside / name): library / name for name in names if name.parts[0] not in ("site-packages", "test")}
+    files |= {f"/usr/lib/{name}": Path(path) for name, path in re.findall(r"(\S+) => (/\S+)", linked)}
+    files |= {loader: Path(loader) for loader in re.findall(r"^\s+(/\S+) \(0x", linked, re.MULTILINE)}
     files["/usr/bin/python3"] = interpreter
     files["/plain_vllm.py"] = PLAIN_VLLM
-    files[str(library / "engine_api.py")] = STAND_INS / "engine_api.py"
+    files[str(inside / "engine_api.py")] = STAND_INS / "engine_api.py"
     if HAS_LWS:  # A shell passes SGLang its admin key.
         files["/bin/sh"] = container_runtime.program("busybox")
         files["/usr/bin/printenv"] = Path("/usr/bin/printenv")

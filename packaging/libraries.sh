@@ -43,7 +43,7 @@ bundle_gcc_runtime() {
   local library
   for library in "${@:2}"; do
     is_gcc_runtime "$library" || continue
-    install -D -m 644 --strip "$library" "$1/${library##*/}"
+    install -D -m 644 --strip "$library" "$1/${library##*/}" || return
     echo "$1/${library##*/}"
   done
 }

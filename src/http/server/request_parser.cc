@@ -28,13 +28,9 @@ std::expected<std::size_t, Refusal> RequestParser::put(std::string_view bytes) {
     if (error) return std::unexpected(refusal_of(error));
     if (count == 0) break;
   }
-  // Beast looks at its limit when it looks for the end of a head; an endless line must not wait for
-  // that.
-  if (!head_done_ && bytes.size() - used > limits_.head_bytes_max) {
-    return std::unexpected(refusal_of(beast_http::error::header_limit));
-  }
-  // Beast has no limit for a chunk header, and its older versions have none for the trailer.
-  if (head_done_ && !is_done() && bytes.size() - used > limits_.head_bytes_max)
+  // Beast checks its limit only when it looks for the end of a head, which an endless line must not
+  // wait for. It has no limit for a chunk header, and its older versions have none for the trailer.
+  if (!is_done() && bytes.size() - used > limits_.head_bytes_max)
     return std::unexpected(refusal_of(beast_http::error::header_limit));
   return used;
 }

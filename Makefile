@@ -110,7 +110,7 @@ test-local: ## Test the program on this machine, with kubectl, SDKs, a browser a
 	@$(PYTHON) tools/run-suites $(LOCAL_TESTS)
 
 test-combinations: release-for-tests ## Test every pair of fleet, event and client (SEED=1; builds the previous release once)
-	@tools/bootstrap combinations previous-release
+	@tools/bootstrap previous-release
 	@tests/soak/run --seed $(or $(SEED),1)
 
 test-rebuilds: ## Run the tests that need further builds: 200 seeds, ThreadSanitizer, GCC, single sources, old releases

@@ -1,5 +1,6 @@
 """tools/bootstrap on a system that is not Debian."""
 
+import re
 import shutil
 import subprocess
 from collections.abc import Callable
@@ -133,3 +134,12 @@ def test_debians_own_tools_are_named_as_too_old(bootstrap: Bootstrap, tmp_path: 
 def test_an_unknown_set_is_named(bootstrap: Bootstrap) -> None:
     done = bootstrap("everything")
     assert (done.returncode, done.stderr) == (2, "bootstrap: no set named 'everything'\n")
+
+
+@pytest.mark.parametrize("caller", ["Makefile", "Containerfile", ".ci/run"])
+def test_every_set_that_a_caller_names_exists(bootstrap: Bootstrap, caller: str) -> None:
+    text = (TOOLS.parent / caller).read_text()
+    sets = " ".join(re.findall(r"tools/bootstrap ((?:[a-z][a-z-]*(?![a-z/-]) ?)+)", text)).split()
+    assert sets
+    listed = bootstrap("--list", *sets)
+    assert listed.returncode == 0, listed.stderr

@@ -195,6 +195,16 @@ EXCUSES = [
             and (it.seen.clients, it.seen.is_stream, it.meets_deletion) == (Clients.LONG, True, True)
         ),
     ),
+    Excuse(
+        "guarantees.md",
+        "An agent of 0.4.0 downloads an adapter to look it up in a folder, so a first request can get 502 if that agent's "
+        "disk is full or broken.",
+        lambda it: (
+            _is_first_request(it)
+            and it.has(Entry.OLD_AGENTS, 502, ("CapacityExceeded", "VolumeFailed"))
+            and it.is_during(Event.DISK_FULL, Event.DISK_FAILS)
+        ),
+    ),
     # These apply without a gateway.
     Excuse(
         "guarantees.md",

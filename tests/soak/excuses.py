@@ -55,6 +55,11 @@ def _waits_in_hung_engine(it):
     return is_early and (it.reply.queued_seconds < LATE_SECONDS or it.has(OLD_PARTS))
 
 
+def _is_refused_in_backlog(it):
+    """The 503 is for a long prompt that the gateway dropped while the request left a backlog."""
+    return it.has(429, "queue_full") or (it.has(503, "worker_failed") and it.seen.clients == Clients.LONG)
+
+
 EXCUSES = [
     Excuse(
         "guarantees.md",
@@ -175,13 +180,13 @@ EXCUSES = [
     ),
     Excuse(
         "guarantees.md",
-        "While a gateway or an agent of 0.4.0 remains, queued requests stay with their worker, long prompts can get 429, "
-        "and a wait for a host slot can end with 503.",
+        "While a gateway or an agent of 0.4.0 remains, queued requests stay with their worker, long prompts can get 429 "
+        "or 503, and a wait for a host slot can end with 503.",
         lambda it: (
             it.has(OLD_PARTS, PLAIN)
             and (
                 it.has(Rule.UNMET, NEW_WORKER_TAKES_BACKLOG)
-                or (it.has(429, "queue_full") and it.is_during(Event.SCALE_UP_UNDER_BACKLOG))
+                or (_is_refused_in_backlog(it) and it.is_during(Event.SCALE_UP_UNDER_BACKLOG))
                 or (it.has(503) and it.is_during(Event.MORE_ADAPTERS_THAN_SLOTS))
             )
         ),

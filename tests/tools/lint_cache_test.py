@@ -13,6 +13,7 @@ class Project:
     def __init__(self, root):
         self.root = root
         self.findings = {}
+        self.arguments = []
         self.commands = {root / "a.cc": "c++ -DONE", root / "b.cc": "c++ -DONE", root / "c.cc": "c++ -DTWO"}
         for name in ("a.cc", "c.cc", "b.h", ".clang-tidy"):
             (root / name).write_text("\n")
@@ -27,6 +28,7 @@ class Project:
         checked = []
 
         def check(tidy, unit, command):
+            self.arguments += tidy
             checked.append(" ".join(path.name for path in unit))
             return self.findings.get(checked[-1], "")
 
@@ -72,3 +74,12 @@ def test_a_unit_with_a_finding_fails_each_time(project):
     project.findings["a.cc b.cc"] = f"{project.root}/b.h:1:1: error: unknown type name\n"
     assert project.lint() == (False, ["a.cc b.cc", "c.cc"])
     assert project.lint() == (False, ["a.cc b.cc"])
+
+
+def test_the_arguments_do_not_grow_with_the_number_of_files(project):
+    for number in range(200):
+        source = project.root / f"source_{number}.cc"
+        source.write_text("\n")
+        project.commands[source] = "c++ -DONE"
+    project.lint()
+    assert max(map(len, project.arguments)) < len(str(project.root)) + 100

@@ -146,6 +146,16 @@ def test_a_stopping_pod_does_not_excuse_a_name_that_an_update_has_lost(event, re
     assert broken_rules(event, fleet, requests=[request(50, reply)], deletions={"worker": 50}) == set(rules)
 
 
+@pytest.mark.parametrize(
+    ("version", "is_stream", "deleted", "is_excused"),
+    [("1.3.1", False, 30, True), ("1.6.1", False, 30, False), ("1.3.1", True, 30, False), ("1.3.1", False, 5, False)],
+)
+def test_only_the_oldest_dynamo_may_repeat_a_long_answer_of_a_stopping_worker(version, is_stream, deleted, is_excused):
+    fleet = f"dynamo-{version},one-gateway,own-download,kv,aggregated"
+    seen = request(21, answer("new"), 70, clients=Clients.LONG, is_stream=is_stream, extra_seconds=40)
+    assert (not broken_rules("restart", fleet, requests=[seen], deletions={"worker": deleted})) == is_excused
+
+
 @pytest.mark.parametrize("entry", ["one-gateway", "previous-gateway", "previous-agents"])
 @pytest.mark.parametrize(
     ("event", "seen"),

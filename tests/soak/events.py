@@ -120,7 +120,8 @@ class Events:
             self._fleet.wait("the update pauses", is_paused)
             time.sleep(PAUSE_SECONDS)
             lost = old - {pod.name for pod in self._fleet.workers() if pod.serves}
-            given_up = len(self._roles) if shape.room == Room.NO_SPARE_GPU else 0
+            # The default of max-unavailable is 25%, rounded down.
+            given_up = sum(1 if shape.room == Room.NO_SPARE_GPU else role["replicas"] // 4 for role in self._roles)
             self._record.expect(is_paused() and len(lost) <= given_up, "the paused update keeps the old workers")
             for role in self._roles:
                 _main(role)["args"].remove(flag)

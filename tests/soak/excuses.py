@@ -153,6 +153,16 @@ EXCUSES = [
     ),
     Excuse(
         "guarantees.md",
+        "With Dynamo 1.3 and 1.4, an adapter's answer that is not streamed is generated again",
+        lambda it: (
+            it.has(Engine.OLDEST_DYNAMO)
+            and it.shape.has_gateway
+            and it.follows_long_stop
+            and (it.has(Rule.REQUEST, End.ANSWERED) or it.has(Rule.ALARM, "model"))
+        ),
+    ),
+    Excuse(
+        "guarantees.md",
         "With Kubernetes discovery, loads on demand fail while the API server is down.",
         lambda it: it.has(Rule.REQUEST, DYNAMO, Asked.ON_DEMAND, "LoadFailed") and it.is_during(*API_OUTAGES),
     ),

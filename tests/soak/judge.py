@@ -5,7 +5,7 @@ from enum import StrEnum
 
 from manifests import BASE
 from record import Command, End, Period, Reply, Request, Status
-from table import IMPATIENT, Clients, Shape, includes
+from table import IMPATIENT, Asked, Clients, Shape, includes
 
 NAMED_WITHIN_SECONDS = 30
 # A usual answer takes 2 s, so a request that takes this long has waited for something broken.
@@ -50,6 +50,7 @@ class Finding:
     follows_crowd: bool = False  # This step or an earlier one had clients that give up.
     meets_handover: bool = False  # A pod had just become ready.
     has_new_gateway: bool = False  # A gateway was replaced within the time that status has to name a model.
+    follows_long_stop: bool = False  # A pod was deleted during a recent long answer of an adapter, not streamed.
 
     @property
     def reply(self):
@@ -105,7 +106,14 @@ def _finding(record, rule, what, began, ended, seen=None):
         "-gateway-" in pod and began - NAMED_WITHIN_SECONDS <= time <= ended + 1
         for pod, time in record.deletions.items()
     )
-    circumstances = meets_deletion, meets_command, follows_crowd, meets_handover, has_new_gateway
+    recent = [one for one in record.requests if began - REQUEST_MEMORY_SECONDS <= one.ended <= ended]
+    follows_long_stop = any(
+        (one.clients, one.is_stream) == (Clients.LONG, False)
+        and one.asked != Asked.BASE
+        and any(one.began <= time <= one.ended for time in record.deletions.values())
+        for one in ([seen] if isinstance(seen, Request) else recent)
+    )
+    circumstances = meets_deletion, meets_command, follows_crowd, meets_handover, has_new_gateway, follows_long_stop
     return Finding(rule, what, began, ended, record.shape, step, fault, seen, *circumstances)
 
 

@@ -40,6 +40,7 @@ def write_python(archive: Path) -> Path:
     files |= {f"/usr/lib/{name}": Path(path) for name, path in re.findall(r"(\S+) => (/\S+)", linked)}
     files |= {loader: Path(loader) for loader in re.findall(r"^\s+(/\S+) \(0x", linked, re.MULTILINE)}
     files["/usr/bin/python3"] = interpreter
+    files["/usr/bin/env"] = Path("/usr/bin/env")
     files["/plain_vllm.py"] = PLAIN_VLLM
     files[str(inside / "engine_api.py")] = STAND_INS / "engine_api.py"
     if HAS_LWS:  # A shell passes SGLang its admin key.

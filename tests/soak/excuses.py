@@ -203,6 +203,11 @@ EXCUSES = [
     ),
     Excuse(
         "guarantees.md",
+        "long prompts can get 429",
+        lambda it: it.has(Entry.OLD_GATEWAY, DYNAMO, 429, "queue_full") and it.is_during(Event.SCALE_UP_UNDER_BACKLOG),
+    ),
+    Excuse(
+        "guarantees.md",
         "An agent of 0.4.0 cannot tell when a Dynamo worker's last answer has ended, so a stop can cut that worker's long "
         "streams.",
         lambda it: (

@@ -6,6 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 import installation
+import variant
 import workloads
 from commands import TIMEOUT, Object, dynamod, eventually, get, kubectl
 from harness.base_models import ModelSource
@@ -36,7 +37,7 @@ def one_gpu(node: Node) -> Iterator[None]:
 
 @pytest.fixture
 def store() -> Iterator[ModelSource]:
-    with ModelSource(GATEWAY) as source:
+    with ModelSource(variant.CONTROL_PLANE.address) as source:
         yield source
 
 

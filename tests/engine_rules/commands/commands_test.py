@@ -166,6 +166,7 @@ def test_we_read_every_spelling_of_an_option_and_no_other_flag(release, answers)
         theirs[answer["options"].get(flag)].add(setting)
     del theirs[None]
     theirs[answer["options"].get("--dwdp-size")].discard("dwdp_size")  # It sets attn_dp_size.
+    theirs[answer["options"]["--chat-template"]] -= {"tokenizer", "tokenizer_path"}  # A tokenizer brings its template.
     assert len(theirs) > 20
     assert {setting: options for setting, options in ours.items() if len(options) > 1} == {}
     assert [settings for settings in theirs.values() if len(settings) > 1] == []

@@ -29,6 +29,10 @@ class GpuPlatform(Platform):
         config.parallel_config.worker_cls = "vllm.v1.worker.gpu_worker.Worker"
 
     @classmethod
+    def import_kernels(cls):
+        """The base class would import the kernels for AVX-512, which end the process on other CPUs."""
+
+    @classmethod
     def supports_eplb(cls):
         return True
 

@@ -95,7 +95,9 @@ def ask(release: Release, script: Path, question: Any = None) -> Any:
         files[0].write_text(text)
         command = [python_of(release), script, release.engine, *files]
         done = subprocess.run(command, env=variables, cwd=name, text=True, capture_output=True, check=False)
-        assert done.returncode == 0, f"{script.name} on {release}: {done.returncode}\n{done.stdout[-1000:]}{done.stderr[-4000:]}"
+        assert done.returncode == 0, (
+            f"{script.name} on {release}: {done.returncode}\n{done.stdout[-1000:]}{done.stderr[-4000:]}"
+        )
         answer = files[1].read_text()
     if reuses:
         kept.parent.mkdir(parents=True, exist_ok=True)

@@ -106,7 +106,7 @@ def _finding(record, rule, what, began, ended, seen=None):
         "-gateway-" in pod and began - NAMED_WITHIN_SECONDS <= time <= ended + 1
         for pod, time in record.deletions.items()
     )
-    recent = [one for one in record.requests if began - REQUEST_MEMORY_SECONDS <= one.ended <= ended]
+    recent = (one for one in record.requests if began - REQUEST_MEMORY_SECONDS <= one.ended <= ended)
     follows_long_stop = any(
         (one.clients, one.is_stream) == (Clients.LONG, False)
         and one.asked != Asked.BASE

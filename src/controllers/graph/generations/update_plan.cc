@@ -11,6 +11,7 @@
 #include "controllers/graph/generations/frontend_evidence.h"
 #include "controllers/graph/generations/handover.h"
 #include "controllers/graph/render/dynamo_settings.h"
+#include "controllers/graph/render/pod_parts.h"
 #include "controllers/graph/weights/base_weights_change.h"
 #include "controllers/graph/workload/workload.h"
 #include "kinds/graph/pause_reasons.h"

@@ -10,6 +10,7 @@
 #include "base/text/number.h"
 #include "controllers/graph/apply/documents.h"
 #include "controllers/graph/apply/pod_upkeep.h"
+#include "controllers/graph/render/pod_parts.h"
 #include "kinds/graph/pod_template.h"
 #include "kinds/worker/dynamo_pod.h"
 #include "protocol/engines/dynamo_namespace.h"

@@ -5,27 +5,9 @@
 #include <charconv>
 #include <cstdint>
 
-#include <fmt/format.h>
-
-#include "base/text/timestamp.h"
+#include "base/text/http_date.h"
 
 namespace dynamod::base {
-
-namespace {
-
-// "Fri, 02 Jan 2026 03:04:05 GMT"
-std::optional<WallTime> parse_http_date(std::string_view text) {
-  constexpr std::string_view kMonths = "JanFebMarAprMayJunJulAugSepOctNovDec";
-  constexpr std::size_t kSize = 29;
-  if (text.size() != kSize) return std::nullopt;
-  const auto month = kMonths.find(text.substr(8, 3));
-  if (month == std::string_view::npos) return std::nullopt;
-  const auto time = parse_time(fmt::format("{}-{:02}-{}T{}Z", text.substr(12, 4), (month / 3) + 1,
-                                           text.substr(5, 2), text.substr(17, 8)));
-  return time ? std::optional(*time) : std::nullopt;
-}
-
-}  // namespace
 
 std::optional<Duration> read_retry_after(std::string_view value, std::string_view date) {
   using std::chrono::seconds;

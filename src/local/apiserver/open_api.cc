@@ -5,8 +5,9 @@
 #include <chrono>
 #include <utility>
 
-#include <fmt/chrono.h>
 #include <fmt/format.h>
+
+#include "base/text/http_date.h"
 
 namespace dynamod::apiserver {
 
@@ -39,13 +40,6 @@ std::string render(const CustomGroup& group) {
 
 // kubectl keeps a document on disk and asks for it again when this has passed.
 constexpr auto kDocumentAge = std::chrono::years(1);
-
-// "Thu, 17 Dec 2026 13:00:00 GMT"
-std::string http_date(WallTime time) {
-  const auto seconds = std::chrono::floor<std::chrono::seconds>(time);
-  return fmt::format("{:%a, %d %b %Y %H:%M:%S} GMT",
-                     fmt::gmtime(std::chrono::system_clock::to_time_t(seconds)));
-}
 
 // Its name as it is, and as older clients have it.
 constexpr std::string_view kGnosticType =
@@ -82,7 +76,7 @@ HandlerTask OpenApi::handle(std::string path, std::string hash, std::string if_n
   reply.headers.emplace_back("Vary", "Accept");
   if (!hash.empty()) {
     reply.headers.emplace_back("Cache-Control", "public, immutable");
-    reply.headers.emplace_back("Expires", http_date(core_.clock.wall() + kDocumentAge));
+    reply.headers.emplace_back("Expires", base::format_http_date(core_.clock.wall() + kDocumentAge));
   }
   if (if_none_match == tag) {
     reply.status = 304;

@@ -14,6 +14,7 @@
 #include "base/text/utf8.h"
 #include "protocol/lora/log_excerpt.h"
 #include "protocol/lora/source_uri.h"
+#include "ui/diagnosis/regex_text.h"
 
 namespace dynamod::diagnosis {
 
@@ -35,7 +36,8 @@ RE2::Options byte_options() {
 bool names_credential(std::string_view name) {
   static const RE2 kCredential("(?i)token|secret|passw|key|credential|auth|connection.string");
   static const RE2 kLocation("(?i)(file|path|dir|name|account|host|agent.auth)$");
-  return RE2::PartialMatch(name, kCredential) && !RE2::PartialMatch(name, kLocation);
+  return RE2::PartialMatch(regex_text(name), kCredential) &&
+         !RE2::PartialMatch(regex_text(name), kLocation);
 }
 
 // Flags that describe the engine or dynamod.
@@ -44,18 +46,18 @@ bool is_harmless_flag(std::string_view flag) {
       "-m|--(base-model|model|model-path|served-model-name|engine|namespace|controllers|host|dtype|"
       "log-level|leader-elect|agent-auth|agent-image|service-account|source-policy|"
       "[a-z-]*(port|bind-address|slots|size|timeout|limit|dir|file|loras|rank|len|utilization))");
-  return RE2::FullMatch(flag, kHarmless);
+  return RE2::FullMatch(regex_text(flag), kHarmless);
 }
 
 bool is_flag_name(std::string_view word) {
   static const RE2 kFlag("-[a-zA-Z]|--[a-z][a-z0-9._-]{0,63}");
-  return RE2::FullMatch(word, kFlag);
+  return RE2::FullMatch(regex_text(word), kFlag);
 }
 
 bool is_program_word(std::string_view word) {
   static const RE2 kProgram(
       "(/usr)?(/bin/)?(sh|bash|python3?|dynamod|vllm|sglang|tail)|serve|agent|operator|gateway");
-  return RE2::FullMatch(word, kProgram);
+  return RE2::FullMatch(regex_text(word), kProgram);
 }
 
 bool is_harmless_annotation(std::string_view key) {
@@ -63,7 +65,7 @@ bool is_harmless_annotation(std::string_view key) {
       R"(nvidia\.com/dynamo-base-model|deployment\.kubernetes\.io/revision|meta\.helm\.sh/.*|)"
       R"(dynamod\.dev/(agent|gateway|gateway-replicas|gateway-accounts|lora|probe|adapter-gate|)"
       R"(host-slots|drain-seconds|engine-loopback))");
-  return RE2::FullMatch(key, kHarmless);
+  return RE2::FullMatch(regex_text(key), kHarmless);
 }
 
 void hide_patterns(std::string& text) {
@@ -222,7 +224,7 @@ void Redactor::remember_uris(std::string_view text) {
   static const RE2 kUriSecret(
       R"(://(?:[^/\s:@]*:)?([^/\s@]+)@|[?&][\w-]*(?i:sig|token|key|secret|credential)[\w-]*=([^\s&]+))",
       byte_options());
-  re2::StringPiece rest(text.data(), text.size());
+  re2::StringPiece rest = regex_text(text);
   std::string password;
   std::string parameter;
   while (RE2::FindAndConsume(&rest, kUriSecret, &password, &parameter)) {

@@ -7,13 +7,13 @@
 #include <ranges>
 #include <utility>
 
-#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include "adapter/sources/aws/sigv4.h"
 #include "adapter/sources/cloud/azure_identity.h"
 #include "base/text/ascii.h"
 #include "base/text/hash.h"
+#include "base/text/http_date.h"
 
 namespace dynamod::adapter {
 
@@ -119,8 +119,7 @@ Result<AzureAccount> find_azure_account(const Env& env, const std::string& name)
 
 void sign_shared_key(http::Headers& headers, const AzureAccount& account, const std::string& path,
                      FormFields parameters, WallTime now) {
-  const auto seconds = std::chrono::floor<std::chrono::seconds>(now.time_since_epoch()).count();
-  const std::string date = fmt::format("{:%a, %d %b %Y %H:%M:%S} GMT", fmt::gmtime(seconds));
+  const std::string date = base::format_http_date(now);
   // One line for each standard header; If-Match is the eighth, and Range the eleventh.
   std::string text =
       fmt::format("GET\n\n\n\n\n\n\n\n{}\n\n\n{}\nx-ms-date:{}\nx-ms-version:{}\n/{}{}",

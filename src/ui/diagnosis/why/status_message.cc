@@ -4,6 +4,7 @@
 #include <re2/re2.h>
 
 #include "kinds/model/reasons.h"
+#include "ui/diagnosis/regex_text.h"
 
 namespace dynamod::diagnosis {
 
@@ -15,7 +16,7 @@ bool StatusMessage::blames_network() const {
   static const RE2 kSigns(
       "(?i)(^| )connect(ion)?[ :]|resolve host|dns error|timed out|no route|no answer within|"
       "error sending request| certificate");
-  return RE2::PartialMatch(text, kSigns);
+  return RE2::PartialMatch(regex_text(text), kSigns);
 }
 
 // Each phrase has a space, so that no URI and no object's name can match it.
@@ -25,7 +26,7 @@ lora::Cause StatusMessage::cause() const {
   if (text.contains("an administrator to ") || text.contains("source is denied")) return kRule;
   if (text.contains("lacks the label")) return kSecretLabel;
   if (text.contains("may not read the Secret")) return kSecretAccess;
-  if (RE2::PartialMatch(text, kUnusableSecret)) return kSecretContent;
+  if (RE2::PartialMatch(regex_text(text), kUnusableSecret)) return kSecretContent;
   return text.contains("the cache") || text.contains(" --cache-") || text.contains("' caches")
              ? kDiskFull
              : kUnknown;
@@ -42,7 +43,7 @@ bool StatusMessage::names_pod(const std::string& name) const {
 std::optional<unsigned> StatusMessage::adapter_rank() const {
   static const RE2 kRank(R"( rank (\d{1,4})\b)");
   unsigned rank = 0;
-  return RE2::PartialMatch(text, kRank, &rank) ? std::optional(rank) : std::nullopt;
+  return RE2::PartialMatch(regex_text(text), kRank, &rank) ? std::optional(rank) : std::nullopt;
 }
 
 std::string_view StatusMessage::leading_reason() const {

@@ -6,7 +6,7 @@ ARG BUILDER=gcc:16
 FROM ${BUILDER} AS build
 COPY --from=python:3.14 /usr/local /usr/local
 COPY --from=node:26 /usr/local /usr/local
-RUN ldconfig && python3 -m pip install 'cmake~=4.4'
+RUN ldconfig && python3 -m pip install 'cmake~=4.4.0'
 WORKDIR /src
 COPY tools/bootstrap tools/check-prerequisites tools/check-versions tools/conda-toolchain tools/
 RUN tools/bootstrap release image

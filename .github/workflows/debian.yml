@@ -30,7 +30,7 @@ jobs:
     permissions:
       contents: read
     container:
-      image: gcc:16 # Debian, with a newer GCC than its own
+      image: gcc:16 # Debian 13, with a newer GCC than its own
       # --init reaps the processes of deleted pods. The cluster suite's containerd needs the host's cgroups, and a /tmp that is
       # not an overlay. vLLM's processes need more shared memory than Docker's 64 MiB.
       options: --init --shm-size=4g ${{ inputs.privileged && '--privileged --cgroupns=host --volume /tmp' || '' }}
@@ -59,14 +59,16 @@ jobs:
         with:
           node-version: "26"
           package-manager-cache: false
-      - uses: actions/setup-python@v6
-        with:
-          python-version-file: .python-version
-      - name: Install CMake
-        run: python3 -m pip install 'cmake~=4.4'
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
+      - name: Install Python and CMake
+        # actions/setup-python has no builds for Debian. Only links go on PATH, so that CMake finds Debian's libraries, not conda-forge's.
+        run: |
+          version=$(cat .python-version)
+          micromamba create --yes --quiet --prefix /opt/python --override-channels --channel conda-forge "python=$version" pip
+          /opt/python/bin/pip install --quiet 'cmake~=4.4.0'
+          for name in python3 "python$version" cmake ctest; do ln -s "/opt/python/bin/$name" /usr/local/bin; done
       - name: ${{ inputs.command }}
         env:
           COMMAND: ${{ inputs.command }}

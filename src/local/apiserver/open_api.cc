@@ -76,7 +76,8 @@ HandlerTask OpenApi::handle(std::string path, std::string hash, std::string if_n
   reply.headers.emplace_back("Vary", "Accept");
   if (!hash.empty()) {
     reply.headers.emplace_back("Cache-Control", "public, immutable");
-    reply.headers.emplace_back("Expires", base::format_http_date(core_.clock.wall() + kDocumentAge));
+    const WallTime expiry = core_.clock.wall() + kDocumentAge;
+    reply.headers.emplace_back("Expires", base::format_http_date(expiry));
   }
   if (if_none_match == tag) {
     reply.status = 304;

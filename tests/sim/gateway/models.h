@@ -67,6 +67,10 @@ class Models {
     return lives_.at(live_.at(name)).uid;
   }
 
+  [[nodiscard]] SteadyTime created_at(const std::string& name) const {
+    return lives_.at(live_.at(name)).created_at;
+  }
+
   // Every modelName that it has had, oldest first.
   [[nodiscard]] const std::vector<std::string>& served_names(const std::string& name) const {
     return lives_.at(live_.at(name)).served_names;

@@ -52,7 +52,7 @@ StatusCheck::StatusCheck(Environment& environment, const Models& models, const K
   tasks_.spawn("check the status", run());
 }
 
-// A gateway that has ended takes its knowledge with it.
+// A gateway that has ended takes its knowledge with it, and a deleted model its requests.
 std::set<std::string> StatusCheck::suffering_models() {
   const SteadyTime now = environment_.loop.now();
   const auto& requests = environment_.requests;
@@ -67,6 +67,7 @@ std::set<std::string> StatusCheck::suffering_models() {
   std::map<std::string, std::array<int, kThirds>> balances;  // bad ones less good ones
   for (const SeenRequest& one : requests | std::views::drop(first_recent_)) {
     if (is_old(one) || !running.contains(one.gateway)) continue;
+    if (models_.is_live(one.model) && one.begun < models_.created_at(one.model)) continue;
     auto& balance = balances[one.model];
     if (one.ended) {
       const auto third =

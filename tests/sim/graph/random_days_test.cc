@@ -1,5 +1,6 @@
 // Each round brings a graph into a random phase of idling, and applies a random action while
 // requests arrive. Afterwards every name must answer, and the workers must stop again.
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <cstdint>
@@ -125,8 +126,7 @@ class RandomDaysSim : public GraphTest {
     const std::vector<GraphPod*> pods = deployments.worker_pods();
     if (action_ == "kill-agent" && !running.empty())
       kubelets.crash(*pick(running), Containers::kAgent);
-    if (action_ == "kill-engine" && !running.empty())
-      kubelets.crash(*pick(running), Containers::kEngine);
+    if (action_ == "kill-engine" && !running.empty()) kill_engine(*pick(running), running);
     if (action_ == "delete-worker" && !pods.empty()) deployments.delete_pod(*pick(pods));
     if (action_ == "store-outage") store.is_down = true;
     if (action_ == "scale") scale_workers(1 + static_cast<int>(environment.below(3)));
@@ -138,6 +138,11 @@ class RandomDaysSim : public GraphTest {
     }
   }
 
+  void kill_engine(WorkerPod& victim, const std::vector<WorkerPod*>& running) {
+    lost_only_engine_ = std::ranges::count(running, victim.is_prefill, &WorkerPod::is_prefill) == 1;
+    kubelets.crash(victim, Containers::kEngine);
+  }
+
   void end_fault() {
     if (action_ == "api-outage") end_api_outage();
     if (action_ == "hide-gateway") reveal_gateway(*hidden_);
@@ -147,6 +152,9 @@ class RandomDaysSim : public GraphTest {
   // These are the only failures without a healthy path.
   [[nodiscard]] bool is_excused(const std::string& failure) const {
     if (action_ == "kill-gateway") return failure.contains(" through " + killed_gateway_ + ":");
+    // Dynamo's frontend answers so until it notices that the only engine of a role has died.
+    if (action_ == "kill-engine" && lost_only_engine_ && failure.contains(R"("message":"gone")"))
+      return true;
     if (action_ == "kill-agent" || action_ == "kill-engine")
       return failure.ends_with("the answer broke off");
     if (action_ == "store-outage") return !failure.contains(kBaseModel + std::string(" through"));
@@ -182,6 +190,7 @@ class RandomDaysSim : public GraphTest {
   std::map<std::string, std::string> folders_;  // Each name has the digest of its latest files.
   std::string_view action_;
   std::string killed_gateway_;
+  bool lost_only_engine_ = false;
   GraphPod* hidden_ = nullptr;
 };
 

@@ -166,6 +166,9 @@ TEST_P(IdleSim, ZeroReplicasThatTheUserChoseAreNotWoken) {
   rules.allow_wake();
   scale_workers(0);
   pass(10s);
+  // The last workers still answer while they stop.
+  const auto are_gone = [&] { return std::ranges::all_of(kubelets.pods(), &WorkerPod::is_gone); };
+  ASSERT_TRUE(eventually(are_gone, 20s));
   const std::size_t pods = kubelets.pods().size();
   const SteadyTime asked_at = now();
   EXPECT_THAT(ask("all"), HasSubstr(": 503 "));

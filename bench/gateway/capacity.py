@@ -5,10 +5,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from statistics import geometric_mean
 
-import rate_search
+from benchlib import rate_search
 from benchlib.proxies import Slots
+from benchlib.rate_search import Probe
 from fleets import BASELINE, OURS, PEERS, POLICIES, Contender, Fleet, Load, Run, Testbed, Way, print_machine_load
-from rate_search import Probe
 
 FLEET = Fleet(engines=4, adapters=100)
 REQUESTS = "--prompt=500 --output=200 --spread=0.8 --limit=0.5"
@@ -98,14 +98,6 @@ def measure(
     return probes, all_runs
 
 
-def cell(probes: Sequence[Probe]) -> str:
-    passed, failed = rate_search.bracket(probes)
-    if passed and failed:
-        return f"{rate_search.capacity(probes):.1f} ({passed.rate:.1f} to {failed.rate:.1f})"
-    rates = [probe.rate for probe in probes]
-    return f"above {max(rates):.1f}" if passed else f"below {min(rates):.1f}"
-
-
 def means(results: Results) -> dict[str, float]:
     """Returns the geometric mean of each way that has a capacity on every seed."""
     return {name: geometric_mean(filter(None, values)) for name, values in results.items() if None not in values}
@@ -133,7 +125,7 @@ def print_table(testbed: Testbed, search: Search, seeds: Sequence[int], baseline
     print("\n| | capacity, requests a second | each seed (passed to failed) |\n" + "|---" * 3 + "|")
     for name in competing:
         mean = f"{known[name]:.1f}" if name in known else ""
-        print(f"| {name} | {mean} | {'; '.join(cell(probes[name]) for probes, _ in rounds)} |")
+        print(f"| {name} | {mean} | {'; '.join(rate_search.summary(probes[name]) for probes, _ in rounds)} |")
     print_ratios(results)
     print_machine_load([run for _, runs in rounds for run in runs], testbed.clock)
     return results

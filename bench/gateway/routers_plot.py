@@ -7,7 +7,7 @@ from typing import Any
 
 import capacity
 import scale
-from benchlib.plots import saved_figure
+from benchlib.plots import draw_rows, saved_figure
 from fleets import BASELINE, OURS
 
 COLORS = {OURS: "tab:blue", BASELINE: "lightsteelblue"}
@@ -16,20 +16,6 @@ PEER_COLOR = "silver"
 
 def color(name: str) -> str:
     return COLORS.get(name.partition(",")[0], PEER_COLOR)
-
-
-def draw_rows(axes: Any, values: Mapping[str, Sequence[float]], title: str, unit: str) -> None:
-    """Draws a row for each way, with a small dot for each seed and the geometric mean as text."""
-    for row, seeds in enumerate(values.values()):
-        if len(seeds) > 1:
-            axes.plot(seeds, [row] * len(seeds), "k.", markersize=3)
-        text = f"{geometric_mean(seeds):,.0f}"
-        axes.annotate(text, (max(seeds), row), xytext=(8, 0), textcoords="offset points", va="center")
-    axes.set_yticks(range(len(values)), list(values))
-    axes.set(title=title, xlabel=unit)
-    axes.margins(x=0.2, y=0.08)
-    axes.invert_yaxis()
-    axes.spines[["top", "right"]].set_visible(False)
 
 
 def draw_capacity(axes: Any, results: capacity.Results) -> None:

@@ -4,7 +4,7 @@ from collections.abc import Callable
 
 import pytest
 
-from rate_search import Probe, capacity, next_rate
+from benchlib.rate_search import Probe, capacity, next_rate
 
 
 def search(late_share: Callable[[float], float]) -> float | None:

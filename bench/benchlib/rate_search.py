@@ -48,6 +48,15 @@ def capacity(probes: Sequence[Probe]) -> float | None:
     return passed.rate * math.pow(failed.rate / passed.rate, (_logit(LATE_SHARE_MAX) - low) / (high - low))
 
 
+def summary(probes: Sequence[Probe]) -> str:
+    """Returns the capacity with the rates that enclose it, or else the bound that the probes give."""
+    passed, failed = bracket(probes)
+    if passed and failed:
+        return f"{capacity(probes):.1f} ({passed.rate:.1f} to {failed.rate:.1f})"
+    rates = [probe.rate for probe in probes]
+    return f"above {max(rates):.1f}" if passed else f"below {min(rates):.1f}"
+
+
 def _logit(share: float) -> float:
     share = min(max(share, SHARE_MARGIN), 1 - SHARE_MARGIN)
     return math.log(share / (1 - share))

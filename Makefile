@@ -5,7 +5,7 @@ SHELL := /bin/bash
 .PHONY: help help-all core test-core run run-kubernetes install package image image-root test test-all test-up test-serve test-kubernetes test-cluster test-packages \
   test-demo test-gateway test-dynamo test-oracles test-sources test-engines test-engine-rules test-clients test-openapi test-differential test-kill test-streams soak fuzz lint format \
   test-browser test-monitoring test-monitoring-go test-traces test-trainers test-standalone test-sim test-threads test-upgrade test-cluster-ipv6 test-cluster-users \
-  bench bench-apiserver bench-engines bench-fetch bench-folders bench-gateway bench-placement bench-publishing bench-rollout clean configure-dev dev release release-for-tests \
+  bench bench-apiserver bench-engines bench-fetch bench-folders bench-gateway bench-gpu bench-placement bench-publishing bench-rollout clean configure-dev dev release release-for-tests \
   dist test-cluster-upgrade test-cluster-weights deb portable portable-root image-root-arm64 test-arm64 test-multinode test-kubernetes-lws docs \
   test-local test-combinations test-slice test-rebuilds test-go test-root test-real-engines test-dist test-generations test-dynamo-vllm \
   test-sim-short test-dynamo-short check-gcc test-gcc
@@ -157,7 +157,7 @@ test-upgrade: release-for-tests ## Upgrade from the previous release under traff
 	@tests/e2e/upgrade/run
 
 # These files of tests/e2e/up have a target of their own, so that CI can run them beside the others.
-SERVE_TESTS := front_door_test.py retraining_test.py serve_folders_test.py serve_test.py served_names_test.py warnings_test.py
+SERVE_TESTS := bench_gpu_test.py front_door_test.py retraining_test.py serve_folders_test.py serve_test.py served_names_test.py warnings_test.py
 test-up: release-for-tests ## Run `dynamod up` with unmodified kubectl: the quick start, and what people do next
 	@tests/e2e/up/run $(addprefix --ignore=,$(SERVE_TESTS)) $(if $(SHORT),-m 'not costly')
 
@@ -329,6 +329,9 @@ bench-gateway: release-for-tests ## Measure the gateway and the agent beside ngi
 	@tools/bootstrap proxies
 	@cmake --build $(RELEASE) --target gpu_engine inference_load workload model_load slow_clock
 	@bench/gateway/run --plot build/routers.svg $(if $(BASELINE),--baseline "$(BASELINE)") $(if $(PARTS),--parts $(PARTS))
+
+bench-gpu: release ## Measure `dynamod serve` on this machine's GPU, beside bare vLLM (20 minutes, 64 GB of disk; MODEL=, PARTS=, BASELINE=PROGRAM)
+	@bench/gpu/run --install $(if $(MODEL),--model "$(MODEL)") $(if $(BASELINE),--baseline "$(BASELINE)") $(if $(PARTS),--parts $(PARTS))
 
 bench-placement: release-for-tests ## Measure the first token and misses on simulated workers, and 10,000 OnDemand models on kube-apiserver (micromamba or Go 1.27 in PATH; TRACES=DIR)
 	@cmake --build $(RELEASE) --target ttft_sim model_load bare_client

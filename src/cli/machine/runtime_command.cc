@@ -16,12 +16,13 @@ namespace {
 
 Async<> list_runtimes(RuntimeTools* tools) {
   CO_CHECK(co_await tools->look_for_gpus());
-  static constexpr std::string_view kRow = "{:<8} {:<15} {:<10} {}\n";
+  static constexpr std::string_view kRow = "{:<11} {:<15} {:<10} {}\n";
   std::string text = fmt::format(kRow, "NAME", "STATE", "SIZE", "CONTENTS");
   for (const std::string_view name : local::kRuntimeNames) {
     const auto installed = tools->store().find(name);
-    const local::RuntimeSpec spec =
-        local::runtime_spec(name, installed ? installed->device : tools->hardware().device());
+    local::Device device = installed ? installed->device : tools->hardware().device();
+    if (name == local::kServeRuntime) device = local::Device::kCuda;
+    const local::RuntimeSpec spec = local::runtime_spec(name, device);
     const char* state = "not installed";
     if (installed) state = installed->is_current ? "installed" : "outdated";
     text += fmt::format(kRow, name, state, size_text(spec.size_bytes), spec.description);
@@ -48,8 +49,11 @@ Async<> install_runtime(RuntimeTools* tools, RuntimeFlags flags) {
                  corrected.error().message);
     }
   }
-  print_line(fmt::format("runtime {} is installed in {}; `dynamod up` uses it", spec.name,
-                         tools->store().directory(spec.name)));
+  // The runtime may become part of an image, or be read-only for its users.
+  co_await tools->store().compile_bytecode(&tools->runner(), spec);
+  print_line(fmt::format("runtime {} is installed in {}; `dynamod {}` uses it", spec.name,
+                         tools->store().directory(spec.name),
+                         spec.name == local::kServeRuntime ? "serve" : "up"));
   if (const Result<> found = check_system_libraries(spec); !found)
     print_line("warning: " + found.error().message);
   co_return Result<>();

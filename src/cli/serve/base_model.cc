@@ -109,7 +109,7 @@ Async<std::vector<adapter::SourceFile>> ModelHub::list_engine_files(std::string 
   co_return files;
 }
 
-Async<> ModelHub::download(RuntimeTools* tools, std::string model) {
+Async<> ModelHub::download(RuntimeTools* tools, std::string environment, std::string model) {
   const auto listed =
       co_await with_timeout(*doors_.clock, kModelHubLimit, "the hub", list_engine_files(model));
   if (!listed) co_return Result<>();
@@ -125,8 +125,7 @@ Async<> ModelHub::download(RuntimeTools* tools, std::string model) {
   }
   if (!has_weights || missing_bytes == 0) co_return Result<>();
   CO_CHECK(local::check_disk(disk_need(access_.cache, missing_bytes)));
-  auto downloaded = co_await local::download_model(
-      tools->runner(), tools->store().directory(local::kVllmRuntime), std::move(files));
+  auto downloaded = co_await local::download_model(tools->runner(), environment, std::move(files));
   if (downloaded) co_return downloaded;
   co_return std::unexpected(std::move(downloaded).error().within("download " + model));
 }

@@ -30,9 +30,9 @@ class ModelHub {
   // had.
   [[nodiscard]] Async<adapter::BaseModel> read_config(std::string model);
 
-  // Downloads the model's missing files with the runtime vllm, showing progress. It leaves a model
-  // without safetensors, or one that the hub does not list, to the engine.
-  [[nodiscard]] Async<> download(RuntimeTools* tools, std::string model);
+  // Downloads the model's missing files with the Python of `environment`, showing progress. It
+  // leaves a model without safetensors, or one that the hub does not list, to the engine.
+  [[nodiscard]] Async<> download(RuntimeTools* tools, std::string environment, std::string model);
 
   // The size of the model's safetensors on the hub, or else in the cache. Empty if neither has any.
   [[nodiscard]] Task<std::optional<std::uint64_t>> weight_bytes(std::string model);

@@ -17,6 +17,7 @@
 #include "local/runtimes/catalog.h"
 #include "local/serve/slot_choice.h"
 #include "local/serve/trained_base.h"
+#include "local/serve/vllm_choice.h"
 #include "local/up/engine_facts.h"
 #include "local/up/engine_start.h"
 #include "local/up/node_host.h"
@@ -81,6 +82,7 @@ Async<> ServePreparation::plan(ServeSetup* setup) {
   auto finding = options_.engine_url.empty() ? find_base(setup) : find_running_engine(setup);
   CO_CHECK(co_await std::move(finding));
   setup->expected.base_name = plan.base_name;
+  if (starts_vllm(plan)) CO_CHECK(co_await choose_vllm(setup));
 
   CheckFlags rules;
   rules.engine = engines::traits_of(plan.engine).name;
@@ -100,7 +102,12 @@ Async<> ServePreparation::plan(ServeSetup* setup) {
   if (starts_vllm(plan)) limits.slots = plan.engine_flags.slots;
   // An engine that someone else has started may have any chat template.
   if (!plan.engine_url.empty()) limits.slots.has_template_flag = true;
+  const bool fits_vocabulary =
+      starts_vllm(plan) && serve::may_add_vocabulary_flag(plan.vllm.version, plan.engine_flags);
+  // An adapter that needs the flag will get it, so the check must not warn of its absence.
+  if (fits_vocabulary) limits.slots.has_vocabulary_flag = true;
   CO_CHECK(co_await check_adapters(setup));
+  if (fits_vocabulary) fit_vocabulary(*setup);
   if (derives_rank) {
     const bool gets_more = options_.watch || !plan.publish_flags.empty() || !plan.folders.empty();
     plan.rank_limit =
@@ -113,17 +120,42 @@ Async<> ServePreparation::plan(ServeSetup* setup) {
   co_return Result<>();
 }
 
+// An installed runtime keeps its device, and a cluster has GPUs.
+Async<> ServePreparation::choose_vllm(ServeSetup* setup) {
+  serve::ServePlan& plan = setup->plan;
+  device_ = local::Device::kCuda;
+  if (options_.output.empty()) {
+    CO_CHECK(co_await tools_.look_for_gpus());
+    device_ = tools_.store().vllm_device().value_or(tools_.hardware().device());
+  }
+  plan.vllm = serve::choose_vllm(device_, setup->expected.base, plan.engine_flags);
+  engine_version_ = plan.vllm.version;
+  if (!plan.vllm.line.empty()) say(plan.vllm.line);
+  co_return Result<>();
+}
+
+void ServePreparation::fit_vocabulary(ServeSetup& setup) const {
+  serve::ServePlan& plan = setup.plan;
+  const bool gets_more = options_.watch || !plan.publish_flags.empty() || !plan.folders.empty();
+  const std::string line = serve::vocabulary_flag_line(
+      setup.expected.base, needed_.targets,
+      gets_more ? serve::LaterAdapters::kUnattended : serve::LaterAdapters::kNone);
+  serve::EngineFlags& flags = plan.engine_flags;
+  setup.expected.engine.slots.has_vocabulary_flag = flags.slots.has_vocabulary_flag = !line.empty();
+  if (line.empty()) return;
+  flags.words.emplace(flags.words.begin(), serve::kVocabularyFlag);
+  say(line);
+}
+
 // Only a dry run reports here. Otherwise equip() does, after it has named the device.
 Async<> ServePreparation::check_start(ServeSetup* setup) {
   const serve::ServePlan& plan = setup->plan;
-  CO_CHECK(co_await tools_.look_for_gpus());
-  const auto installed = tools_.store().find(local::kVllmRuntime);
-  device_ = installed ? installed->device : tools_.hardware().device();
   StartCheck check{&tools_, &hub_, &env_, &plan, setup->expected.base, device_};
   engines_ = co_await check_engine_starts(std::move(check));
   if (!options_.dry_run) co_return Result<>();
   if (!tools_.gpus().visible.empty() || !tools_.gpus().why_none.empty()) {
-    const auto runtime = tools_.choose(local::kVllmRuntime, UnusableGpus::kRefuse);
+    const auto runtime =
+        tools_.choose(plan.vllm.runtime, tools_.store().vllm_device(), UnusableGpus::kRefuse);
     const auto count = runtime ? count_gpus(plan, *runtime) : std::unexpected(runtime.error());
     if (!count) say("warning: " + count.error().message);
   }
@@ -280,22 +312,19 @@ Async<> ServePreparation::equip(ServeSetup* setup, UpOptions* up) {
   bool is_offline = false;
   if (starts_vllm(plan)) {
     CO_TRY(const local::RuntimeSpec runtime,
-           tools_.choose(local::kVllmRuntime, UnusableGpus::kRefuse));
+           tools_.choose(plan.vllm.runtime, tools_.store().vllm_device(), UnusableGpus::kRefuse));
     CO_CHECK(check_system_libraries(runtime));
     CO_TRY(up->gpus, count_gpus(plan, runtime));
     plan.machine->requests_gpus = up->gpus > 0;
     if (engines_.refusal) co_return std::unexpected(*engines_.refusal);
     for (const std::string& line : new_note_lines(engines_.starts, up->printed_engine_notes))
       say(line);
-    if (!tools_.has(runtime)) {
-      CO_CHECK(local::check_disk(disk_need(tools_.store().root(), tools_.missing_bytes(runtime))));
-      print_line("Downloading, once: " + tools_.download_text(runtime));
-      CO_CHECK(co_await tools_.install(runtime));
-    }
+    CO_CHECK(co_await ensure_runtime(runtime));
+    const std::string environment = tools_.store().directory(runtime.name);
     if (plan.base_path.empty()) is_offline = co_await hub_.is_only_cached(plan.base_name);
     if (is_offline) say(fmt::format("Using the cached {}, without the hub.", plan.base_name));
     if (plan.base_path.empty() && !is_offline && !plan.engine_flags.chooses_the_download)
-      CO_CHECK(co_await hub_.download(&tools_, plan.base_name));
+      CO_CHECK(co_await hub_.download(&tools_, environment, plan.base_name));
   }
   up->images = serve_images(local::runtime_images(tools_.store(), env_, tools_.hardware()), env_,
                             up->data_dir);
@@ -303,6 +332,24 @@ Async<> ServePreparation::equip(ServeSetup* setup, UpOptions* up) {
   for (node::ImageMapping& image : up->images) {
     if (is_offline && !image.virtualenv.empty()) image.variables["HF_HUB_OFFLINE"] = "1";
   }
+  co_return Result<>();
+}
+
+Async<> ServePreparation::ensure_runtime(local::RuntimeSpec runtime) {
+  if (!tools_.has(runtime)) {
+    if (runtime.name == local::kServeRuntime && tools_.store().find(local::kVllmRuntime)) {
+      say(fmt::format(
+          "On GPUs, `serve` uses vLLM {}. The installed runtime vllm stays for `demo`, `up` and a "
+          "few older models; `dynamod runtime rm vllm` frees its disk space.",
+          local::kServeVllmVersion));
+    }
+    CO_CHECK(local::check_disk(disk_need(tools_.store().root(), tools_.missing_bytes(runtime))));
+    print_line("Downloading, once: " + tools_.download_text(runtime));
+    CO_CHECK(co_await tools_.install(runtime));
+  }
+  // The engine inherits this variable, and would compile every module at every start.
+  if (!env_.get("PYTHONDONTWRITEBYTECODE").empty())
+    co_await tools_.store().compile_bytecode(&tools_.runner(), runtime);
   co_return Result<>();
 }
 

@@ -32,10 +32,13 @@ class ServePreparation {
  private:
   Async<> find_running_engine(ServeSetup* setup);
   Async<> find_base(ServeSetup* setup);
+  Async<> choose_vllm(ServeSetup* setup);
   Async<> check_adapters(ServeSetup* setup);
+  void fit_vocabulary(ServeSetup& setup) const;
   Async<> check_start(ServeSetup* setup);
   [[nodiscard]] bool may_choose_slots(const serve::ServePlan& plan) const;
   Async<> fit_slots(ServeSetup* setup);
+  Async<> ensure_runtime(local::RuntimeSpec runtime);
   Result<int> count_gpus(const serve::ServePlan& plan, const local::RuntimeSpec& runtime);
   void say(const std::string& line) const;
 
@@ -45,11 +48,10 @@ class ServePreparation {
   std::string cache_dir_;
   RuntimeTools tools_;
   ModelHub hub_;
-  std::string engine_version_{serve::kVllmVersion};
+  std::string engine_version_{local::kVllmVersion};
   std::unique_ptr<AdapterChecker> checker_;
-  // check_start() sets these two.
-  local::Device device_ = local::Device::kCpu;
-  WorkerStarts engines_;
+  local::Device device_ = local::Device::kCpu;  // choose_vllm() sets it.
+  WorkerStarts engines_;                        // check_start() sets it.
   AdapterNeeds needed_;
 };
 

@@ -2,6 +2,7 @@
 #include "local/runtimes/runtime_images.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -17,11 +18,20 @@ constexpr const char* kInherited[] = {"HF_HOME",        "HF_HUB_CACHE",       "H
                                       "HF_HUB_OFFLINE", "HF_HUB_DISABLE_XET", "XDG_CACHE_HOME",
                                       "SSL_CERT_FILE",  "SSL_CERT_DIR",       "REQUESTS_CA_BUNDLE"};
 
+// Where engines keep compiled kernels. The defaults are in the machine's HOME and /tmp,
+// which pods share, so only a user's choice has to be passed on.
+constexpr const char* kCompileCaches[] = {
+    "VLLM_CACHE_ROOT",           "TRITON_HOME",     "TRITON_CACHE_DIR",   "TORCHINDUCTOR_CACHE_DIR",
+    "FLASHINFER_WORKSPACE_BASE", "CUDA_CACHE_PATH", "CUDA_CACHE_MAXSIZE", "DG_JIT_CACHE_DIR"};
+
 Variables engine_variables(const Env& env, Device device, unsigned cpus) {
   // It is relative to each pod's working directory.
   Variables variables{
       {"DYN_LORA_PATH", "adapters"}, {"VLLM_HOST_IP", "127.0.0.1"}, {"VLLM_NO_USAGE_STATS", "1"}};
   variables.merge(inherited_hub_variables(env));
+  for (const char* name : kCompileCaches) {
+    if (const auto value = env.find(name)) variables[name] = *value;
+  }
   if (device == Device::kCuda) {
     // These are the compilers, vLLM's way to run on an older driver, and the switches that dynamod
     // would otherwise set.
@@ -72,6 +82,14 @@ std::vector<node::ImageMapping> runtime_images(const RuntimeStore& store, const 
                                "vllm"};
   // vLLM's /server_info fails unless it can run pip or uv.
   images.front().path = {store.own_uv() + "/bin"};
+  if (store.vllm_device().value_or(hardware.device()) == Device::kCuda) {
+    node::ImageMapping newest = mapping("", kServeRuntime);
+    newest.pattern = fmt::format("*vllm/vllm-openai:v{}", kServeVllmVersion);
+    newest.variables = engine_variables(env, Device::kCuda, hardware.cpus);
+    newest.entrypoint = images.front().entrypoint;
+    newest.path = images.front().path;
+    images.insert(images.begin(), std::move(newest));
+  }
   // The vLLM runtime contains all of the Dynamo runtime.
   for (const char* pattern : {"*/dynamo-frontend*", "*/dynamo-planner*", "*/mocker-runtime*"}) {
     images.push_back(mapping(pattern, kDynamoRuntime));

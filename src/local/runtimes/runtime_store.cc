@@ -2,6 +2,7 @@
 #include "local/runtimes/runtime_store.h"
 
 #include <ranges>
+#include <tuple>
 #include <utility>
 
 #include <fmt/format.h>
@@ -17,6 +18,7 @@ namespace {
 
 constexpr int kMarkerFormat = 1;
 constexpr const char* kRequirementsFile = "/dynamod-requirements";
+constexpr const char* kBytecodeFile = "/dynamod-bytecode";
 constexpr const char* kDownloads = "/.downloads";
 constexpr const char* kTrial = "/.trial";
 
@@ -59,6 +61,12 @@ std::optional<InstalledRuntime> RuntimeStore::find(std::string_view name) const 
       string_at(*record, "device") == to_string(Device::kCuda) ? Device::kCuda : Device::kCpu;
   const std::string pins = versions_digest(runtime_spec(name, device).requirements);
   return InstalledRuntime{device, string_at(*record, "requirements") == pins};
+}
+
+std::optional<Device> RuntimeStore::vllm_device() const {
+  auto installed = find(kVllmRuntime);
+  if (!installed) installed = find(kServeRuntime);
+  return installed ? std::optional(installed->device) : std::nullopt;
 }
 
 std::uint64_t RuntimeStore::downloaded_bytes() const {
@@ -114,6 +122,18 @@ Async<> RuntimeStore::fill_environment(ToolRunner& tools, std::string uv, Runtim
   if (progress == Progress::kSilent) co_return co_await tools.run(install);
   const Download packages{fmt::format("runtime {}", spec.name), cache, spec.size_bytes};
   co_return co_await tools.download(install, packages);
+}
+
+Task<> RuntimeStore::compile_bytecode(ToolRunner* tools, RuntimeSpec spec) {
+  const std::string environment = directory(spec.name);
+  const std::string record = environment + kBytecodeFile;
+  if (spec.first_imports.empty() || files_.exists(record)) co_return;
+  // This saves the imports in a runtime that cannot be written.
+  if (!files_.write(record, "") || !folders_.remove(record)) co_return;
+  // In isolated mode, Python ignores PYTHONDONTWRITEBYTECODE.
+  const Words command{environment + "/bin/python", "-I", "-c", std::string(spec.first_imports)};
+  const Result<> imported = co_await tools->run(command);
+  if (imported) std::ignore = files_.write(record, "");
 }
 
 Result<bool> RuntimeStore::remove(std::string_view name) {

@@ -3,6 +3,7 @@
 //   <name>/                       a virtual environment
 //   <name>/dynamod-requirements   written first: dynamod owns this directory
 //   <name>/dynamod-runtime.json   written last: the installation is complete
+//   <name>/dynamod-bytecode       an empty file: compile_bytecode() has run
 //   .downloads/                   uv's cache; kept only after a failure, for the next attempt
 //   .trial/                       an environment that proves the packages before a replacement
 //   .uv/                          uv, if the machine has none
@@ -40,6 +41,9 @@ class RuntimeStore {
   // The file that exists once the runtime is completely installed.
   [[nodiscard]] std::string marker(std::string_view name) const;
   [[nodiscard]] std::optional<InstalledRuntime> find(std::string_view name) const;
+  // The device of the installed runtimes with vLLM, where kVllmRuntime counts first. Empty if
+  // neither is installed.
+  [[nodiscard]] std::optional<Device> vllm_device() const;
   // What earlier attempts have downloaded.
   [[nodiscard]] std::uint64_t downloaded_bytes() const;
 
@@ -47,6 +51,10 @@ class RuntimeStore {
   // matches its hash. After a later error or cancellation the runtime counts as not installed. The
   // next attempt reuses the downloads.
   [[nodiscard]] Async<> install(ToolRunner& tools, RuntimeSpec spec);
+  // Writes the bytecode of the modules that an engine imports, once for each installation. An
+  // engine does that itself, unless it has PYTHONDONTWRITEBYTECODE or may not write to the runtime.
+  // A failure only makes starts slower, so it is ignored.
+  [[nodiscard]] Task<> compile_bytecode(ToolRunner* tools, RuntimeSpec spec);
   // Removes the runtime, even if its installation is incomplete, and the downloads. Returns false
   // if it had no directory. Fails with kInvalid for a directory of that name that dynamod did not
   // create.

@@ -225,6 +225,62 @@ TEST_F(RuntimesTest, ImagesUseWhatIsInstalledOrNameTheCommand) {
   EXPECT_EQ(environment_for("busybox"), "");
 }
 
+TEST_F(RuntimesTest, TheVersionsOfVllmAreThoseOfThePins) {
+  const auto pins = [](std::string_view name, Device device) {
+    return std::string(runtime_spec(name, device).requirements);
+  };
+  EXPECT_THAT(pins(kVllmRuntime, Device::kCpu),
+              HasSubstr(fmt::format("\nvllm-cpu=={} ", kVllmVersion)));
+  EXPECT_THAT(pins(kVllmRuntime, Device::kCuda),
+              HasSubstr(fmt::format("\nvllm=={} ", kVllmVersion)));
+  EXPECT_THAT(pins(kServeRuntime, Device::kCuda),
+              HasSubstr(fmt::format("\nvllm=={} ", kServeVllmVersion)));
+  EXPECT_EQ(runtime_spec(kServeRuntime, Device::kCpu).name, kVllmRuntime);
+}
+
+TEST_F(RuntimesTest, TheRuntimeOfServeStandsInForItsOwnTagUnlessCpusWereChosen) {
+  const char* newest = "vllm/vllm-openai:v0.36.0";
+  ASSERT_TRUE(install(kVllmRuntime, Device::kCuda));
+  EXPECT_EQ(environment_for(newest), "/vllm");
+  ASSERT_TRUE(install(kServeRuntime, Device::kCuda));
+  EXPECT_EQ(environment_for(newest), "/vllm-serve");
+  EXPECT_EQ(environment_for("vllm/vllm-openai:v0.31.0"), "/vllm");
+  ASSERT_TRUE(install(kVllmRuntime, Device::kCpu));
+  EXPECT_EQ(store.vllm_device(), Device::kCpu);
+  EXPECT_EQ(environment_for(newest), "/vllm");
+  ASSERT_TRUE(store.remove(kVllmRuntime));
+  EXPECT_EQ(store.vllm_device(), Device::kCuda);
+  EXPECT_EQ(environment_for(newest), "/vllm-serve");
+  EXPECT_EQ(environment_for("nvcr.io/x/vllm-runtime:1"), "dynamod runtime install vllm");
+}
+
+TEST_F(RuntimesTest, BytecodeIsCompiledUntilThatSucceedsAndAgainForANewInstallation) {
+  const auto compiles = [&] {
+    commands.clear();
+    loop.await(store.compile_bytecode(&tools, runtime_spec(kVllmRuntime, Device::kCpu)));
+    return !commands.empty() && commands.front().starts_with(root + "/vllm/bin/python -I -c ");
+  };
+  EXPECT_FALSE(compiles());
+  ASSERT_TRUE(install(kVllmRuntime));
+  failing = " -I ";
+  EXPECT_TRUE(compiles());
+  failing.clear();
+  EXPECT_TRUE(compiles());
+  EXPECT_FALSE(compiles());
+  ASSERT_TRUE(install(kVllmRuntime));
+  EXPECT_TRUE(compiles());
+}
+
+TEST_F(RuntimesTest, PodsKeepTheirCompileCachesWhereTheUserDoes) {
+  const Env own{{{"HOME", "/home/a"}, {"TRITON_CACHE_DIR", "/disk/triton"}}};
+  for (const node::ImageMapping& image : runtime_images(store, own, {.gpus = 1})) {
+    const auto variables = node::image_variables(&image, own.all());
+    EXPECT_THAT(variables, Contains(Pair("HOME", "/home/a")));
+    EXPECT_THAT(variables, Contains(Pair("TRITON_CACHE_DIR", "/disk/triton")));
+    EXPECT_THAT(variables, Not(Contains(Key("VLLM_CACHE_ROOT"))));
+  }
+}
+
 TEST_F(RuntimesTest, PodsGetTheHubSettingsButNoToken) {
   const auto cpu = runtime_images(store, env, {.cpus = 6}).front().variables;
   EXPECT_THAT(cpu, Contains(Pair("HF_HOME", "/models")));

@@ -47,6 +47,7 @@ void read_sizes(EngineFlags& flags, const engines::Options& options) {
   flags.gpus = std::min(engines::rank_counts(options).total().value_or(1), kCountMax);
   flags.slots = engines::read_slot_settings(options, engines::EngineKind::kVllm);
   flags.cache = engines::read_cache_settings(options);
+  flags.options = options;
 }
 
 }  // namespace

@@ -31,6 +31,7 @@ struct EngineFlags {
   ConfigFile config_file = ConfigFile::kNone;
   engines::SlotSettings slots = {};
   engines::CacheSettings cache = {};
+  engines::Options options = {};  // They include those of a config file that was read.
 };
 
 // Error kInvalid for a flag that `serve` must set itself; it says what to use instead.

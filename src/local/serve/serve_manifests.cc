@@ -90,7 +90,7 @@ json::object vllm_pod_spec(const ServePlan& plan) {
   if (plan.machine && !flags.may_set_access_log) words.emplace_back(engines::kUnloggedPollsFlag);
   words.insert(words.end(), flags.words.begin(), flags.words.end());
   json::object engine{{"name", "main"},
-                      {"image", fmt::format("vllm/vllm-openai:v{}", kVllmVersion)},
+                      {"image", fmt::format("vllm/vllm-openai:v{}", plan.vllm.version)},
                       {"args", container_args(words)}};
   // Only then does vLLM report the settings that trainers check. The gateway keeps its other
   // routes closed.

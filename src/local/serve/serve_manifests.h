@@ -13,6 +13,7 @@
 #include "base/system/env.h"
 #include "local/serve/adapter_search.h"
 #include "local/serve/engine_flags.h"
+#include "local/serve/vllm_choice.h"
 #include "protocol/engines/engine_traits.h"
 
 namespace dynamod::serve {
@@ -23,9 +24,6 @@ inline constexpr std::uint16_t kEnginePodPort = 28001;
 inline constexpr std::uint16_t kGatewayMetricsPort = 28080;
 inline constexpr std::array<std::uint16_t, 4> kPodPorts{engines::kSystemPort, kGatewayPodPort,
                                                         kEnginePodPort, kGatewayMetricsPort};
-
-// That of the runtime vllm, and the tag of the image.
-inline constexpr std::string_view kVllmVersion = "0.31.0";
 
 // How the graph differs on this machine. None of it needs a mount.
 struct MachinePlan {
@@ -41,6 +39,7 @@ struct ServePlan {
   std::string base_path = {};  // "" for a model on the hub
   engines::EngineKind engine = engines::EngineKind::kVllm;
   std::string engine_url = {};  // Names a running engine; "" starts one in each worker.
+  VllmChoice vllm = {};
   EngineFlags engine_flags = {};
   unsigned rank_limit = 0;  // 0 if that of a running engine is not known
   std::vector<std::string> slot_flags = {};

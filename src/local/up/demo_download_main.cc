@@ -1,9 +1,7 @@
 // `demo-download ENGINE` downloads what `dynamod demo --engine ENGINE` will need. It is not
 // installed: tools/build-demo runs it during the first build.
 #include <algorithm>
-#include <string>
 #include <string_view>
-#include <vector>
 
 #include "local/up/demo_download.h"
 #include "ui/console.h"
@@ -12,16 +10,10 @@ namespace dynamod::cli {
 
 namespace {
 
-// Python compiles a module at its first import. Otherwise each worker would do that at its start.
-// The import runs in isolated mode, because many containers set PYTHONDONTWRITEBYTECODE.
-constexpr const char* kFirstImports = "import dynamo.vllm.main, vllm.v1.worker.gpu_model_runner";
-
 Async<> download_early(DemoDownload* download, RuntimeTools* tools, local::DemoSetup setup) {
   CO_CHECK(co_await download->run(&setup));
-  if (setup.scenario->runtime != local::kVllmRuntime) co_return Result<>();
-  const std::vector<std::string> command{
-      tools->store().directory(local::kVllmRuntime) + "/bin/python", "-I", "-c", kFirstImports};
-  (void)co_await tools->runner().run(command);
+  // Otherwise each worker would compile the modules at its first start.
+  co_await tools->store().compile_bytecode(&tools->runner(), download->runtime());
   co_return Result<>();
 }
 

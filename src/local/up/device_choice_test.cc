@@ -69,8 +69,10 @@ TEST(CudaNeeds, AreThoseOfThePinnedCuda) {
   // From the release notes of the CUDA toolkit: the oldest driver and GPU of each major version.
   const std::map<int, std::pair<int, int>> oldest{{12, {525, 50}}, {13, {580, 75}}};
   const local::CudaNeeds needs = local::kCudaNeeds;
-  EXPECT_THAT(std::string(local::runtime_spec(local::kVllmRuntime, Device::kCuda).requirements),
-              HasSubstr(fmt::format("\nnvidia-cuda-runtime=={}.", needs.cuda)));
+  for (const auto name : {local::kVllmRuntime, local::kServeRuntime}) {
+    EXPECT_THAT(std::string(local::runtime_spec(name, Device::kCuda).requirements),
+                HasSubstr(fmt::format("\nnvidia-cuda-runtime=={}.", needs.cuda)));
+  }
   EXPECT_EQ(std::pair(needs.driver, needs.capability), oldest.at(needs.cuda));
 }
 

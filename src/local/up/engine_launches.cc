@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -64,9 +65,8 @@ EngineLaunches::EngineLaunches(ProcessDoors& doors, const Env& env, std::set<std
       store_(*doors.files, *folders_, std::filesystem::absolute(local::runtime_root(env))) {}
 
 Task<std::vector<std::int64_t>> EngineLaunches::preferred_gpus() {
-  const auto runtime = store_.find(local::kVllmRuntime);
   std::vector<std::int64_t> positions;
-  if (!runtime || runtime->device != local::Device::kCuda) co_return positions;
+  if (store_.vllm_device() != local::Device::kCuda) co_return positions;
   const Gpus gpus = co_await find_gpus(processes_.get(), folders_.get(), env_);
   for (const std::size_t position : freest_gpus_first(gpus.visible))
     positions.push_back(static_cast<std::int64_t>(position));
@@ -74,8 +74,11 @@ Task<std::vector<std::int64_t>> EngineLaunches::preferred_gpus() {
 }
 
 Async<node::ContainerLaunch> EngineLaunches::fit(node::ContainerLaunch launch) {
-  if (launch.virtualenv != store_.directory(local::kVllmRuntime)) co_return launch;
-  const auto runtime = store_.find(local::kVllmRuntime);
+  const std::string_view name = launch.virtualenv == store_.directory(local::kServeRuntime)
+                                    ? local::kServeRuntime
+                                    : local::kVllmRuntime;
+  if (launch.virtualenv != store_.directory(name)) co_return launch;
+  const auto runtime = store_.find(name);
   const EngineCommand command =
       read_engine_command(launch.words, launch.variables, [&](const std::string& path) {
         return read_config_file(*folders_, machine_path(launch, path));

@@ -126,7 +126,7 @@ Task<EngineMachine> RuntimeTools::measure(local::Device device) {
 Result<local::RuntimeSpec> RuntimeTools::choose(std::string_view name,
                                                 std::optional<local::Device> fixed,
                                                 UnusableGpus unusable) const {
-  if (name != local::kVllmRuntime) return local::runtime_spec(name, local::Device::kCpu);
+  if (name == local::kDynamoRuntime) return local::runtime_spec(name, local::Device::kCpu);
   TRY(const DeviceChoice choice, choose_device(gpu_machine(gpus(), env_), fixed, unusable));
   note(choice.line);
   const local::RuntimeSpec spec = local::runtime_spec(name, choice.device);

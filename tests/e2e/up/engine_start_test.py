@@ -27,6 +27,7 @@ ln -s "$RECORDS/bin/engine" "$last/bin/vllm"
 ln -s "$RECORDS/bin/engine" "$last/bin/python3"
 """,
     "engine": """[ "$1" = serve ] || [ "$1" = -m ] || exit 1  # The probes use Python too.
+basename "$VIRTUAL_ENV" >"$RECORDS/runtime"
 echo "GPU=$CUDA_VISIBLE_DEVICES SAMPLER=$VLLM_USE_FLASHINFER_SAMPLER $*" >>"$RECORDS/starts"
 exec sleep 1000
 """,
@@ -100,6 +101,44 @@ def test_serve_takes_the_freest_gpu_and_starts_the_same_way_again(machine: Machi
         assert printed.count(flag) == 1
     assert "nvcc is version 11.5" in before_download
     assert serve(machine, 1)[0] == [start]
+
+
+def test_serve_installs_the_newest_vllm_and_keeps_the_older_for_models_that_need_it(machine: Machine) -> None:
+    set_free(machine, 23000)
+    assert machine.dynamod("runtime", "install", "vllm").returncode == 0
+    [start], printed = serve(machine, 1)
+    assert (machine.folder / "runtime").read_text() == "vllm-serve\n"
+    assert "`dynamod runtime rm vllm` frees" in printed
+    assert "embedding" not in start
+
+    phi = LLAMA | {"architectures": ["Phi3ForCausalLM"], "model_type": "phi3"}
+    (machine.folder / "base/config.json").write_text(json.dumps(phi))
+    _, printed = serve(machine, 1)
+    assert (machine.folder / "runtime").read_text() == "vllm\n"
+    assert "Using vLLM 0.31.0, because 0.36.0 applies no LoRA to this model's qkv_proj." in printed
+    assert "Downloading" not in printed
+
+
+def test_an_adapter_for_the_vocabulary_gets_its_flag_here_and_on_a_cluster(machine: Machine) -> None:
+    set_free(machine, 23000)
+    adapter = machine.folder / "head"
+    adapter.mkdir()
+    config = {"peft_type": "LORA", "r": 1, "lora_alpha": 1, "target_modules": ["lm_head"]}
+    (adapter / "adapter_config.json").write_text(json.dumps(config))
+    header, end = {}, 0
+    for factor, shape in (("A", [1, LLAMA["hidden_size"]]), ("B", [LLAMA["vocab_size"], 1])):
+        start, end = end, end + 2 * max(shape)
+        name = f"base_model.model.lm_head.lora_{factor}.weight"
+        header[name] = {"dtype": "BF16", "shape": shape, "data_offsets": [start, end]}
+    text = json.dumps(header).encode()
+    (adapter / "adapter_model.safetensors").write_bytes(len(text).to_bytes(8, "little") + text + b"\x3c" * end)
+
+    [command], printed = serve(machine, 1, "head")
+    assert "--enable-lora-embedding-modules" in command.split()
+    assert "ok       head" in printed
+    manifests = machine.dynamod("serve", machine.folder / "base", adapter, "--dry-run", "-o", "yaml").stdout
+    assert "vllm/vllm-openai:v0.36.0" in manifests
+    assert "--enable-lora-embedding-modules" in manifests
 
 
 def test_each_worker_gets_the_share_of_its_own_gpu_and_the_users_file_is_kept(machine: Machine) -> None:

@@ -82,4 +82,6 @@ def test_serve_takes_the_gpu_and_shows_the_cause_of_the_first_crash(machine):
         serve.wait_until(lambda: report in (machine.folder / "serve.txt").read_text(), 120, "the cause")
     finally:
         serve.stop()
-    assert json.loads((machine.folder / "runtimes/vllm/dynamod-runtime.json").read_text())["device"] == "cuda"
+    marker = machine.folder / "runtimes/vllm-serve/dynamod-runtime.json"
+    assert json.loads(marker.read_text())["device"] == "cuda"
+    assert not (machine.folder / "runtimes/vllm").exists()

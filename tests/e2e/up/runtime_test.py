@@ -62,7 +62,7 @@ def events_of(machine, pod):
 
 
 def state_of(machine, runtime):
-    [row] = [row for row in machine.dynamod("runtime", "ls").stdout.splitlines() if row.startswith(runtime)]
+    [row] = [row for row in machine.dynamod("runtime", "ls").stdout.splitlines() if row.startswith(runtime + " ")]
     return re.split(" {2,}", row)[1]
 
 

@@ -61,7 +61,7 @@ class Served(Machine):
 
     def before_engine(self, script):
         """The stand-in for vLLM first runs this shell script, in the test's folder."""
-        program = self.folder / "runtimes/vllm/bin/vllm"
+        program = self.folder / "runtimes/vllm-serve/bin/vllm"
         program.write_text(program.read_text().replace("shift\n", f"{script}\nshift\n"))
 
     def logs(self, *words):
@@ -91,12 +91,12 @@ def served(tmp_path, monkeypatch):
 @pytest.fixture
 def vllm_runtime(tmp_path):
     """An installed runtime whose `vllm serve` is the stand-in, and a base model in ./base."""
-    runtime = tmp_path / "runtimes/vllm"
+    runtime = tmp_path / "runtimes/vllm-serve"
     (runtime / "bin").mkdir(parents=True)
     (runtime / "bin/vllm").write_text(f'#!/bin/sh\nshift\nexec {sys.executable} {PLAIN_VLLM} "$@"\n')
     (runtime / "bin/vllm").chmod(0o755)
     (runtime / "bin/python3").symlink_to(sys.executable)
-    words = (REPOSITORY / "src/local/runtimes/pins/vllm-cuda.txt").read_text().split()
+    words = (REPOSITORY / "src/local/runtimes/pins/vllm-serve.txt").read_text().split()
     pins = hashlib.sha256("".join(f"{word}\n" for word in words if "==" in word).encode()).hexdigest()
     (runtime / "dynamod-runtime.json").write_text(json.dumps({"device": "cuda", "requirements": pins}))
     tiny_model.write_model(tmp_path / "base")

@@ -59,7 +59,8 @@ class Bench:
         with self._serving(name, parent(adapters)) as serve:
             self._started[parent(adapters)] = serve
             server = await self._announce(name, await serve.ready(), adapters)
-            await probes.warm_up(server, list(adapters))
+            if {"capacity", "costs"} & set(self._options.parts):
+                await self._warm_up(name, server, list(adapters))
             if "capacity" in self._options.parts:
                 await self._capacity(name, server, list(adapters))
             if "costs" in self._options.parts:
@@ -76,7 +77,7 @@ class Bench:
         async with servers.bare(name, await self.launch(), self._workspace) as server:
             await self._announce(name, server, adapters)
             server.client.unloaded = adapters | self._workspace.cold("BF16") | self._workspace.cold("F32")
-            await probes.warm_up(server, list(adapters))
+            await self._warm_up(name, server, list(adapters))
             if "capacity" in self._options.parts:
                 await self._capacity(name, server, list(adapters), guide="dynamod")
             if "costs" in self._options.parts:
@@ -126,7 +127,7 @@ class Bench:
         with self._serving(name, parent(adapters)) as serve:
             self._started[parent(adapters)] = serve
             server = await self._announce(name, await serve.ready(), adapters)
-            await probes.warm_up(server, list(adapters)[: server.launch.host_slots()])
+            await self._warm_up(name, server, list(adapters)[: server.launch.host_slots()])
             await self._capacity(name, server, list(adapters))
             await self._sampled_answers(name, server, adapters)
 
@@ -135,7 +136,7 @@ class Bench:
         async with servers.bare(name, await self.launch(adapters), self._workspace) as server:
             await self._announce(name, server, adapters)
             server.client.unloaded = dict(adapters)
-            await probes.warm_up(server, list(adapters)[: server.launch.host_slots()])
+            await self._warm_up(name, server, list(adapters)[: server.launch.host_slots()])
             await self._capacity(name, server, list(adapters), guide="many")
 
     async def launch(self, adapters: Adapters | None = None) -> Launch:
@@ -169,7 +170,7 @@ class Bench:
             await self._announce(name, server, adapters)
             server.client.unloaded = dict(adapters)
             models = list(adapters) or [engine.base_model()]
-            await probes.warm_up(server, models)
+            await self._warm_up(name, server, models)
             await self._capacity(name, server, models)
             if "costs" in self._options.parts:
                 await self._steps(name, server)
@@ -178,7 +179,7 @@ class Bench:
         adapters = {FOLDER_PREFIX + key: path for key, path in self._workspace.folder().items()}
         with self._serving(name, f"--adapters-from={FOLDER_PREFIX}={parent(adapters)}", program=program) as serve:
             server = await self._announce(name, await serve.ready(), adapters)
-            await probes.warm_up(server, list(adapters))
+            await self._warm_up(name, server, list(adapters))
             await self._capacity(name, server, list(adapters), guide)
             await self._sampled_answers(name, server, adapters)
 
@@ -189,11 +190,15 @@ class Bench:
             raise ServerError(f"the disk of {self._workspace.directory} holds only {count} adapters")
         return self._workspace.many(count)
 
+    async def _warm_up(self, name: str, server: Server, models: Sequence[str]) -> None:
+        with self._journal.attempt(name, "warm-up"):
+            await probes.warm_up(server, models)
+            self._journal.note(name, "warmed up")
+
     async def _capacity(self, name: str, server: Server, models: Sequence[str], guide: str = "") -> None:
         results, stated = self._journal.results, self._options.first_rates.get(name)
         first = stated or probes.first_rate(server.launch.batch_slots())
         earlier = [] if stated else results.search(guide)
-        self._journal.note(name, "warmed up")
         with self._journal.attempt(name, "capacity"):
             async for outcome in probes.search_capacity(server, models, self._options.search, first, earlier):
                 results.probes.setdefault(name, []).append(asdict(outcome))

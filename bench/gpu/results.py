@@ -49,7 +49,9 @@ class Journal:
         self.note(contender, f"{name}: {rounded(value)}")
 
     def failure(self, contender: str, text: str) -> None:
-        self.results.failures.setdefault(contender, []).append(text)
+        known = self.results.failures.setdefault(contender, [])
+        if text not in known:  # A resumed run judges the earlier answers again.
+            known.append(text)
         self.note(contender, f"FAILED: {text}")
 
     @contextmanager

@@ -17,7 +17,7 @@ from pathlib import Path
 
 from engine_api import Document, Engine, Reply
 
-TOKEN_SECONDS = 0.005
+TOKEN_SECONDS = 0.002
 CANDIDATES = [10, 11, 12]
 
 

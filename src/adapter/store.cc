@@ -162,6 +162,17 @@ Async<FileOffer> Store::offer(FileQuery query) {
   return on_own_loop<FileOffer>("", OnCancel::kEnd, std::move(start));
 }
 
+Async<std::vector<std::string>> Store::sample(std::string uri) {
+  auto start = [this, uri] { return sample_here(uri); };
+  return on_own_loop<std::vector<std::string>>(std::move(uri), OnCancel::kEnd, std::move(start));
+}
+
+Async<std::vector<std::string>> Store::sample_here(std::string uri) {
+  uri += uri.ends_with('/') ? "*" : "/*";  // A bucket alone is no valid URI.
+  CO_TRY(Job job, co_await access_.admit(std::move(uri), lora::SourceTerms()));
+  co_return co_await job.source().sample_below(job.parsed);
+}
+
 // Each loop touches only what is its own: the result goes home in a post.
 template <class T>
 Async<T> Store::on_own_loop(std::string uri, OnCancel on_cancel, std::function<Async<T>()> start) {

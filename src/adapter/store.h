@@ -105,6 +105,9 @@ class Store {
   // store's own loop.
   [[nodiscard]] Async<Fetched> copy(std::string uri, std::shared_ptr<PeerSource> peer);
 
+  // Calls Source::sample_below() for the URI of a directory. From any loop.
+  [[nodiscard]] Async<std::vector<std::string>> sample(std::string uri);
+
   // What `pattern` stands for: with "/*" at its end the adapters in the folders there, else itself.
   // Both on the store's own loop.
   [[nodiscard]] Async<std::vector<Candidate>> expand(std::string pattern);
@@ -145,6 +148,7 @@ class Store {
   template <class T>
   Async<> answer(std::shared_ptr<Call<T>> call, Async<T> work);
   Async<Fetched> fetch_here(Candidate candidate, Pin pin, std::shared_ptr<Watch> watch);
+  Async<std::vector<std::string>> sample_here(std::string uri);
   Async<Resolved> resolve_here(std::string uri, Pin pin);
   Async<Fetched> fetch_current(Job job, std::optional<Snapshot> known, std::shared_ptr<Watch> watch);
   Async<Fetched> fetch_listed(Job job, Snapshot snapshot, std::shared_ptr<Watch> watch);

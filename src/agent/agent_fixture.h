@@ -168,7 +168,7 @@ class AgentTest : public ::testing::Test {
         adapter::Sources{{lora::SourceScheme::kFile, files}},
         adapter::StoreOptions{.cache = {folder.path() + "/cache", cache_bytes, "agent"},
                               .download = {.files = 1},  // so that a read stands for a download
-                              .expected = {.engine = {.rank_max = 16}}});
+                              .expected = {.engine = {.rank_max = 16, .rank_ceiling = rank_ceiling}}});
     ASSERT_TRUE(store->open());
     storage = make_disk_storage(*store, loop);
     whole = std::make_unique<Agent>(
@@ -241,6 +241,7 @@ class AgentTest : public ::testing::Test {
   std::unique_ptr<adapter::Store> store;
   std::unique_ptr<Storage> storage;
   std::uint64_t cache_bytes = 0;
+  unsigned rank_ceiling = 0;
   AdaptersOptions options{"tiny"};
   std::unique_ptr<Agent> whole;
   Adapters* adapters = nullptr;  // of `whole`

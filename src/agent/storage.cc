@@ -74,6 +74,12 @@ class DiskStorage final : public Storage {
     return replicate_ ? replicate_(std::move(digest)) : Storage::replicate(std::move(digest));
   }
 
+  Async<> request_rank(adapter::RankRequest request) override {
+    return offload(offload_, [root = store_.cache().root(), request = std::move(request)] {
+      return adapter::write_rank_request(root, request);
+    });
+  }
+
   void note_served(const std::string& uid, const std::string& digest) override {
     auto write = [root = store_.cache().root(), uid, digest] {
       (void)adapter::update_record(root, uid, [&](auto& record) { add_served(record, digest); });

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "adapter/cache/rank_request.h"
 #include "adapter/store.h"
 #include "agent/group/sync_api.h"
 
@@ -31,6 +32,11 @@ class Storage {
   // Puts content that the cache holds on the engine's other nodes.
   [[nodiscard]] virtual Task<Replication> replicate(std::string /*digest*/) {
     co_return Replication();
+  }
+
+  // Asks `dynamod serve` to replace this worker with one that has a higher rank limit.
+  [[nodiscard]] virtual Async<> request_rank(adapter::RankRequest /*request*/) {
+    co_return Result<>();
   }
 
   // This content is now the model's stable version. The cache evicts it and its predecessor last.

@@ -196,6 +196,18 @@ Task<std::string> ObjectStoreSource::neighbours(std::string bucket, std::string 
 }
 
 // One request covers a thousand objects, whereas look() takes one for each adapter.
+Async<std::vector<std::string>> ObjectStoreSource::sample_below(lora::SourceUri uri) {
+  const std::string prefix = uri.path.substr(0, uri.path.size() - 1);
+  CO_TRY(const ObjectPage page, co_await list_page(uri.authority, prefix, Depth::kAll, ""));
+  const std::string config = fmt::format("/{}", kAdapterConfigFile);
+  std::vector<std::string> uris;
+  for (const StoredObject& object : page.objects) {
+    if (!object.key.starts_with(prefix) || !object.key.ends_with(config)) continue;
+    uris.push_back(place(uri.authority, object.key.substr(0, object.key.size() - config.size())));
+  }
+  co_return uris;
+}
+
 Async<std::vector<Candidate>> ObjectStoreSource::look_below(lora::SourceUri uri) {
   const std::string prefix = uri.path.substr(0, uri.path.size() - 1);
   const std::string where = place(uri.authority, prefix);

@@ -34,6 +34,7 @@ class ObjectStoreSource : public Source {
   [[nodiscard]] Async<Snapshot> look(lora::SourceUri uri) override;
   [[nodiscard]] Async<Snapshot> look_in_folder(lora::SourceUri uri, std::string root) override;
   [[nodiscard]] Async<std::vector<Candidate>> look_below(lora::SourceUri uri) override;
+  [[nodiscard]] Async<std::vector<std::string>> sample_below(lora::SourceUri uri) override;
   [[nodiscard]] Async<Snapshot> list_tree(lora::SourceUri uri,
                                           std::vector<std::string> guesses) override;
   [[nodiscard]] Async<SourceFile> detail(lora::SourceUri uri, SourceFile file) override;

@@ -24,6 +24,10 @@ Async<std::vector<Candidate>> Source::look_below(lora::SourceUri uri) {
                   to_string(uri.scheme)));
 }
 
+Async<std::vector<std::string>> Source::sample_below(lora::SourceUri /*uri*/) {
+  co_return std::vector<std::string>();
+}
+
 Async<Snapshot> Source::look_in_folder(lora::SourceUri uri, std::string /*root*/) {
   co_return co_await look(std::move(uri));
 }

@@ -107,6 +107,9 @@ class Source {
   // The adapters in the folders that `uri`, which ends with "/*", stands for. kBadRequest where a
   // source has no such lists.
   [[nodiscard]] virtual Async<std::vector<Candidate>> look_below(lora::SourceUri uri);
+  // The URIs of some adapters at any depth below `uri`, which ends with "/*". It takes one request,
+  // however many there are. Empty where a source has no such lists.
+  [[nodiscard]] virtual Async<std::vector<std::string>> sample_below(lora::SourceUri uri);
   // All files at and below `uri`, by their relative paths, in any order; the caller checks the
   // names. A source that cannot list returns those of `guesses` that exist. Error kInvalid for an
   // archive, and for more than kTreeFilesMax files.

@@ -325,6 +325,21 @@ TEST_F(SourcesTest, S3ListsAllAdaptersOfAPrefixAtOnce) {
   EXPECT_EQ(web.sent_bytes, 0U);
 }
 
+TEST_F(SourcesTest, ASampleIsOnePageOfAnyDepth) {
+  serve_everywhere();
+  const std::string team = std::string(kBucket) + "/team/";
+  for (const std::string& directory : {team + "a", team + "b/c", team + "z"}) serve(directory);
+  serve(std::string(kBucket) + "/teams");
+  for (int i = 0; i < 1000; ++i) web.files[fmt::format("{}k/{}.png", team, i)] = "";
+  const std::vector<std::string> first{"s3://bucket/team/a", "s3://bucket/team/b/c"};
+  EXPECT_EQ(loop.await(store->sample("s3://bucket/team")).value(), first);
+  EXPECT_EQ(web.calls.size(), 1U);
+  EXPECT_EQ(loop.await(store->sample("s3://bucket/team/")).value(), first);
+  EXPECT_EQ(loop.await(store->sample("s3://bucket")).value().back(), first.back());
+  EXPECT_TRUE(loop.await(store->sample("s3://bucket/none/")).value().empty());
+  EXPECT_TRUE(loop.await(store->sample("http://w.test/team/")).value().empty());
+}
+
 TEST_F(SourcesTest, WhatAListDoesNotSayIsLookedAt) {
   serve_everywhere();  // the weights have several parts
   web.files[std::string(kBucket) + "/half/adapter_config.json"] = config;

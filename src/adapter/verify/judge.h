@@ -37,6 +37,8 @@ struct EngineLimits {
   std::optional<engines::EngineVersion> version = {};  // empty: the engine's assumed one
   engines::SlotSettings slots = {};
   bool has_chosen_targets = false;  // `dynamod serve` chose slots.targets, not the user
+  // `dynamod serve` raises rank_max to this if an adapter needs it. With 0, the limit is fixed.
+  unsigned rank_ceiling = 0;
 
   [[nodiscard]] engines::EngineKind kind() const;
   [[nodiscard]] std::string_view name() const;
@@ -78,6 +80,8 @@ struct AdapterReport {
   // Those of the notes that say why it will not answer as it was trained.
   std::vector<lora::AnswerWarning> warnings;
   std::optional<ChatTemplate> chat_template;  // It is read only if the base model's is known.
+  // The engine must get this rank limit before the load, which its rank_ceiling allows; or 0.
+  unsigned awaited_rank = 0;
 
   [[nodiscard]] lora::AdapterSummary summary() const;
 };

@@ -64,6 +64,31 @@ TEST(JudgeAdapter, TakesAnAdapterOfItsBase) {
             2U * 2 * 16 * (64 + 128));
 }
 
+TEST(JudgeAdapter, AwaitsAHigherRankLimitOnlyForARealRankWithinTheCeiling) {
+  struct Row {
+    unsigned tensors;
+    unsigned stated;
+    bool has_pattern;
+    unsigned ceiling;
+    unsigned awaited;
+    bool is_refused;
+  };
+  const Row rows[] = {{16, 16, false, 64, 0, false}, {17, 17, false, 64, 17, false},
+                      {64, 64, false, 64, 64, false}, {64, 8, true, 64, 64, false},
+                      {8, 64, true, 64, 64, false},   {8, 64, false, 64, 0, true},
+                      {65, 65, false, 64, 0, true},   {64, 64, false, 0, 0, true}};
+  for (const Row& row : rows) {
+    AdapterConfig stated = config();
+    stated.rank = row.stated;
+    stated.has_rank_pattern = row.has_pattern;
+    const AdapterReport report =
+        judge_adapter(stated, pair(layer(0, "self_attn.q_proj"), 64, 128, row.tensors),
+                      {.engine = {.rank_max = 16, .rank_ceiling = row.ceiling}, .base = tiny()});
+    EXPECT_EQ(report.awaited_rank, row.awaited) << row.tensors << " " << row.stated;
+    EXPECT_EQ(!report.problems.empty(), row.is_refused) << problem(report);
+  }
+}
+
 // With target_modules=["embed_tokens", "lm_head"], as PEFT saves it.
 TEST(JudgeAdapter, TakesPairsForTheVocabulary) {
   auto tensors = pair("base_model.model.lm_head", 64, 384, 8);

@@ -231,6 +231,13 @@ class ModuleRules {
     const unsigned rank =
         std::max({report_.rank, config_.rank, reads_pattern ? config_.pattern_rank_max : 0});
     if (limit == 0 || rank <= limit) return;
+    // Without a rank_pattern, PEFT writes no r above its tensors' rank. Such a config is no reason
+    // to restart an engine.
+    const bool is_real = report_.rank > limit || config_.has_rank_pattern;
+    if (is_real && rank <= findings_.engine().rank_ceiling) {
+      report_.awaited_rank = rank;
+      return;
+    }
     findings_.refuse(
         fmt::format("LoRA rank {} is greater than max_lora_rank {}. Start the engine with "
                     "--max-lora-rank {}, or train with a smaller r",

@@ -78,6 +78,33 @@ TEST_F(FetchTest, AnotherSourceEndsTheRunningAndTheQueuedDownload) {
   EXPECT_EQ(files->open_reads, 0U);
 }
 
+TEST_F(FetchTest, AHigherRankIsLeftToTheNextWorkerAndIsNoFailure) {
+  stop();
+  rank_ceiling = 64;
+  start();
+  const std::string cache = folder.path() + "/cache";
+  const auto of_rank = [this](const std::string& name, const adapter::TestAdapter& content) {
+    write_adapter(folder.path() + "/" + name, content);
+    revisions[name] = loop.await(store->resolve(uri(name)))->revision;
+    return model(name);
+  };
+  EXPECT_EQ(ask(of_rank("fits", {.rank = 16})), "fetch");
+  EXPECT_EQ(ask(of_rank("huge", {.rank = 128})), "failed");
+  EXPECT_EQ(ask(of_rank("bad", {.rank = 64, .extra = R"(,"use_dora":true)"})), "failed");
+  EXPECT_EQ(adapter::read_rank_request(cache), std::nullopt);
+
+  EXPECT_EQ(ask(of_rank("asked", {.rank = 32})), "elsewhere");
+  EXPECT_EQ(adapter::read_rank_request(cache), (adapter::RankRequest{"asked", 32}));
+  const Call kept = begin_keep(of_rank("kept", {.rank = 64}));
+  loop.run_for(1h);
+  EXPECT_EQ(body_of(kept), "waiting");
+  EXPECT_EQ(adapter::read_rank_request(cache), (adapter::RankRequest{"kept", 64}));
+  EXPECT_THAT(in_engine(), Not(::testing::Contains("kept")));
+  unload("kept");
+  loop.run_for(1s);
+  EXPECT_THAT(body_of(kept), HasSubstr("superseded"));
+}
+
 TEST_F(FetchTest, AnUnloadOrARevocationEndsADownloadAndListsNoFailure) {
   const CarriedRequest slow = slow_model("a");
   for (const bool revokes : {false, true}) {

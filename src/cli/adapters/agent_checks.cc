@@ -44,7 +44,8 @@ adapter::EngineLimits engine_limits(const AgentFlags& flags) {
           .loader = adapter::loader_of(engines::find_engine(flags.engine)->kind),
           .setup = adapter::EngineLimits::Setup::kUnknown,
           .version = engines::parse_engine_version(flags.engine_version),
-          .slots = std::move(slots)};
+          .slots = std::move(slots),
+          .rank_ceiling = flags.rank_ceiling};
 }
 
 BaseSearch::BaseSearch(const Services& services, const AgentFlags& flags,

@@ -193,6 +193,8 @@ void add_agent_flags(Command& command, AgentFlags& flags) {
            "is asked");
   add_flag(command, "max-lora-rank", flags.rank_max,
            "the engine's rank limit, to refuse larger adapters with a clear reason; 0 is unknown");
+  add_flag(command, "rank-ceiling", flags.rank_ceiling,
+           "set by `dynamod serve`, which restarts the engine for adapters up to this rank");
   const auto set_engine_flags = [&flags](const std::string& text) -> Result<> {
     for (const engines::EngineTraits& engine : engines::all_engines())
       CHECK_OK(engines::parse_slot_settings(text, engine.kind));

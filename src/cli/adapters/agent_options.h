@@ -69,6 +69,7 @@ struct AgentFlags {
   std::string base_dir;    // its folder or config.json
   bool no_base_search = false;
   unsigned rank_max = 0;  // 0: not known
+  unsigned rank_ceiling = 0;
   std::string engine_flags;  // those that decide what its slots cost and hold
   bool probe = false;     // of every load
   std::string name;       // among the agents of this cache; "" makes one

@@ -13,6 +13,7 @@
 #include "base/text/ascii.h"
 #include "base/text/host_names.h"
 #include "controllers/graph/gateway/dynamo_gateway.h"
+#include "controllers/graph/idle/idle_review.h"
 #include "controllers/graph/injection/agent_role.h"
 #include "controllers/graph/injection/trace_variables.h"
 #include "controllers/graph/render/container.h"
@@ -234,7 +235,8 @@ Result<std::optional<GatewayPlan>> plan_gateway(const kinds::DynamoGraphDeployme
   CHECK_OK(check_gateway_name(plan.key.name, members));
   CHECK_OK(read_gateway_settings(graph.metadata, plan));
   CHECK_OK(read_gateway_workers(graph, members, plan));
-  plan.watches_idling = graph.metadata.annotations.contains(kinds::kIdleAfterAnnotation);
+  plan.watches_idling = graph.metadata.annotations.contains(kinds::kIdleAfterAnnotation) ||
+                        is_served_on_one_machine(graph);
   const json::array* env = graph.spec.env.if_array();
   TRY(plan.trace_variables, trace_variables(graph.metadata.annotation(kTracesEndpoint),
                                             env != nullptr ? *env : json::array()));

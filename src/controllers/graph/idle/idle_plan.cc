@@ -13,7 +13,9 @@
 #include "controllers/graph/idle/idle_review.h"
 #include "controllers/graph/idle/role_start.h"
 #include "controllers/graph/injection/agent_role.h"
+#include "controllers/graph/names.h"
 #include "controllers/graph/status/rolling_update.h"
+#include "kinds/graph/pod_template.h"
 
 namespace dynamod::controllers::graph {
 
@@ -43,6 +45,14 @@ std::map<std::string, std::vector<std::size_t>> workers_by_base(const ObservedGr
   return bases;
 }
 
+// `dynamod serve` has no spare GPU for new workers, so its requests wait for them as for a wake.
+bool stops_for_edit(const kinds::DynamoGraphDeployment& graph, const kinds::Component& wanted,
+                    const ObservedComponent& role) {
+  if (!role.stored || !role.is_edited || !is_served_on_one_machine(graph)) return false;
+  const kube::ObjectMeta pod{.annotations = kinds::template_annotations(wanted.pod_template)};
+  return pod.annotation(kStrategy) == "Recreate";
+}
+
 IdleScene scene_of_graph(const kinds::DynamoGraphDeployment& graph) {
   IdleScene scene{.has_gateway = false, .wants_replicas = false, .cache_outlives_pods = true};
   if (graph.metadata.annotations.contains(kinds::kIdleAfterAnnotation))
@@ -59,6 +69,7 @@ void add_role(const kinds::DynamoGraphDeployment& graph, const kinds::Component&
   scene.has_gateway |= wants_gateway(graph) && serves_gateway(agent_role(wanted));
   scene.is_edited |= !role.stored || role.is_edited ||
                      role.restarted_by != past_of(graph, *role.stored).restarted_by;
+  scene.edit_stops_all |= stops_for_edit(graph, wanted, role);
   // An update of another base model may be waiting for this one's GPU.
   const auto& update = graph.status.rolling_update;
   scene.is_updating |=
@@ -110,11 +121,13 @@ IdlePlan plan_idling(const kinds::DynamoGraphDeployment& graph, ObservedGraph& o
                      const IdleSources& sources) {
   DemandWatch& demand = sources.demand;
   const kube::ObjectKey key = graph.metadata.key();
-  const auto has_state = [](const ObservedComponent& role) {
-    return role.stored && kinds::idle_state_of(role.stored->metadata) != IdleState::kAwake;
+  const auto has_state = [&graph](const auto& pair) {
+    const auto& [wanted, role] = pair;
+    return (role.stored && kinds::idle_state_of(role.stored->metadata) != IdleState::kAwake) ||
+           stops_for_edit(graph, wanted, role);
   };
   if (!graph.metadata.annotations.contains(kinds::kIdleAfterAnnotation) &&
-      std::ranges::none_of(observed.states, has_state)) {
+      std::ranges::none_of(std::views::zip(observed.components, observed.states), has_state)) {
     demand.forget(key);
     return {};
   }

@@ -58,12 +58,11 @@ std::string cache_directory_of(const json::object& container) {
   return literal_env(array_in(container, "env"), "DYNAMOD_CACHE_DIR").value_or("");
 }
 
-// The pods of `dynamod serve` on one machine are processes that use the machine's own files.
+}  // namespace
+
 bool is_served_on_one_machine(const kinds::DynamoGraphDeployment& graph) {
   return graph.metadata.annotation(kGatewayArgs).contains("--extra-address");
 }
-
-}  // namespace
 
 bool cache_outlives_pods(const kinds::DynamoGraphDeployment& graph,
                          const kinds::Component& inherited_worker) {

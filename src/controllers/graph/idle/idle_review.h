@@ -10,6 +10,9 @@
 
 namespace dynamod::controllers::graph {
 
+// The pods of `dynamod serve` on one machine are processes that use the machine's own files.
+[[nodiscard]] bool is_served_on_one_machine(const kinds::DynamoGraphDeployment& graph);
+
 // Returns whether the agent's adapter cache is on storage that new pods get again. A hostPath
 // counts only if the pod cannot start on another node. The worker is one of inherited_components().
 [[nodiscard]] bool cache_outlives_pods(const kinds::DynamoGraphDeployment& graph,

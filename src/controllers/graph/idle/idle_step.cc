@@ -139,6 +139,7 @@ IdleStep next_idle_step(const IdleScene& scene) {
     return {IdleState::kAwake, IdleReason::kScaledToZero,
             "have zero replicas in the graph, which no request changes", true};
   }
+  if (scene.edit_stops_all) return waking(IdleState::kStarting, scene);
   if (scene.state == IdleState::kAwake) return step_while_awake(scene);
   return scene.state == IdleState::kIdle ? step_while_idle(scene) : step_while_waking(scene);
 }

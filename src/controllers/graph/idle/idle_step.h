@@ -2,6 +2,7 @@
 // Pure.
 //
 //   Awake      -> Idle        nothing has happened for the idle time, and nothing is in doubt
+//   Awake      -> Starting    an edit stops all workers of `dynamod serve` before new ones start
 //   Idle       -> Waking      a request, an edited model, an unreachable gateway, or no idle time
 //   Idle       -> Starting    the workers were edited; also from Waking
 //   Waking     -> Idle        they still wait for a GPU, and the requests have ended
@@ -44,6 +45,7 @@ struct IdleScene {
   bool has_gateway = true;
   bool wants_replicas = true;
   bool is_edited = false;  // The graph asks for other pods than the component deployments have.
+  bool edit_stops_all = false;  // No new pod starts before all old ones have ended.
   bool is_updating = false;
   bool cache_outlives_pods = false;
   PodProgress pods = PodProgress::kServing;

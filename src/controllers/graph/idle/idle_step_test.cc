@@ -67,6 +67,8 @@ TEST(NextIdleStep, RunningWorkersStopOnlyIfNothingIsInDoubt) {
        {"a bad duration", [](auto& s) { s.idle_after = kinds::parse_idle_after("15"); }, kStay,
         kInvalidDuration},
        {"an edit", [](auto& s) { s.is_edited = true; }, kStay, kUpdating},
+       {"an edit that stops all", [](auto& s) { s.is_edited = s.edit_stops_all = true; },
+        IdleState::kStarting, kWaking},
        {"an update", [](auto& s) { s.is_updating = true; }, kStay, kUpdating},
        {"unknown models", [](auto& s) { s.models.reset(); }, kStay, kUpdating},
        {"an edited model", [](auto& s) { s.models->edited = "a"; }, kStay, kUpdating},

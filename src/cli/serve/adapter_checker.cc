@@ -42,8 +42,18 @@ AdapterChecker::AdapterChecker(const Env& env, std::string cache_dir, adapter::E
 
 AdapterChecker::~AdapterChecker() = default;
 
-Async<CheckedAdapter> AdapterChecker::check(std::string uri, CheckDepth depth) {
+Async<> AdapterChecker::start() {
   if (!parts_) CO_CHECK(co_await thread_.run(open()));
+  co_return Result<>();
+}
+
+Async<std::vector<std::string>> AdapterChecker::sample(std::string uri) {
+  CO_CHECK(co_await start());
+  co_return co_await parts_->store.sample(std::move(uri));
+}
+
+Async<CheckedAdapter> AdapterChecker::check(std::string uri, CheckDepth depth) {
+  CO_CHECK(co_await start());
   if (depth == CheckDepth::kHeader) {
     CO_TRY(const adapter::Resolved resolved, co_await parts_->store.resolve(uri));
     CO_CHECK(first_problem(resolved.problems));

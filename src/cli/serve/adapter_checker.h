@@ -33,6 +33,12 @@ class AdapterChecker {
   AdapterChecker(const Env& env, std::string cache_dir, adapter::Expected expected);
   ~AdapterChecker();
 
+  // The other calls do this by themselves, but then two of them must not be the first at once.
+  [[nodiscard]] Async<> start();
+
+  // See adapter::Source::sample_below().
+  [[nodiscard]] Async<std::vector<std::string>> sample(std::string uri);
+
   // The error says what is wrong with the adapter or its source, and the fix.
   [[nodiscard]] Async<CheckedAdapter> check(std::string uri, CheckDepth depth);
 

@@ -55,6 +55,11 @@ std::string refusal_text(const serve::FoundAdapter& adapter, const Error& error)
   return fmt::format("{}: {}", adapter.name, report_line(error.message));
 }
 
+void AdapterNeeds::add(unsigned other_rank, const std::set<std::string>& other_targets) {
+  rank = std::max(rank, other_rank);
+  targets.insert(other_targets.begin(), other_targets.end());
+}
+
 AdapterIntake::AdapterIntake(ProcessDoors& doors, const ServeOptions& options,
                              AdapterChecker& checker, ServeSetup& setup, Say say)
     : doors_(doors), options_(options), checker_(checker), setup_(setup), say_(std::move(say)) {}
@@ -309,8 +314,7 @@ Async<CheckedAdapter> AdapterIntake::read_remembered(kinds::ModelSource source, 
 }
 
 void AdapterIntake::count(const CheckedAdapter& checked) {
-  needs_.rank = std::max(needs_.rank, checked.rank);
-  needs_.targets.insert(checked.targets.begin(), checked.targets.end());
+  needs_.add(checked.rank, checked.targets);
 }
 
 void AdapterIntake::list(const std::string& name, const CheckedAdapter& checked) {

@@ -22,6 +22,8 @@ namespace dynamod::cli {
 struct AdapterNeeds {
   unsigned rank = 0;
   std::set<std::string> targets = {};
+
+  void add(unsigned other_rank, const std::set<std::string>& other_targets);
 };
 
 class AdapterIntake {

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "adapter/cache/rank_request.h"
 #include "adapter/verify/slot_model.h"
 #include "adapter/verify/slot_use.h"
 #include "cli/adapters/adapter_world.h"
@@ -15,6 +16,7 @@
 #include "cli/serve/start_check.h"
 #include "local/demo/capacity.h"
 #include "local/runtimes/catalog.h"
+#include "local/serve/engine_room.h"
 #include "local/serve/slot_choice.h"
 #include "local/serve/trained_base.h"
 #include "local/serve/vllm_choice.h"
@@ -29,8 +31,6 @@
 namespace dynamod::cli {
 
 namespace {
-
-constexpr unsigned kWatchedRankLimit = 64;  // the ranks of later checkpoints are not known
 
 bool starts_vllm(const serve::ServePlan& plan) {
   return plan.engine == engines::EngineKind::kVllm && plan.engine_url.empty();
@@ -108,16 +108,40 @@ Async<> ServePreparation::plan(ServeSetup* setup) {
   if (fits_vocabulary) limits.slots.has_vocabulary_flag = true;
   CO_CHECK(co_await check_adapters(setup));
   if (fits_vocabulary) fit_vocabulary(*setup);
-  if (derives_rank) {
-    const bool gets_more = options_.watch || !plan.publish_flags.empty() || !plan.folders.empty();
-    plan.rank_limit =
-        serve::rank_limit_for(std::max(needed_.rank, gets_more ? kWatchedRankLimit : 0));
-  }
+  const auto last_request = adapter::read_rank_request(cache_dir_);
+  if (derives_rank) co_await choose_rank_limit(setup, last_request);
   // A cluster has other GPUs than this machine.
   if (starts_vllm(plan) && options_.output.empty()) CO_CHECK(co_await check_start(setup));
   if (starts_vllm(plan) && may_choose_slots(plan)) CO_CHECK(co_await fit_slots(setup));
   limits.rank_max = plan.rank_limit;
+  // No `serve` runs beside a cluster's workers.
+  if (!options_.output.empty()) setup->larger_room.reset();
+  if (setup->larger_room)
+    limits.rank_ceiling = plan.rank_ceiling = setup->larger_room->settings.rank;
+  // A request that this start has met stays, so that the next one reads its adapter too.
+  if (last_request && last_request->rank > plan.rank_limit && !options_.dry_run)
+    CO_CHECK(adapter::remove_rank_request(cache_dir_));
   co_return Result<>();
+}
+
+// fit_slots() corrects both rooms if it knows the model's sizes.
+Task<> ServePreparation::choose_rank_limit(ServeSetup* setup,
+                                           std::optional<adapter::RankRequest> last_request) {
+  std::vector<SurveyedSource> sources =
+      unattended_sources(options_, setup->arguments, last_request ? last_request->name : "");
+  if (!sources.empty()) arrivals_ = serve::Arrivals::kUnattended;
+  if (options_.output.empty() && needed_.rank < serve::kLaterRankMax) {
+    sources = co_await survey_.emplace(doors_, *checker_, std::move(sources)).run();
+    for (const SurveyedSource& source : sources) say(source.text());
+  }
+  std::vector<unsigned> ranks;
+  for (const SurveyedSource& source : sources) {
+    ranks.push_back(source.needs.rank);
+    needed_.add(source.needs.rank, source.needs.targets);
+  }
+  setup->plan.rank_limit = serve::first_rank_limit(needed_.rank, ranks);
+  if (setup->plan.rank_limit < serve::kLaterRankMax)
+    setup->larger_room.emplace().settings.rank = serve::kLaterRankMax;
 }
 
 // An installed runtime keeps its device, and a cluster has GPUs.
@@ -204,7 +228,8 @@ Async<> ServePreparation::fit_slots(ServeSetup* setup) {
                       static_cast<std::uint64_t>(std::max(plan.workers, 1));
   }
   adapter::EngineLimits& limits = setup->expected.engine;
-  serve::SlotChoice choice = serve::choose_slots(needs, adapter::slot_rules_of(limits));
+  serve::RoomChoice rooms = serve::choose_rooms(needs, adapter::slot_rules_of(limits), arrivals_);
+  serve::SlotChoice& choice = rooms.first;
   // The hub is asked only if the size of its files can change the choice.
   const bool may_add_slots = choice.settings.batch_slots > engines::kDefaultBatchSlots ||
                              needs.model.bytes_per_weight != 2;
@@ -212,8 +237,9 @@ Async<> ServePreparation::fit_slots(ServeSetup* setup) {
       may_add_slots) {
     const std::optional<std::uint64_t> hub_bytes = co_await hub_.weight_bytes(plan.base_name);
     needs.hub_bytes = hub_bytes.value_or(0);
-    choice = serve::choose_slots(needs, adapter::slot_rules_of(limits));
+    rooms = serve::choose_rooms(needs, adapter::slot_rules_of(limits), arrivals_);
   }
+  setup->larger_room = rooms.larger;
   for (const std::string& line : choice.report) say(line);
   plan.rank_limit = choice.settings.rank;
   plan.slot_flags = std::move(choice.flags);
@@ -376,6 +402,7 @@ Result<int> ServePreparation::count_gpus(const serve::ServePlan& plan,
 }
 
 Async<> ServePreparation::stop() {
+  if (survey_) co_await survey_->stop();
   if (checker_) co_await checker_->stop();
   co_return Result<>();
 }

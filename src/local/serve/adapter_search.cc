@@ -5,6 +5,7 @@
 #include <array>
 #include <cerrno>
 #include <csignal>
+#include <deque>
 #include <filesystem>
 #include <map>
 #include <utility>
@@ -170,6 +171,32 @@ AdapterSearch find_adapters(const std::vector<AdapterArgument>& arguments, Searc
   Searcher searcher(mode);
   for (const AdapterArgument& argument : arguments) searcher.search(argument);
   return std::move(searcher).result();
+}
+
+// The search is breadth-first, so that a run's logs or data cannot use up the entries.
+std::vector<std::string> sample_adapters(const std::string& path, std::size_t count) {
+  constexpr std::size_t kSampledEntriesMax = 4096;
+  std::vector<std::string> uris;
+  std::deque<std::string> unlisted;
+  const auto visit = [&](const std::string& directory) {
+    if (exists_at(fmt::format("{}/{}", directory, adapter::kAdapterConfigFile))) {
+      uris.push_back(std::string(kFileScheme) + directory);
+    } else {
+      unlisted.push_back(directory);
+    }
+  };
+  visit(path);
+  for (std::size_t entries = 0; !unlisted.empty(); unlisted.pop_front()) {
+    std::error_code error;
+    for (fs::directory_iterator entry(unlisted.front(), error), end; !error && entry != end;
+         entry.increment(error)) {
+      if (uris.size() == count || ++entries > kSampledEntriesMax) return uris;
+      std::error_code ignored;
+      if (!entry->path().filename().native().starts_with('.') && entry->is_directory(ignored))
+        visit(entry->path());
+    }
+  }
+  return uris;
 }
 
 bool awaits_files(std::string_view uri, const std::vector<AdapterArgument>& arguments) {

@@ -56,6 +56,10 @@ enum class SearchMode : std::uint8_t {
 [[nodiscard]] AdapterSearch find_adapters(const std::vector<AdapterArgument>& arguments,
                                           SearchMode mode);
 
+// Returns the URIs of up to `count` adapters at or below a directory. It reads only a few thousand
+// entries, however many there are.
+[[nodiscard]] std::vector<std::string> sample_adapters(const std::string& path, std::size_t count);
+
 // Returns whether the arguments still name a place that holds no adapter now, as while a trainer
 // fills it again. A directory that was removed from below an argument is no longer named.
 [[nodiscard]] bool awaits_files(std::string_view uri,

@@ -72,6 +72,15 @@ TEST_F(AdapterDirectories, AreNamedByTheirRelativePaths) {
   EXPECT_THAT(names({{"", "all/a"}}, SearchMode::kWatch), ElementsAre("a", "checkpoint-1"));
 }
 
+TEST_F(AdapterDirectories, AreSampledFromTheTopAndUpToACount) {
+  for (const char* path : {"all/a", "all/a/checkpoint-1", "all/team/b", "all/.hidden"}) save(path);
+  const std::string all = "file://" + root_ + "/all";
+  EXPECT_THAT(sample_adapters(root_ + "/all", 9), ElementsAre(all + "/a", all + "/team/b"));
+  EXPECT_THAT(sample_adapters(root_ + "/all", 1), ElementsAre(all + "/a"));
+  EXPECT_THAT(sample_adapters(root_ + "/all/a", 9), ElementsAre(all + "/a"));
+  EXPECT_THAT(sample_adapters(root_ + "/none", 9), IsEmpty());
+}
+
 TEST_F(AdapterDirectories, WithOneNameKeepTheFirst) {
   save("a/final");
   save("b/final");

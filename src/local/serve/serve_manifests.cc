@@ -67,6 +67,7 @@ json::object agent_pod_spec(const ServePlan& plan) {
     words.push_back("--engine-url=" + plan.engine_url);
     words.emplace_back("--engine-flags=--chat-template=custom");  // Its template is not known.
   }
+  if (plan.rank_ceiling != 0) words.push_back(fmt::format("--rank-ceiling={}", plan.rank_ceiling));
   if (!plan.base_path.empty()) words.push_back("--base-dir=" + plan.base_path);
   json::object agent{{"name", "main"}, {"image", "dynamod"}, {"args", container_args(words)}};
   if (!plan.engine_url.empty()) {
@@ -115,6 +116,13 @@ json::object vllm_pod_spec(const ServePlan& plan) {
     spec["securityContext"] = json::object{{"runAsUser", plan.machine->user}};
   }
   spec["containers"] = json::array{std::move(engine)};
+  if (plan.rank_ceiling != 0) {
+    // Injection completes this container.
+    const json::object ceiling{{"name", "DYNAMOD_RANK_CEILING"},
+                               {"value", std::to_string(plan.rank_ceiling)}};
+    spec["containers"].get_array().emplace_back(
+        json::object{{"name", "dynamod-agent"}, {"image", "dynamod"}, {"env", json::array{ceiling}}});
+  }
   return spec;
 }
 
@@ -143,6 +151,8 @@ json::object graph_manifest(const ServePlan& plan) {
   json::object annotations;
   if (starts_vllm) annotations["dynamod.dev/agent"] = "inject";
   if (!plan.machine) annotations[kinds::kAdapterGateAnnotation] = "true";
+  // The first pods lack this, because it would shorten the time that they get for their answers.
+  if (plan.is_replacement) annotations["nvidia.com/deployment-strategy"] = "Recreate";
   if (!annotations.empty()) pod["metadata"] = json::object{{"annotations", annotations}};
   if (plan.machine) worker["sharedMemorySize"] = "0";
   worker["podTemplate"] = std::move(pod);

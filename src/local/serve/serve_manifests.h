@@ -42,6 +42,9 @@ struct ServePlan {
   VllmChoice vllm = {};
   EngineFlags engine_flags = {};
   unsigned rank_limit = 0;  // 0 if that of a running engine is not known
+  // The agents ask for a new engine if an adapter needs more, up to this rank. With 0, they refuse.
+  unsigned rank_ceiling = 0;
+  bool is_replacement = false;  // Its engines start once those of the earlier plan have ended.
   std::vector<std::string> slot_flags = {};
   int workers = 1;
   std::string api_keys_file = {};

@@ -199,6 +199,7 @@ SlotChoice choose_slots(const SlotNeeds& needs, const engines::SlotRules& rules)
         "warning: the weights exceed vLLM's share of the GPU, so it may not start: use a "
         "quantized model, or write --tensor-parallel-size after -- to use more GPUs");
   } else if (engines::crowds_kv_cache(choice.cost, usable)) {
+    choice.fits_gpu = !knows_room;
     choice.report.push_back(fmt::format(
         "warning: the batch slots {}crowd out the KV cache, and vLLM may not start: {}",
         knows_room ? "" : "may ",

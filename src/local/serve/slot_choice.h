@@ -42,6 +42,7 @@ struct SlotChoice {
   // These are added to the user's flags, besides the rank limit. Empty if the defaults fit.
   std::vector<std::string> flags = {};
   std::vector<std::string> report = {};  // lines for the user: the cost, and what was reduced
+  bool fits_gpu = true;  // It is false if the slots are known to crowd out the KV cache.
 };
 
 // If the default slots crowd out the KV cache, it leaves out experts that no adapter uses, then

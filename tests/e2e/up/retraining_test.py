@@ -148,7 +148,7 @@ def test_only_a_model_that_is_meant_to_stay_gets_a_digest(user):
 
 def test_the_command_line_applies_only_where_it_has_changed(user):
     digests = {name: user.train(name) for name in ("stays", "leaves", "moves", "deleted", "lost", "other")}
-    large = user.train("large", rank=32)
+    large = user.train("large", rank=65)
     user.serve("stays", "leaves", "moves", "deleted", "lost")
     user.do("add", "added", "other")
     assert "rank" in user.run("add", "large", "large").stderr

@@ -43,7 +43,7 @@ def test_a_bucket_and_a_directory_are_served_by_name_and_a_restart_forgets_their
         served.serve("base", "--adapters-from", "acme/=s3://loras/acme/", "--adapters-from", "my/=own")
 
         assert "Each adapter NAME in s3://loras/acme/ is served as acme/NAME.\n" in served.printed()
-        assert (listed(served), store.reads) == ({"base"}, [])
+        assert listed(served) == {"base"}
         assert (served.ask("acme/support"), served.ask("my/team/legal")) == (remote, local)
         assert [served.ask(name) for name in ("acme/none", "my/../upload")] == ["404", "404"]
         assert listed(served) == {"base", "acme/support", "my/team/legal"}

@@ -1,0 +1,102 @@
+#include "local/serve/engine_room.h"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <vector>
+
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include "adapter/verify/adapter_config.h"
+#include "adapter/verify/slot_fixture.h"
+#include "adapter/verify/slot_model.h"
+#include "kinds/worker/idle_state.h"
+#include "local/serve/slot_choice.h"
+#include "protocol/engines/engine_traits.h"
+#include "protocol/engines/slot_rules.h"
+#include "protocol/engines/slot_settings.h"
+
+namespace dynamod::serve {
+namespace {
+
+TEST(EngineRoom, HoldsOnlyWhatHasNoHigherRankAndNoOtherModule) {
+  const std::tuple<EngineRoom, EngineRoom, bool> rows[] = {
+      {{64}, {16}, true},
+      {{16}, {16}, true},
+      {{16}, {64}, false},
+      {{64}, {16, {"q_proj"}}, true},
+      {{64, {"q_proj"}}, {16}, false},
+      {{64, {"o_proj", "q_proj"}}, {16, {"q_proj"}}, true},
+      {{64, {"o_proj"}}, {16, {"q_proj"}}, false}};
+  for (const auto& [room, other, holds] : rows) EXPECT_EQ(room.holds(other), holds);
+}
+
+TEST(FirstRankLimit, FollowsTheKnownRanksUnlessASourceIsEmpty) {
+  const std::tuple<unsigned, std::vector<unsigned>, unsigned> rows[] = {
+      {0, {}, 16},   {24, {}, 32}, {0, {4}, 16},     {0, {16, 17}, 32}, {48, {16}, 64},
+      {0, {64}, 64}, {0, {0}, 64}, {8, {16, 0}, 64}, {128, {0}, 128}};
+  for (const auto& [rank, sources, limit] : rows) EXPECT_EQ(first_rank_limit(rank, sources), limit);
+}
+
+struct RoomRow {
+  std::string_view config;
+  std::uint64_t gpu_gigabytes;
+  unsigned rank_limit;
+  std::string_view user_flags;
+  Arrivals arrivals;
+  std::string_view expected;  // Each room has its rank limit and its batch slots.
+};
+
+std::string room_text(const SlotChoice& choice) {
+  return fmt::format("{}x{}{}", choice.settings.rank, choice.settings.batch_slots,
+                     room_of(choice).modules.empty() ? "" : " without experts");
+}
+
+std::string rooms_text(const RoomRow& row) {
+  const auto model = adapter::slot_model_of(adapter::parse_base_config(row.config).value());
+  const RoomChoice rooms = choose_rooms(
+      {.model = model.value_or(engines::SlotModel()),
+       .user = engines::parse_slot_settings(row.user_flags, engines::EngineKind::kVllm).value(),
+       .rank_limit = row.rank_limit,
+       .rank_limit_min = row.rank_limit,
+       .targets = {"q_proj"},
+       .gpu_bytes = row.gpu_gigabytes * 1'000'000'000},
+      engines::SlotRules(engines::EngineKind::kVllm), row.arrivals);
+  return room_text(rooms.first) + (rooms.larger ? ", then " + room_text(*rooms.larger) : "");
+}
+
+TEST(ChooseRooms, TheLargerRoomFitsTheGpuAndHoldsTheFirst) {
+  using adapter::kLlama8bConfig;
+  using adapter::kQwenExpertsConfig;
+  using enum Arrivals;
+  const RoomRow rows[] = {
+      {kLlama8bConfig, 24, 16, "", kUnattended, "16x8, then 64x4"},
+      {kLlama8bConfig, 24, 32, "", kUser, "32x8, then 64x4"},
+      {kLlama8bConfig, 0, 16, "", kUser, "16x8, then 64x8"},
+      {kLlama8bConfig, 24, 64, "", kUnattended, "64x4"},
+      {kLlama8bConfig, 24, 16, "--max-lora-rank 16", kUnattended, "16x8"},
+      {kLlama8bConfig, 24, 16, "--max-loras 8", kUnattended, "16x8, then 32x8"},
+      {kLlama8bConfig, 24, 16, "--max-loras 16", kUnattended, "16x16"},
+      {kQwenExpertsConfig, 85, 16, "", kUser, "16x8 without experts, then 64x8 without experts"},
+      {kQwenExpertsConfig, 141, 16, "", kUser, "16x8"},
+      {kQwenExpertsConfig, 141, 16, "", kUnattended, "64x8 without experts"}};
+  for (const RoomRow& row : rows) EXPECT_EQ(rooms_text(row), row.expected);
+}
+
+TEST(NextRaisePhase, EndsOnlyWithWhatTheNewWorkersHaveDone) {
+  using enum RaisePhase;
+  using State = kinds::IdleState;
+  const std::tuple<RaisePhase, State, RaisePhase> rows[] = {
+      {kOrdered, State::kAwake, kOrdered},      {kOrdered, State::kIdle, kOrdered},
+      {kOrdered, State::kWaking, kOrdered},     {kOrdered, State::kStarting, kStarting},
+      {kOrdered, State::kWakeFailed, kFailed},  {kStarting, State::kStarting, kStarting},
+      {kStarting, State::kAwake, kServing},     {kStarting, State::kIdle, kServing},
+      {kStarting, State::kWakeFailed, kFailed}, {kServing, State::kWakeFailed, kServing},
+      {kFailed, State::kStarting, kFailed}};
+  for (const auto& [phase, workers, next] : rows) EXPECT_EQ(next_raise_phase(phase, workers), next);
+}
+
+}  // namespace
+}  // namespace dynamod::serve

@@ -20,7 +20,8 @@ PROMPT_TOKENS, ANSWER_TOKENS, CANDIDATES = 32, 16, 5
 # A distance is the mean difference of log-probabilities. Rounding to bfloat16 causes about 0.06 in 32 random layers,
 # and another adapter about 3.
 OWN_DISTANCE_MAX = 0.3
-NEIGHBOUR_OVER_OWN_MIN = 3
+# A mix-up gives a ratio of 1 or less. A real model with large weights moves little, and gives as little as 3.
+NEIGHBOUR_OVER_OWN_MIN = 2
 REFERENCE = Path(__file__).with_name("peft_reference.py")
 REFERENCE_SECONDS_MAX = 1800
 

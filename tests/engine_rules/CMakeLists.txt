@@ -28,6 +28,7 @@ target_precompile_headers(engine_rules_cache REUSE_FROM dynamod_pch)
 add_dependencies(engine_rule_tables engine_rules_cache)
 dynamod_rule_table(dynamo dynamod_protocol_worker)
 dynamod_rule_table(cpu_lora)
+dynamod_rule_table(serve dynamod_local_serve)
 dynamod_rule_table(stops dynamod_protocol_worker)
 
 add_executable(engine_rules_convert EXCLUDE_FROM_ALL convert/convert.cc)

@@ -41,8 +41,8 @@ SGLANG = [Release("sglang", "0.5.23"), Release("sglang", "1.0.1")]
 ALL_RELEASES = [*VLLM, *SGLANG]
 # The oldest, the pinned and the newest of each engine.
 MAIN_RELEASES = [VLLM[0], Release("vllm", environment.VLLM), VLLM[-1], *SGLANG]
-# The build for GPUs that dynamod installs. The other releases up to this version are builds for CPUs.
-GPU_RUNTIME = Release("vllm", f"{environment.VLLM}+cuda")
+# The builds for GPUs that dynamod installs, oldest first. The other releases up to NEWEST_VLLM are builds for CPUs.
+GPU_RUNTIMES = [Release("vllm", f"{version}+cuda") for version in environment.GPU_RUNTIMES]
 
 
 @cache
@@ -63,8 +63,8 @@ def releases_of(topic: str) -> list[Release]:
 
 @cache
 def python_of(release: Release) -> Path:
-    if release == GPU_RUNTIME:
-        return environment.ensure_gpu_runtime() / "python"
+    if release in GPU_RUNTIMES:
+        return environment.ensure_gpu_runtime(release.version.removesuffix("+cuda")) / "python"
     ensure = environment.ensure_vllm if release.engine == "vllm" else environment.ensure_sglang
     return ensure(release.version) / "python"
 

@@ -26,7 +26,9 @@ GPU_VLLM = "0.36.0"
 GPU_VLLM_PACKAGES = ["meteorjson==3.13.0", "orjson==3.13.0"]
 
 # The GPU runtime's own vLLM and FlashInfer, whose start-up checks run on faked hardware.
-GPU_RUNTIME_PACKAGES = ("vllm", "flashinfer-python", "apache-tvm-ffi", "nvidia-ml-py")
+GPU_RUNTIME_PACKAGES = ("vllm", "flashinfer-python", "apache-tvm-ffi", "nvidia-ml-py", "meteorjson")
+# The package list of each runtime for GPUs, by its version of vLLM.
+GPU_RUNTIMES = {VLLM: "vllm-cuda.txt", GPU_VLLM: "vllm-serve.txt"}
 
 # Versions before this one need transformers 4. Their Python code runs on the newer torch; their kernels do not.
 FIRST_VLLM_WITH_TRANSFORMERS_5 = "0.24.0"
@@ -131,10 +133,11 @@ def ensure_trl() -> Path:
     return _ensure_beside_vllm(f"trl-{TRL}", TRL_PACKAGES)
 
 
-def ensure_gpu_runtime() -> Path:
+def ensure_gpu_runtime(version: str) -> Path:
     """The bin directory of an environment with GPU_RUNTIME_PACKAGES, in the versions that dynamod installs."""
-    pins = (REPOSITORY / "src/local/runtimes/pins/vllm-cuda.txt").read_text().split()
-    return _ensure_beside_vllm("gpu-runtime", [pin for pin in pins if pin.partition("==")[0] in GPU_RUNTIME_PACKAGES])
+    pins = (REPOSITORY / "src/local/runtimes/pins" / GPU_RUNTIMES[version]).read_text().split()
+    packages = [pin for pin in pins if pin.partition("==")[0] in GPU_RUNTIME_PACKAGES]
+    return _ensure_beside_vllm(f"gpu-runtime-{version}", packages)
 
 
 def _ensure_beside_vllm(name: str, packages: list[str]) -> Path:

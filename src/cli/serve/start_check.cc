@@ -59,7 +59,8 @@ void read_engine_config(RuntimeTools& tools, serve::EngineFlags& flags) {
 }
 
 Task<WorkerStarts> check_engine_starts(StartCheck check) {
-  const EngineMachine machine = co_await check.tools->measure(check.device);
+  EngineMachine machine = co_await check.tools->measure(check.device);
+  machine.runtime = check.plan->vllm.runtime;
   const std::string& directory = check.plan->base_path;
   if (!directory.empty()) co_return plan_starts(check, machine, checkpoint_bytes(directory));
   WorkerStarts planned = plan_starts(check, machine, std::nullopt);

@@ -24,7 +24,7 @@ RuntimeSpec runtime_spec(std::string_view name, Device device) {
             .requirements = bundled_file("src/local/runtimes/pins/vllm-serve.txt"),
             .check_script = bundled_file("src/local/runtimes/check_headers.py"),
             .first_imports = bundled_file("src/local/runtimes/first_imports.py"),
-            .size_bytes = 9'000'000'000};
+            .size_bytes = 9'400'000'000};
   }
   if (device == Device::kCuda) {
     return {.name = kVllmRuntime,

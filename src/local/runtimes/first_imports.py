@@ -11,10 +11,11 @@ for module in (
     "vllm.v1.engine.core",
     "vllm.v1.worker.gpu_worker",
     "vllm.v1.worker.gpu_model_runner",
+    "vllm.v1.worker.gpu.model_runner",
     "vllm.compilation.backends",
     "vllm.model_executor.models.transformers",
     "dynamo.vllm.main",
 ):
-    # A runtime may lack Dynamo, and the machine that builds an image may lack a driver.
+    # No runtime has all of these, and the machine that builds an image may lack a driver.
     with contextlib.suppress(Exception):
         importlib.import_module(module)

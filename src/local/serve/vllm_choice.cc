@@ -47,7 +47,7 @@ constexpr auto kClassesOfOlderVllm = std::to_array<std::string_view>({
 
 // Returns what the newest release lacks for this model, as a predicate of a sentence, or "".
 std::string loss_for_model(const adapter::BaseModel& base) {
-  if (std::ranges::contains(kClassesOfOlderVllm, base.class_name))
+  if (std::ranges::count(kClassesOfOlderVllm, base.class_name) != 0)
     return "has no class " + base.class_name;
   const auto rules_of = [&base](std::string_view version) {
     return engines::module_rules(engines::EngineKind::kVllm,
@@ -56,7 +56,7 @@ std::string loss_for_model(const adapter::BaseModel& base) {
   };
   const auto older = rules_of(local::kVllmVersion);
   for (const engines::ModuleRule* rule : rules_of(local::kServeVllmVersion)) {
-    if (!std::ranges::contains(older, rule))
+    if (std::ranges::count(older, rule) == 0)
       return fmt::format("applies no LoRA to this model's {}", rule->names);
   }
   return "";

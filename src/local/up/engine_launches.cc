@@ -86,7 +86,8 @@ Async<node::ContainerLaunch> EngineLaunches::fit(node::ContainerLaunch launch) {
   // The same runtime also runs Dynamo's frontend. A script with GPUs is taken for an engine.
   if (!runtime || !(command.is_vllm || launch.has_assigned_gpus)) co_return launch;
 
-  const EngineMachine machine = co_await measure(&launch, &command, runtime->device);
+  EngineMachine machine = co_await measure(&launch, &command, runtime->device);
+  machine.runtime = name;
   CO_TRY(EngineStart start, plan_engine_start(machine, command, find_model(launch, command)));
   if (!start.flags.empty()) {
     auto words = add_engine_flags(launch.words, launch.variables, start.flags);

@@ -12,6 +12,7 @@
 
 #include "base/result.h"
 #include "base/text/size.h"
+#include "local/runtimes/catalog.h"
 #include "local/up/engine_command.h"
 #include "local/up/engine_start.h"
 #include "local/up/gpus.h"
@@ -110,17 +111,32 @@ class MemoryPlanner {
       std::from_chars(text.data(), text.data() + text.size(), share);
       if (!std::isfinite(share) || share <= 0 || share > 1) return {};
       for (const Gpu& gpu : gpus) CHECK_OK(check_written_share(gpu, share));
+      if (has_extensible_cache()) share = std::min(share, free_share(fullest));
     }
     start_.gpu_share = share;
     start_.gpu_bytes = smallest.memory_bytes;
     CHECK_OK(check_weights(share < kDefaultGpuShare && !is_written ? fullest : smallest,
                            std::min(free_share(fullest), kAdvisedGpuShareMax)));
-    if (!is_written && share < kDefaultGpuShare && share > 0)
-      draft_.add_flag(fmt::format("--gpu-memory-utilization={:.2f}", share), free_text(fullest));
+    if (is_written || share <= 0) return {};
+    const std::string flag = fmt::format("--gpu-memory-utilization={:.2f}", share);
+    if (share < kDefaultGpuShare) {
+      draft_.add_flag(flag, free_text(fullest));
+    } else if (has_extensible_cache()) {
+      draft_.add_flag(flag, "it would otherwise leave no GPU memory to other programs");
+    }
     return {};
   }
 
  private:
+  // The newer vLLM sizes its KV cache by the memory that is free after its warm-up. Its share is
+  // then only a limit, which is all of the GPU by default. Without the driver's support for virtual
+  // memory it behaves as the older one, so the settings must suit both.
+  [[nodiscard]] bool has_extensible_cache() const {
+    return machine_.runtime == local::kServeRuntime &&
+           !command_.flag("--no-enable-extensible-kv-cache") &&
+           !engines::read_cache_settings(options_).is_fixed;
+  }
+
   // Returns the largest share, in whole percent, that vLLM will find free.
   [[nodiscard]] double free_share(const Gpu& gpu) const {
     if (!gpu.free_bytes) return 1;
@@ -154,7 +170,7 @@ class MemoryPlanner {
     if (!gpu.free_bytes || *gpu.free_bytes >= share_of(gpu.memory_bytes, share)) return {};
     const bool is_far = *gpu.free_bytes < share_of(gpu.memory_bytes, share * kCudaTotalShareMin);
     return draft_.refuse_if(
-        is_far && is_memory_certain(),
+        is_far && is_memory_certain() && !has_extensible_cache(),
         fmt::format("{}, and --gpu-memory-utilization={} asks for {}; lower or remove that flag, "
                     "or stop the other processes that `nvidia-smi` lists",
                     free_text(gpu), share, size_text(share_of(gpu.memory_bytes, share))));

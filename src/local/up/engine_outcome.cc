@@ -2,6 +2,7 @@
 // tests/engine_rules/start checks its wording against the pinned vLLM.
 #include "local/up/engine_outcome.h"
 
+#include <algorithm>
 #include <charconv>
 #include <cstddef>
 #include <cstdint>
@@ -39,12 +40,17 @@ std::string engine_refusal_in(const ObjectWatch::Objects& objects) {
 }
 
 std::string short_context_line(std::string_view log) {
-  constexpr std::string_view kMark = "Auto-fit max_model_len: reduced from ";
-  const std::size_t at = log.find(kMark);
-  if (at == std::string_view::npos) return "";
-  log.remove_prefix(at);
-  const std::uint64_t whole = take_tokens(log, kMark);
-  const std::uint64_t fitted = take_tokens(log, " to ");
+  std::uint64_t whole = 0;
+  std::uint64_t fitted = 0;
+  // The newer vLLM may fit the context twice, and has the second wording for the final length.
+  for (const std::string_view mark : {"Auto-fit max_model_len: reduced from ",
+                                      "--max-model-len auto reduced max_model_len from "}) {
+    const std::size_t at = log.find(mark);
+    if (at == std::string_view::npos) continue;
+    std::string_view rest = log.substr(at);
+    whole = std::max(whole, take_tokens(rest, mark));
+    fitted = take_tokens(rest, " to ");
+  }
   if (fitted == 0) return "";
   return fmt::format(
       "The context is {} tokens in place of the model's {}, because the KV cache holds no more. "

@@ -31,5 +31,13 @@ TEST(ShortContextLine, HasBothLengthsOnlyIfTheContextWasShortened) {
     EXPECT_EQ(short_context_line(start + rest), "") << rest;
 }
 
+TEST(ShortContextLine, HasTheFinalLengthOfAnEngineThatFitsItAfterItsWarmUp) {
+  const std::string last = "WARNING --max-model-len auto reduced max_model_len from 4096 to 1904 (";
+  EXPECT_THAT(short_context_line(last),
+              ::testing::StartsWith("The context is 1904 tokens in place of the model's 4096,"));
+  EXPECT_THAT(short_context_line("Auto-fit max_model_len: reduced from 8192 to 4096 to\n" + last),
+              ::testing::StartsWith("The context is 1904 tokens in place of the model's 8192,"));
+}
+
 }  // namespace
 }  // namespace dynamod::cli

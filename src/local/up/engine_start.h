@@ -29,6 +29,7 @@ struct CudaCompiler {
 
 struct EngineMachine {
   local::Device device = local::Device::kCpu;
+  std::string_view runtime = local::kVllmRuntime;  // The engine is this runtime's vLLM.
   std::vector<Gpu> gpus = {};  // The engine sees these, in this order.
   // Whether dynamod has written the engine's CUDA_VISIBLE_DEVICES, with nvidia-smi's indexes.
   bool has_assigned_gpus = false;

@@ -93,6 +93,24 @@ void expect_cases(const std::vector<StartCase>& cases) {
     EXPECT_EQ(summary(plan_of(cases[row])), cases[row].expected) << "row " << row;
 }
 
+TEST(PlanEngineStart, LimitsTheShareOfAVllmThatWouldTakeAllMemory) {
+  const auto newest = [](const Gpu& gpu) {
+    EngineMachine machine = with_gpus({gpu});
+    machine.runtime = local::kServeRuntime;
+    return machine;
+  };
+  expect_cases({
+      {newest(l4()), "", "--gpu-memory-utilization=0.92"},
+      {newest(l4(3034)), "", "--gpu-memory-utilization=0.83"},
+      {newest(l4()), "--gpu-memory-utilization=1", ""},
+      {newest(l4()), "--no-enable-extensible-kv-cache", ""},
+      {newest(l4(9000)), "--gpu-memory-utilization=0.9", "warning"},
+      {newest(l4(9000)), "--gpu-memory-utilization=0.9 --no-enable-extensible-kv-cache", "refused"},
+      {newest(l4(9000)), "--gpu-memory-utilization=0.9", "refused", {}, kLlama},
+  });
+  EXPECT_EQ(plan_of({newest(l4(3034)), "--gpu-memory-utilization=1", ""}).value().gpu_share, 0.83);
+}
+
 TEST(PlanEngineStart, AsksForNoMoreMemoryThanIsFree) {
   EngineMachine spark = with_gpus({{.capability = 121}});
   spark.ram_bytes = 122'000 * kMiB;

@@ -146,7 +146,7 @@ def test_each_worker_gets_the_share_of_its_own_gpu_and_the_users_file_is_kept(ma
     (machine.folder / "own.yaml").write_text("max_model_len: 4096")
     (first, second), _ = serve(machine, 2, "--workers=2", "--", "--config", "own.yaml")
     assert first.startswith("GPU=1 ") and "--gpu-memory-utilization=0.83" in first
-    assert second.startswith("GPU=2 ") and "--gpu-memory-utilization" not in second
+    assert second.startswith("GPU=2 ") and "--gpu-memory-utilization=0.92" in second
     assert "--max-model-len" not in first + second
 
 

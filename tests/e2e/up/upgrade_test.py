@@ -292,7 +292,7 @@ def test_agent_knows_the_adapter_that_sglang_has_evicted(programs, state, engine
 def test_the_installed_runtime_is_found(state):
     environment = {"DYNAMOD_RUNTIME_DIR": str(state / "runtimes")}
     rows = subprocess.check_output([DYNAMOD, "runtime", "ls"], env=environment, text=True).splitlines()
-    [row] = [row.split() for row in rows if row.startswith("vllm")]
+    [row] = [row.split() for row in rows if row.startswith("vllm ")]
     assert row[1] in ("installed", "outdated")  # The latter once this build pins other packages.
 
 

@@ -1,4 +1,4 @@
-"""Runs in the environment of the GPU runtime's vLLM: takes commands through its start-up checks on faked hardware.
+"""Runs in the environment of a GPU runtime's vLLM: takes commands through its start-up checks on faked hardware.
 
 The machine has no CUDA toolkit. Only the driver's answers and the compiled extensions are faked.
 """
@@ -41,15 +41,16 @@ torch.ops._C.cutlass_scaled_mm_supports_fp8 = torch.ops._C.cutlass_scaled_mm_sup
 
 from flashinfer.jit import core, cpp_ext  # noqa: E402
 from flashinfer.jit.sampling import gen_sampling_module  # noqa: E402
+from vllm.compilation.caching import aot_compile_hash_factors  # noqa: E402
 from vllm.config import set_current_vllm_config  # noqa: E402
 from vllm.distributed.device_communicators import shm_broadcast  # noqa: E402
 from vllm.engine.arg_utils import AsyncEngineArgs  # noqa: E402
 from vllm.model_executor.models import registry  # noqa: E402
 from vllm.utils import deep_gemm  # noqa: E402
 from vllm.utils.argparse_utils import FlexibleArgumentParser  # noqa: E402
+from vllm.v1 import kv_cache_interface  # noqa: E402
 from vllm.v1.attention.selector import AttentionSelectorConfig  # noqa: E402
-from vllm.v1.core.kv_cache_utils import get_kv_cache_configs  # noqa: E402
-from vllm.v1.kv_cache_interface import FullAttentionSpec  # noqa: E402
+from vllm.v1.core import kv_cache_utils, single_type_kv_cache_manager  # noqa: E402
 from vllm.v1.sample.ops.topk_topp_sampler import flashinfer_sampler_supported  # noqa: E402
 from vllm.v1.worker.utils import request_memory  # noqa: E402
 
@@ -76,14 +77,27 @@ def check_memory(config: Any) -> None:
     )
 
 
+def share_of(config: Any) -> float:
+    cache = config.cache_config
+    return getattr(cache, "resolved_gpu_memory_utilization", cache.gpu_memory_utilization)
+
+
 def check_context(config: Any) -> None:
     model, parallel = config.model_config, config.parallel_config
     heads, layers = model.get_num_kv_heads(parallel), model.get_num_layers(parallel)
-    spec = FullAttentionSpec(block_size=16, num_kv_heads=heads, head_size=model.get_head_size(), dtype=model.dtype)
+    shape = {"block_size": 16, "num_kv_heads": heads, "head_size": model.get_head_size(), "dtype": model.dtype}
     config.cache_config.kv_cache_layout = "LBNHC"  # The engine's core asks its workers for this.
-    share = config.cache_config.gpu_memory_utilization
-    left = TRIAL["cuda_total"] * share - TRIAL["weights"] / parallel.world_size - ACTIVATION_MIB
-    get_kv_cache_configs(config, [{f"layers.{n}": spec for n in range(layers)}], [int(left * MIB)])
+    left = TRIAL["cuda_total"] * share_of(config) - TRIAL["weights"] / parallel.world_size - ACTIVATION_MIB
+    names, memory = [f"layers.{n}" for n in range(layers)], [int(left * MIB)]
+    if hasattr(kv_cache_utils, "get_kv_cache_configs"):
+        spec = kv_cache_interface.FullAttentionSpec(**shape)
+        kv_cache_utils.get_kv_cache_configs(config, [dict.fromkeys(names, spec)], memory)
+        return
+    from vllm.v1.core import kv_cache_planning as planning
+
+    layer = single_type_kv_cache_manager.FullAttentionManager.layer_config(kv_cache_interface.AttentionSpec(**shape))
+    workers = [dict.fromkeys(names, layer)]
+    planning.plan_kv_cache(config, workers, memory, planning.get_global_kv_cache_groups(config, workers))
 
 
 def check_sampler(config: Any) -> None:
@@ -127,6 +141,11 @@ def start(trial: dict[str, Any]) -> dict[str, Any]:
     Path("model/config.json").write_text(json.dumps(trial["model"]))
     arguments = PARSER.parse_args(["--model", *trial["words"][2:], "--skip-tokenizer-init"])
     config = AsyncEngineArgs.from_cli_args(arguments).create_engine_config()
+    compile_key, share = repr(aot_compile_hash_factors(config)), share_of(config)
+    if getattr(config.cache_config, "enable_extensible_kv_cache", False):
+        check_memory(config)  # No share stops it.
+        # The checks follow a driver without virtual memory, with which vLLM asks for more.
+        config.cache_config.enable_extensible_kv_cache = False
     errors = {}
     with set_current_vllm_config(config):
         for check in CHECKS:
@@ -136,9 +155,10 @@ def start(trial: dict[str, Any]) -> dict[str, Any]:
                 errors[check.__name__.removeprefix("check_")] = str(error)[:300]
     return {
         "errors": errors,
-        "share": config.cache_config.gpu_memory_utilization,
+        "share": share,
         "context": config.model_config.max_model_len,
         "attention": getattr(config.attention_config.backend, "name", None),
+        "compile_key": compile_key,
     }
 
 

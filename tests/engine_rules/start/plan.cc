@@ -26,7 +26,9 @@ Result<json::object> planned_start(const json::object& question) {
                 .memory_bytes = mebibytes_in(question, "total"),
                 .capability = static_cast<int>(integer_in(question, "capability")),
                 .free_bytes = mebibytes_in(question, "free")};
+  const bool is_newest = text_in(question, "version").starts_with(local::kServeVllmVersion);
   const EngineMachine machine{.device = local::Device::kCuda,
+                              .runtime = is_newest ? local::kServeRuntime : local::kVllmRuntime,
                               .gpus = {gpu, gpu},
                               .free_shm_bytes = mebibytes_in(question, "shm")};
   const std::vector<std::string> words = texts_in(question, "words");

@@ -116,8 +116,8 @@ def limits(page: str) -> str:
     return page
 
 
-def pinned(package: str) -> str:
-    pins = (ROOT / "src/local/runtimes/pins/vllm-cuda.txt").read_text()
+def pinned(package: str, runtime: str = "vllm-cuda") -> str:
+    pins = (ROOT / f"src/local/runtimes/pins/{runtime}.txt").read_text()
     return str(re.findall(rf"^{package}==(\S+)", pins, re.M)[0])
 
 
@@ -134,11 +134,14 @@ def engines(page: str) -> str:
     vllm, sglang, _ = (".".join(version) for version in re.findall(r"\.newest = \{(\d+), (\d+)\}", source))
     oldest = ".".join(re.findall(r"kOldestCheckedVllm\{(\d+), (\d+)\}", source)[0])
     versions = {r"\| vLLM \|[^|]*\| ": oldest, r"\| vLLM \|.* to ": vllm, r"\| SGLang \|.* to ": sglang}
-    return with_versions(page, {**versions, "`demo` install ": pinned("vllm")})
+    return with_versions(
+        page, {**versions, "`demo` installs ": pinned("vllm"), "on GPUs ": pinned("vllm", "vllm-serve")}
+    )
 
 
 def runtimes(page: str) -> str:
-    return with_versions(page, {r"\| `vllm` \| vLLM ": pinned("vllm"), r"\| `\w+` \|.*Dynamo ": pinned("ai-dynamo")})
+    versions = {r"\| `vllm` \| vLLM ": pinned("vllm"), r"\| `vllm-serve` \| vLLM ": pinned("vllm", "vllm-serve")}
+    return with_versions(page, {**versions, r"\| `\w+` \|.*Dynamo ": pinned("ai-dynamo")})
 
 
 PAGES = {

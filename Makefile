@@ -157,7 +157,7 @@ test-upgrade: release-for-tests ## Upgrade from the previous release under traff
 	@tests/e2e/upgrade/run
 
 # These files of tests/e2e/up have a target of their own, so that CI can run them beside the others.
-SERVE_TESTS := bench_gpu_test.py front_door_test.py rank_limit_test.py retraining_test.py serve_folders_test.py serve_test.py served_names_test.py warnings_test.py
+SERVE_TESTS := bench_gpu_test.py engine_room_test.py front_door_test.py retraining_test.py serve_folders_test.py serve_test.py served_names_test.py warnings_test.py
 test-up: release-for-tests ## Run `dynamod up` with unmodified kubectl: the quick start, and what people do next
 	@tests/e2e/up/run $(addprefix --ignore=,$(SERVE_TESTS)) $(if $(SHORT),-m 'not costly')
 

@@ -3,7 +3,7 @@ dynamod_layer(adapter
   LIBRARIES OpenSSL::Crypto LibArchive::LibArchive pugixml::pugixml ZLIB::ZLIB isal::isal
   SOURCES
     copies/copy_rules.cc copies/file_server.cc copies/model_record.cc copies/peer_api.cc copies/peer_source.cc
-    copies/record_files.cc store_copies.cc local_files.cc cache/snapshot_list.cc cache/rank_request.cc
+    copies/record_files.cc store_copies.cc local_files.cc cache/snapshot_list.cc cache/room_request.cc
     weights/file_choice.cc weights/model_listing.cc weights/model_transfer.cc weights/shard_index.cc weights/model_store.cc
     source_access.cc weights/model_failure.cc weights/further_files.cc weights/model_check.cc weights/model_volume.cc
     store_revisions.cc cache/private_content.cc cache/sharing.cc secrets/secret_cache.cc secrets/source_pool.cc

@@ -74,9 +74,9 @@ class DiskStorage final : public Storage {
     return replicate_ ? replicate_(std::move(digest)) : Storage::replicate(std::move(digest));
   }
 
-  Async<> request_rank(adapter::RankRequest request) override {
+  Async<> request_room(adapter::RoomRequest request) override {
     return offload(offload_, [root = store_.cache().root(), request = std::move(request)] {
-      return adapter::write_rank_request(root, request);
+      return adapter::write_room_request(root, request);
     });
   }
 

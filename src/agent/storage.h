@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "adapter/cache/rank_request.h"
+#include "adapter/cache/room_request.h"
 #include "adapter/store.h"
 #include "agent/group/sync_api.h"
 
@@ -34,8 +34,8 @@ class Storage {
     co_return Replication();
   }
 
-  // Asks `dynamod serve` to replace this worker with one that has a higher rank limit.
-  [[nodiscard]] virtual Async<> request_rank(adapter::RankRequest /*request*/) {
+  // Asks `dynamod serve` to replace this worker with one that has room for an adapter.
+  [[nodiscard]] virtual Async<> request_room(adapter::RoomRequest /*request*/) {
     co_return Result<>();
   }
 

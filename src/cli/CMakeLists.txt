@@ -23,7 +23,7 @@ dynamod_layer(cli
     serve/adapter_checker.cc serve/answer_warnings.cc serve/base_model.cc serve/running_engine.cc serve/serve_command.cc serve/serve_directory.cc
     serve/between_saves.cc serve/checkpoint_follower.cc serve/serve_guide.cc serve/served_models.cc serve/serve_preparation.cc
     serve/adapter_intake.cc serve/serve_memory.cc serve/snapshot_keeper.cc plugin/source_snapshot.cc
-    serve/start_check.cc serve/rank_raiser.cc serve/rank_survey.cc
+    serve/start_check.cc serve/room_raiser.cc serve/source_survey.cc
   TESTS
     gateway_flags_test.cc manifests_command_test.cc plugin/namespace_workers_test.cc plugin/plugin_test.cc
     machine/apiserver_options_test.cc machine/envtest_command_test.cc serve/request_metrics_test.cc

@@ -11,7 +11,7 @@
 //   lives
 //   reads-1/                 what was read for which model (copies/record_files.h)
 //   snapshots-1/             what `dynamod serve` must not lose (snapshot_list.h)
-//   rank-request-1           an adapter that needs a higher rank limit (rank_request.h)
+//   *-request-1              adapters that need another engine (room_request.h)
 //   lock                     has the totals, so that a start counts nothing while there is room
 //
 // All of it is blocking: run it through an Offload. Any process may be killed at any instant.

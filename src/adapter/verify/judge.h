@@ -39,6 +39,7 @@ struct EngineLimits {
   bool has_chosen_targets = false;  // `dynamod serve` chose slots.targets, not the user
   // `dynamod serve` raises rank_max to this if an adapter needs it. With 0, the limit is fixed.
   unsigned rank_ceiling = 0;
+  bool adds_vocabulary = false;  // It likewise sets slots.has_vocabulary_flag.
 
   [[nodiscard]] engines::EngineKind kind() const;
   [[nodiscard]] std::string_view name() const;
@@ -82,6 +83,7 @@ struct AdapterReport {
   std::optional<ChatTemplate> chat_template;  // It is read only if the base model's is known.
   // The engine must get this rank limit before the load, which its rank_ceiling allows; or 0.
   unsigned awaited_rank = 0;
+  bool awaits_vocabulary = false;  // The same holds for EngineLimits::adds_vocabulary.
 
   [[nodiscard]] lora::AdapterSummary summary() const;
 };

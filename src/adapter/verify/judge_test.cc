@@ -89,6 +89,24 @@ TEST(JudgeAdapter, AwaitsAHigherRankLimitOnlyForARealRankWithinTheCeiling) {
   }
 }
 
+TEST(JudgeAdapter, AwaitsTheVocabularyOnlyForItsModules) {
+  const Expected expected{.engine = {.rank_max = 16,
+                                     .version = engines::parse_engine_version("0.36"),
+                                     .rank_ceiling = 64,
+                                     .adds_vocabulary = true},
+                          .base = tiny()};
+  const auto query = pair(layer(0, "self_attn.q_proj"), 64, 128, 8);
+  EXPECT_FALSE(judge_adapter(config(), query, expected).awaits_vocabulary);
+  AdapterConfig stated = config({"lm_head"});
+  stated.rank = 32;
+  const AdapterReport report =
+      judge_adapter(stated, pair("base_model.model.lm_head", 64, 384, 32), expected);
+  EXPECT_EQ(problem(report), "");
+  EXPECT_THAT(report.warnings, IsEmpty());
+  EXPECT_TRUE(report.awaits_vocabulary);
+  EXPECT_EQ(report.awaited_rank, 32U);
+}
+
 // With target_modules=["embed_tokens", "lm_head"], as PEFT saves it.
 TEST(JudgeAdapter, TakesPairsForTheVocabulary) {
   auto tensors = pair("base_model.model.lm_head", 64, 384, 8);

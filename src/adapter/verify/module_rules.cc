@@ -174,6 +174,7 @@ class ModuleRules {
     check_widths(path, shape, match.widths);
     if (is_vocabulary(path) && loader_ == Loader::kVllm) {
       embeddings_.add(path);
+      embedding_rank_ = std::max(embedding_rank_, shape.rank);
       if (findings_.engine_has(Behavior::kSkipsEmbeddings)) return;
     }
     ++applied_;
@@ -233,7 +234,8 @@ class ModuleRules {
     if (limit == 0 || rank <= limit) return;
     // Without a rank_pattern, PEFT writes no r above its tensors' rank. Such a config is no reason
     // to restart an engine.
-    const bool is_real = report_.rank > limit || config_.has_rank_pattern;
+    const bool is_real =
+        report_.rank > limit || embedding_rank_ > limit || config_.has_rank_pattern;
     if (is_real && rank <= findings_.engine().rank_ceiling) {
       report_.awaited_rank = rank;
       return;
@@ -299,6 +301,8 @@ class ModuleRules {
   }
 
   void report_embeddings() {
+    report_.awaits_vocabulary = findings_.engine().adds_vocabulary;
+    if (report_.awaits_vocabulary) return;
     const bool is_skipped = findings_.engine_has(Behavior::kSkipsEmbeddings);
     if (!is_skipped && findings_.engine().version) return;
     if (findings_.engine().slots.has_vocabulary_flag) return;
@@ -329,6 +333,7 @@ class ModuleRules {
   Loader loader_;
   bool is_padded_;
   std::size_t applied_ = 0;
+  std::uint64_t embedding_rank_ = 0;
   std::uint64_t width_ = 0;  // inputs and outputs of all applied modules
   PathCount unmatched_;
   PathCount unstacked_;

@@ -91,14 +91,14 @@ TEST_F(FetchTest, AHigherRankIsLeftToTheNextWorkerAndIsNoFailure) {
   EXPECT_EQ(ask(of_rank("fits", {.rank = 16})), "fetch");
   EXPECT_EQ(ask(of_rank("huge", {.rank = 128})), "failed");
   EXPECT_EQ(ask(of_rank("bad", {.rank = 64, .extra = R"(,"use_dora":true)"})), "failed");
-  EXPECT_EQ(adapter::read_rank_request(cache), std::nullopt);
+  EXPECT_THAT(adapter::read_room_requests(cache), IsEmpty());
 
   EXPECT_EQ(ask(of_rank("asked", {.rank = 32})), "elsewhere");
-  EXPECT_EQ(adapter::read_rank_request(cache), (adapter::RankRequest{"asked", 32}));
+  EXPECT_THAT(adapter::read_room_requests(cache), ElementsAre(adapter::RoomRequest{"asked", 32}));
   const Call kept = begin_keep(of_rank("kept", {.rank = 64}));
   loop.run_for(1h);
   EXPECT_EQ(body_of(kept), "waiting");
-  EXPECT_EQ(adapter::read_rank_request(cache), (adapter::RankRequest{"kept", 64}));
+  EXPECT_THAT(adapter::read_room_requests(cache), ElementsAre(adapter::RoomRequest{"kept", 64}));
   EXPECT_THAT(in_engine(), Not(::testing::Contains("kept")));
   unload("kept");
   loop.run_for(1s);

@@ -39,20 +39,22 @@ Async<adapter::Fetched> Fetcher::Fetch::run(Wait wait) {
 
 Async<adapter::Fetched> Fetcher::Fetch::fetch_and_wait(Wait wait) {
   CO_TRY(adapter::Fetched fetched, co_await fetch_and_hold());
-  if (fetched.report.problems.empty() && fetched.report.awaited_rank != 0)
-    co_return co_await leave_to_next_worker(fetched.report.awaited_rank);
+  const adapter::AdapterReport& report = fetched.report;
+  if (report.problems.empty() && (report.awaited_rank != 0 || report.awaits_vocabulary)) {
+    adapter::RoomRequest request{request_.name, report.awaited_rank, report.awaits_vocabulary};
+    co_return co_await leave_to_next_worker(std::move(request));
+  }
   if (wait && fetched.report.problems.empty()) co_await wait(fetched.adapter.digest);
   co_return fetched;
 }
 
 // The operator would report any end of a kept copy's load as a failure, so that load lasts as long
 // as the worker. A request must leave instead, because the worker's drain would wait for it.
-Async<adapter::Fetched> Fetcher::Fetch::leave_to_next_worker(unsigned rank) {
-  const adapter::RankRequest request{request_.name, rank};
-  CO_CHECK(co_await fetcher_.storage_.request_rank(request));
+Async<adapter::Fetched> Fetcher::Fetch::leave_to_next_worker(adapter::RoomRequest request) {
+  CO_CHECK(co_await fetcher_.storage_.request_room(std::move(request)));
   Broadcast never;
   if (request_.purpose == Purpose::kKept) co_await never.wait();
-  co_return fail(Error::Kind::kCancelled, "the engine restarts with a higher rank limit");
+  co_return fail(Error::Kind::kCancelled, "the engine restarts to make room for it");
 }
 
 // The digest is known only at the end of a fetch, so the files may have been released by then. The

@@ -42,7 +42,7 @@ class Fetcher {
     // the files, and they stay in the cache while this object exists. It then awaits `wait`, and
     // can still be superseded.
     //
-    // Files that need a higher rank limit are for the worker that replaces this one. run() asks for
+    // Files that need a larger engine are for the worker that replaces this one. run() asks for
     // that worker, and fails with kCancelled: for a kept copy only once it is superseded.
     using Wait = std::function<Task<>(std::string digest)>;
     [[nodiscard]] Async<adapter::Fetched> run(Wait wait = {});
@@ -65,7 +65,7 @@ class Fetcher {
 
     Async<adapter::Fetched> fetch_and_hold();
     Async<adapter::Fetched> fetch_and_wait(Wait wait);
-    Async<adapter::Fetched> leave_to_next_worker(unsigned rank);
+    Async<adapter::Fetched> leave_to_next_worker(adapter::RoomRequest request);
 
     Fetcher& fetcher_;
     FetchRequest request_;

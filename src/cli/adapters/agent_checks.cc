@@ -45,7 +45,8 @@ adapter::EngineLimits engine_limits(const AgentFlags& flags) {
           .setup = adapter::EngineLimits::Setup::kUnknown,
           .version = engines::parse_engine_version(flags.engine_version),
           .slots = std::move(slots),
-          .rank_ceiling = flags.rank_ceiling};
+          .rank_ceiling = flags.rank_ceiling,
+          .adds_vocabulary = flags.adds_vocabulary};
 }
 
 BaseSearch::BaseSearch(const Services& services, const AgentFlags& flags,

@@ -195,6 +195,9 @@ void add_agent_flags(Command& command, AgentFlags& flags) {
            "the engine's rank limit, to refuse larger adapters with a clear reason; 0 is unknown");
   add_flag(command, "rank-ceiling", flags.rank_ceiling,
            "set by `dynamod serve`, which restarts the engine for adapters up to this rank");
+  add_flag(command, "vocabulary-on-request", flags.adds_vocabulary,
+           "set by `dynamod serve`, which restarts the engine for adapters with embed_tokens or "
+           "lm_head");
   const auto set_engine_flags = [&flags](const std::string& text) -> Result<> {
     for (const engines::EngineTraits& engine : engines::all_engines())
       CHECK_OK(engines::parse_slot_settings(text, engine.kind));

@@ -14,8 +14,8 @@
 #include "cli/framework/command_line.h"
 #include "cli/framework/flags.h"
 #include "cli/machine/up_options.h"
-#include "cli/serve/rank_raiser.h"
 #include "cli/serve/request_metrics.h"
+#include "cli/serve/room_raiser.h"
 #include "cli/serve/running_engine.h"
 #include "cli/serve/serve_directory.h"
 #include "cli/serve/serve_guide.h"
@@ -266,10 +266,8 @@ Async<> serve_steps(const ServeOptions* options, ServeSetup* setup, Instance& in
          co_await instance.apply(instance.plan.manifests.objects.front()));
   for (const std::string& warning : graph.warnings) screen.say("warning: " + warning);
   guide.narrator.follow();
-  if (setup->larger_room) {
-    screen.spawn("raise the rank limit",
-                 raise_rank_on_request(&instance, &screen, setup->plan, *setup->larger_room));
-  }
+  screen.spawn("make room for adapters",
+               raise_room_on_request(&instance, &screen, setup->plan, setup->rooms));
   const WaitEnd end = co_await instance.until_ready(OnCrashLoop::kFail);
   if (end != WaitEnd::kReady) co_return co_await guide.narrator.explain(end);
   co_await screen.report_short_contexts();

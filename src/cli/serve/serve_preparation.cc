@@ -7,18 +7,19 @@
 
 #include <fmt/format.h>
 
-#include "adapter/cache/rank_request.h"
+#include "adapter/cache/room_request.h"
 #include "adapter/convert/conversion_plan.h"
 #include "adapter/verify/slot_model.h"
 #include "adapter/verify/slot_use.h"
+#include "adapter/verify/tensor_names.h"
 #include "cli/adapters/adapter_world.h"
 #include "cli/adapters/check_command.h"
 #include "cli/serve/running_engine.h"
 #include "cli/serve/start_check.h"
 #include "local/demo/capacity.h"
 #include "local/runtimes/catalog.h"
-#include "local/serve/lora_dtype.h"
 #include "local/serve/engine_room.h"
+#include "local/serve/lora_dtype.h"
 #include "local/serve/slot_choice.h"
 #include "local/serve/trained_base.h"
 #include "local/serve/vllm_choice.h"
@@ -109,41 +110,57 @@ Async<> ServePreparation::plan(ServeSetup* setup) {
   // An adapter that needs the flag will get it, so the check must not warn of its absence.
   if (fits_vocabulary) limits.slots.has_vocabulary_flag = true;
   CO_CHECK(co_await check_adapters(setup));
+  growth_ = {.raises_rank = derives_rank, .adds_vocabulary = fits_vocabulary};
+  co_await survey_sources(setup);
   if (fits_vocabulary) fit_vocabulary(*setup);
-  const auto last_request = adapter::read_rank_request(cache_dir_);
-  if (derives_rank) co_await choose_rank_limit(setup, last_request);
+  // No `serve` runs beside a cluster's workers.
+  if (!options_.output.empty()) growth_ = {};
+  // fit_slots() chooses again if it knows the model's sizes.
+  setup->rooms = serve::choose_rooms(
+      {.rank_limit = plan.rank_limit, .has_vocabulary = limits.slots.has_vocabulary_flag}, growth_);
   // A cluster has other GPUs than this machine.
   if (starts_vllm(plan) && options_.output.empty()) CO_CHECK(co_await check_start(setup));
   if (starts_vllm(plan) && may_choose_slots(plan)) CO_CHECK(co_await fit_slots(setup));
   limits.rank_max = plan.rank_limit;
-  // No `serve` runs beside a cluster's workers.
-  if (!options_.output.empty()) setup->larger_room.reset();
-  if (setup->larger_room)
-    limits.rank_ceiling = plan.rank_ceiling = setup->larger_room->settings.rank;
-  // A request that this start has met stays, so that the next one reads its adapter too.
-  if (last_request && last_request->rank > plan.rank_limit && !options_.dry_run)
-    CO_CHECK(adapter::remove_rank_request(cache_dir_));
-  co_return Result<>();
+  co_return offer_rooms(*setup);
 }
 
-// fit_slots() corrects both rooms if it knows the model's sizes.
-Task<> ServePreparation::choose_rank_limit(ServeSetup* setup,
-                                           std::optional<adapter::RankRequest> last_request) {
+// Adds the adapters of folders and runs to what is needed, and derives the rank limit.
+Task<> ServePreparation::survey_sources(ServeSetup* setup) {
+  serve::ServePlan& plan = setup->plan;
   std::vector<SurveyedSource> sources =
-      unattended_sources(options_, setup->arguments, last_request ? last_request->name : "");
-  if (!sources.empty()) arrivals_ = serve::Arrivals::kUnattended;
-  if (options_.output.empty() && needed_.rank < serve::kLaterRankMax) {
-    sources = co_await survey_.emplace(doors_, *checker_, std::move(sources)).run();
-    for (const SurveyedSource& source : sources) say(source.text());
+      unattended_sources(options_, setup->arguments, adapter::read_room_requests(cache_dir_));
+  growth_.is_unattended = !sources.empty();
+  const bool decides_rank = growth_.raises_rank && needed_.rank < serve::kLaterRankMax;
+  if (options_.output.empty() && (decides_rank || growth_.adds_vocabulary)) {
+    const unsigned rank_max =
+        growth_.raises_rank ? serve::rank_limit_for(std::max(needed_.rank, serve::kLaterRankMax))
+                            : plan.rank_limit;
+    survey_.emplace(doors_, *checker_, std::move(sources), rank_max);
+    sources = co_await survey_->run();
+    for (const SurveyedSource& source : sources) {
+      if (decides_rank) say(source.text());
+    }
   }
   std::vector<unsigned> ranks;
   for (const SurveyedSource& source : sources) {
     ranks.push_back(source.needs.rank);
     needed_.add(source.needs.rank, source.needs.targets);
   }
-  setup->plan.rank_limit = serve::first_rank_limit(needed_.rank, ranks);
-  if (setup->plan.rank_limit < serve::kLaterRankMax)
-    setup->larger_room.emplace().settings.rank = serve::kLaterRankMax;
+  if (growth_.raises_rank) plan.rank_limit = serve::first_rank_limit(needed_.rank, ranks);
+}
+
+Result<> ServePreparation::offer_rooms(ServeSetup& setup) const {
+  const serve::EngineRoom first = room_of(setup.rooms.first);
+  const serve::RoomOffer& offer = setup.plan.offer = serve::room_offer(first, setup.rooms.larger);
+  setup.expected.engine.rank_ceiling = offer.rank_ceiling;
+  setup.expected.engine.adds_vocabulary = offer.has_vocabulary;
+  // A request that this start meets stays, so that the next one reads its adapter too.
+  for (const adapter::RoomRequest& request : adapter::read_room_requests(cache_dir_)) {
+    if (!first.meets(request) && !options_.dry_run)
+      CHECK_OK(adapter::remove_room_request(cache_dir_, request));
+  }
+  return {};
 }
 
 // An installed runtime keeps its device, and a cluster has GPUs.
@@ -162,15 +179,15 @@ Async<> ServePreparation::choose_vllm(ServeSetup* setup) {
 
 void ServePreparation::fit_vocabulary(ServeSetup& setup) const {
   serve::ServePlan& plan = setup.plan;
-  const bool gets_more = options_.watch || !plan.publish_flags.empty() || !plan.folders.empty();
-  const std::string line = serve::vocabulary_flag_line(
-      setup.expected.base, needed_.targets,
-      gets_more ? serve::LaterAdapters::kUnattended : serve::LaterAdapters::kNone);
+  const bool is_used = std::ranges::any_of(needed_.targets, adapter::is_vocabulary);
+  // On a cluster, nothing would add the flag for a later adapter.
+  const bool has_flag = is_used || (!options_.output.empty() && growth_.is_unattended &&
+                                    serve::may_use_vocabulary(setup.expected.base));
   serve::EngineFlags& flags = plan.engine_flags;
-  setup.expected.engine.slots.has_vocabulary_flag = flags.slots.has_vocabulary_flag = !line.empty();
-  if (line.empty()) return;
+  setup.expected.engine.slots.has_vocabulary_flag = flags.slots.has_vocabulary_flag = has_flag;
+  if (!has_flag) return;
   flags.words.emplace(flags.words.begin(), serve::kVocabularyFlag);
-  say(line);
+  say(serve::vocabulary_flag_line(is_used ? "an adapter has" : "a later adapter may have"));
 }
 
 // Only a dry run reports here. Otherwise equip() does, after it has named the device.
@@ -230,8 +247,8 @@ Async<> ServePreparation::fit_slots(ServeSetup* setup) {
                       static_cast<std::uint64_t>(std::max(plan.workers, 1));
   }
   adapter::EngineLimits& limits = setup->expected.engine;
-  serve::RoomChoice rooms = serve::choose_rooms(needs, adapter::slot_rules_of(limits), arrivals_);
-  serve::SlotChoice& choice = rooms.first;
+  setup->rooms = serve::choose_rooms(needs, adapter::slot_rules_of(limits), growth_);
+  const serve::SlotChoice& choice = setup->rooms.first;
   // The hub is asked only if the size of its files can change the choice.
   const bool may_add_slots = choice.settings.batch_slots > engines::kDefaultBatchSlots ||
                              needs.model.bytes_per_weight != 2;
@@ -239,14 +256,13 @@ Async<> ServePreparation::fit_slots(ServeSetup* setup) {
       may_add_slots) {
     const std::optional<std::uint64_t> hub_bytes = co_await hub_.weight_bytes(plan.base_name);
     needs.hub_bytes = hub_bytes.value_or(0);
-    rooms = serve::choose_rooms(needs, adapter::slot_rules_of(limits), arrivals_);
+    setup->rooms = serve::choose_rooms(needs, adapter::slot_rules_of(limits), growth_);
   }
-  setup->larger_room = rooms.larger;
   for (const std::string& line : choice.report) say(line);
   plan.rank_limit = choice.settings.rank;
-  plan.slot_flags = std::move(choice.flags);
+  plan.slot_flags = choice.flags;
   limits.has_chosen_targets = choice.settings.targets != flags.slots.targets;
-  limits.slots = std::move(choice.settings);
+  limits.slots = choice.settings;
   co_return Result<>();
 }
 

@@ -6,11 +6,10 @@
 #include <optional>
 #include <string>
 
-#include "adapter/cache/rank_request.h"
 #include "cli/serve/adapter_intake.h"
 #include "cli/serve/base_model.h"
-#include "cli/serve/rank_survey.h"
 #include "cli/serve/serve_options.h"
+#include "cli/serve/source_survey.h"
 #include "local/serve/engine_room.h"
 #include "local/up/worker_starts.h"
 
@@ -39,7 +38,8 @@ class ServePreparation {
   Async<> choose_vllm(ServeSetup* setup);
   Async<> check_adapters(ServeSetup* setup);
   void fit_vocabulary(ServeSetup& setup) const;
-  Task<> choose_rank_limit(ServeSetup* setup, std::optional<adapter::RankRequest> last_request);
+  Task<> survey_sources(ServeSetup* setup);
+  Result<> offer_rooms(ServeSetup& setup) const;
   Async<> check_start(ServeSetup* setup);
   [[nodiscard]] bool may_choose_slots(const serve::ServePlan& plan) const;
   Async<> fit_slots(ServeSetup* setup);
@@ -58,8 +58,8 @@ class ServePreparation {
   local::Device device_ = local::Device::kCpu;  // choose_vllm() sets it.
   WorkerStarts engines_;                        // check_start() sets it.
   AdapterNeeds needed_;
-  serve::Arrivals arrivals_ = serve::Arrivals::kUser;
-  std::optional<RankSurvey> survey_;
+  serve::Growth growth_;
+  std::optional<SourceSurvey> survey_;
 };
 
 }  // namespace dynamod::cli

@@ -12,14 +12,14 @@
 #include "cli/serve/serve_memory.h"
 #include "cli/serve/served_models.h"
 #include "local/serve/adapter_tracker.h"
+#include "local/serve/engine_room.h"
 #include "local/serve/serve_manifests.h"
-#include "local/serve/slot_choice.h"
 
 namespace dynamod::cli {
 
 struct ServeSetup {
   serve::ServePlan plan = {};
-  std::optional<serve::SlotChoice> larger_room = {};  // An adapter that needs it gets this one.
+  serve::RoomChoice rooms = {};  // The plan has the first.
   ServeMemory memory = ServeMemory();
   std::vector<serve::AdapterArgument> arguments = {};
   adapter::Expected expected = {};

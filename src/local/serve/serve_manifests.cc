@@ -67,7 +67,8 @@ json::object agent_pod_spec(const ServePlan& plan) {
     words.push_back("--engine-url=" + plan.engine_url);
     words.emplace_back("--engine-flags=--chat-template=custom");  // Its template is not known.
   }
-  if (plan.rank_ceiling != 0) words.push_back(fmt::format("--rank-ceiling={}", plan.rank_ceiling));
+  if (const unsigned ceiling = plan.offer.rank_ceiling; ceiling != 0)
+    words.push_back(fmt::format("--rank-ceiling={}", ceiling));
   if (!plan.base_path.empty()) words.push_back("--base-dir=" + plan.base_path);
   json::object agent{{"name", "main"}, {"image", "dynamod"}, {"args", container_args(words)}};
   if (!plan.engine_url.empty()) {
@@ -76,6 +77,15 @@ json::object agent_pod_spec(const ServePlan& plan) {
     agent["livenessProbe"] = json::object{{"httpGet", request}, {"timeoutSeconds", 4}};
   }
   return {{"containers", json::array{agent}}};
+}
+
+// Injection completes this container.
+json::object agent_with(const RoomOffer& offer) {
+  const json::object rank{{"name", "DYNAMOD_RANK_CEILING"},
+                          {"value", std::to_string(offer.rank_ceiling)}};
+  const json::object vocabulary{{"name", "DYNAMOD_VOCABULARY_ON_REQUEST"},
+                                {"value", offer.has_vocabulary ? "true" : "false"}};
+  return {{"name", "dynamod-agent"}, {"image", "dynamod"}, {"env", json::array{rank, vocabulary}}};
 }
 
 json::object vllm_pod_spec(const ServePlan& plan) {
@@ -116,13 +126,7 @@ json::object vllm_pod_spec(const ServePlan& plan) {
     spec["securityContext"] = json::object{{"runAsUser", plan.machine->user}};
   }
   spec["containers"] = json::array{std::move(engine)};
-  if (plan.rank_ceiling != 0) {
-    // Injection completes this container.
-    const json::object ceiling{{"name", "DYNAMOD_RANK_CEILING"},
-                               {"value", std::to_string(plan.rank_ceiling)}};
-    spec["containers"].get_array().emplace_back(
-        json::object{{"name", "dynamod-agent"}, {"image", "dynamod"}, {"env", json::array{ceiling}}});
-  }
+  if (plan.offer != RoomOffer()) spec["containers"].get_array().push_back(agent_with(plan.offer));
   return spec;
 }
 

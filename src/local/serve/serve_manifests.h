@@ -13,6 +13,7 @@
 #include "base/system/env.h"
 #include "local/serve/adapter_search.h"
 #include "local/serve/engine_flags.h"
+#include "local/serve/engine_room.h"
 #include "local/serve/vllm_choice.h"
 #include "protocol/engines/engine_traits.h"
 
@@ -42,8 +43,7 @@ struct ServePlan {
   VllmChoice vllm = {};
   EngineFlags engine_flags = {};
   unsigned rank_limit = 0;  // 0 if that of a running engine is not known
-  // The agents ask for a new engine if an adapter needs more, up to this rank. With 0, they refuse.
-  unsigned rank_ceiling = 0;
+  RoomOffer offer = {};
   bool is_replacement = false;  // Its engines start once those of the earlier plan have ended.
   std::vector<std::string> slot_flags = {};
   int workers = 1;

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <array>
 #include <optional>
-#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -13,7 +12,6 @@
 
 #include "adapter/verify/adapter_config.h"
 #include "adapter/verify/architectures.h"
-#include "adapter/verify/tensor_names.h"
 #include "local/runtimes/catalog.h"
 #include "local/serve/engine_flags.h"
 #include "protocol/engines/adapter_modules.h"
@@ -100,19 +98,15 @@ bool may_add_vocabulary_flag(std::string_view version, const EngineFlags& flags)
          flags.config_file != ConfigFile::kUnread;
 }
 
-std::string vocabulary_flag_line(const std::optional<adapter::BaseModel>& base,
-                                 const std::set<std::string>& targets, LaterAdapters later) {
-  const bool is_used = std::ranges::any_of(targets, adapter::is_vocabulary);
-  // Where the older release refuses these modules, no adapter that it served has them.
-  const bool may_be_used =
-      later == LaterAdapters::kUnattended &&
-      (!base || adapter::architecture_of(*base).vocabulary != adapter::VocabularySupport::kNone);
-  if (!is_used && !may_be_used) return "";
+bool may_use_vocabulary(const std::optional<adapter::BaseModel>& base) {
+  return !base || adapter::architecture_of(*base).vocabulary != adapter::VocabularySupport::kNone;
+}
+
+std::string vocabulary_flag_line(std::string_view cause) {
   return fmt::format(
       "vLLM gets {}: {} embed_tokens or lm_head. It then refuses prompt_logprobs; to keep those "
       "instead, write --no-{} after --.",
-      kVocabularyFlag, is_used ? "an adapter has" : "a later adapter may have",
-      kVocabularyFlag.substr(2));
+      kVocabularyFlag, cause, kVocabularyFlag.substr(2));
 }
 
 }  // namespace dynamod::serve

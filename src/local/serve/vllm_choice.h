@@ -2,9 +2,7 @@
 // vocabulary. Both keep an adapter that the older release applies from being lost. Pure.
 #pragma once
 
-#include <cstdint>
 #include <optional>
-#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -36,14 +34,11 @@ inline constexpr std::string_view kVocabularyFlag = "--enable-lora-embedding-mod
 // left that flag to dynamod.
 [[nodiscard]] bool may_add_vocabulary_flag(std::string_view version, const EngineFlags& flags);
 
-// Unattended adapters are those that a watch, a folder or a trainer adds while the engine runs.
-enum class LaterAdapters : std::uint8_t { kNone, kUnattended };
+// Whether an adapter that the older release serves for this base model may have those modules.
+[[nodiscard]] bool may_use_vocabulary(const std::optional<adapter::BaseModel>& base);
 
-// Returns the line that explains kVocabularyFlag, or "" if the engine does not need it. The flag is
-// not a default, because vLLM then refuses prompt_logprobs. `targets` are the modules of the
-// adapters that exist.
-[[nodiscard]] std::string vocabulary_flag_line(const std::optional<adapter::BaseModel>& base,
-                                               const std::set<std::string>& targets,
-                                               LaterAdapters later);
+// Returns the line that explains kVocabularyFlag. The flag is not a default, because vLLM then
+// refuses prompt_logprobs. `cause` begins a sentence, as "an adapter has" does.
+[[nodiscard]] std::string vocabulary_flag_line(std::string_view cause);
 
 }  // namespace dynamod::serve

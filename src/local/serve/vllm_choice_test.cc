@@ -85,30 +85,10 @@ TEST(VocabularyFlag, IsOursOnlyIfTheReleaseHasItAndTheUserLeftIt) {
   EXPECT_FALSE(may_add("0.36.0", {"--config", "unread.yaml"}));
 }
 
-TEST(VocabularyFlag, IsForAdaptersThatHaveTheModulesOrMayArriveWithThem) {
-  struct Row {
-    std::optional<adapter::BaseModel> base;
-    std::set<std::string> targets;
-    LaterAdapters later;
-    std::string_view reason;
-  };
-
-  using enum LaterAdapters;
-  const auto llama = base_of_class("llama", "LlamaForCausalLM");
-  const auto qwen2 = base_of_class("qwen2", "Qwen2ForCausalLM");
-  const std::vector<Row> rows{
-      {llama, {"q_proj"}, kNone, ""},
-      {llama, {"q_proj", "lm_head"}, kNone, "an adapter has"},
-      {qwen2, {"embed_tokens"}, kNone, "an adapter has"},
-      {llama, {"q_proj"}, kUnattended, "a later adapter may have"},
-      {std::nullopt, {}, kUnattended, "a later adapter may have"},
-      {qwen2, {"q_proj"}, kUnattended, ""},
-  };
-  for (const Row& row : rows) {
-    const std::string line = vocabulary_flag_line(row.base, row.targets, row.later);
-    EXPECT_EQ(line.empty(), row.reason.empty()) << line;
-    EXPECT_THAT(line, ::testing::HasSubstr(row.reason));
-  }
+TEST(VocabularyFlag, IsOfNoUseWhereTheOlderReleaseRefusesTheModules) {
+  EXPECT_TRUE(may_use_vocabulary(base_of_class("llama", "LlamaForCausalLM")));
+  EXPECT_TRUE(may_use_vocabulary(std::nullopt));
+  EXPECT_FALSE(may_use_vocabulary(base_of_class("qwen2", "Qwen2ForCausalLM")));
 }
 
 }  // namespace

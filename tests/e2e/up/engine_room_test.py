@@ -1,9 +1,11 @@
-"""The rank limit that `dynamod serve` starts with, and the restart that raises it."""
+"""The rank limit and the modules that `dynamod serve` starts with, and the restarts that add to them."""
 
 import json
 import math
 import shutil
+import socket
 import struct
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -15,8 +17,9 @@ from retraining_test import CANARY, WEIGHTS, user  # noqa: F401 (a fixture)
 from serve_test import served, vllm_runtime  # noqa: F401 (these two are fixtures)
 from trainer import BASE
 
-RESTARTS = "so the engine restarts with rank limit 64 instead of 16."
+RESTARTS = "so the rank limit rises from 16 to 64."
 SERVES = "The engine serves with rank limit 64."
+VOCABULARY = "--enable-lora-embedding-modules"
 
 
 def workers(instance):
@@ -64,6 +67,16 @@ def test_the_first_limit_follows_the_ranks_that_the_sources_have(served, monkeyp
     assert first_limit(served, "--adapters-from=a/=s3://loras/acme/") == 64  # The store is gone.
     manifests = served.run("org/base", "--adapters-from=a/=small", "--dry-run", "-o", "json").stdout
     assert ("--max-lora-rank=64" in manifests, "CEILING" in manifests) == (True, False)
+
+
+@pytest.mark.costly
+def test_a_store_that_hangs_counts_as_empty(served, monkeypatch):  # noqa: F811
+    with socket.create_server(("127.0.0.1", 0)) as silent, FolderStore() as store:
+        for name, value in store.variables().items():
+            monkeypatch.setenv(name, value.replace(str(store.server_port), str(silent.getsockname()[1])))
+        began = time.monotonic()
+        assert first_limit(served, "--adapters-from=a/=s3://loras/acme/") == 64
+        assert 4 < time.monotonic() - began < 20
 
 
 def test_a_folder_raises_the_limit_once_and_no_request_fails(user, monkeypatch):  # noqa: F811
@@ -184,15 +197,42 @@ def test_a_limit_that_the_user_wrote_stays(user):  # noqa: F811
     assert (user.weights("my/large"), limits(user)) == (502, [16])
 
 
+def save_head(instance, path):
+    """Saves an adapter that has only lm_head."""
+    base = json.loads((instance.folder / "base/config.json").read_text())
+    header, end = {}, 0
+    for factor, shape in (("A", [1, base["hidden_size"]]), ("B", [base["vocab_size"], 1])):
+        start, end = end, end + 2 * max(shape)
+        name = f"base_model.model.lm_head.lora_{factor}.weight"
+        header[name] = {"dtype": "BF16", "shape": shape, "data_offsets": [start, end]}
+    text = json.dumps(header).encode()
+    directory = instance.folder / path
+    directory.mkdir()
+    (directory / WEIGHTS).write_bytes(len(text).to_bytes(8, "little") + text + b"\x3c" * end)
+    config = {"peft_type": "LORA", "r": 1, "lora_alpha": 1, "target_modules": ["lm_head"]}
+    (directory / "adapter_config.json").write_text(json.dumps(config))
+
+
 @pytest.mark.usefixtures("vllm_runtime")
-def test_vllm_restarts_with_the_higher_limit(served):  # noqa: F811
+def test_vllm_restarts_once_for_the_rank_and_once_for_the_vocabulary(served):  # noqa: F811
+    def has_flag():
+        return [VOCABULARY in words for words in workers(served).values()]
+
     small = served.save("own/small")
-    served.serve("base", "--adapters-from=my/=own")
+    words = "base", "--adapters-from=my/=own"
+    assert VOCABULARY in served.run(*words, "--dry-run", "-o", "yaml").stdout
+    served.serve(*words)
     large = served.save("own/large", rank=24)
-    assert (served.ask("my/large"), served.ask("my/small"), limits(served)) == (large, small, [64])
-    served.wait_printed(SERVES)
-    assert f"my/large has rank 24, {RESTARTS}" in served.printed()
-    assert "At rank 64, " in served.printed()
+    assert (served.ask("my/large"), limits(served), has_flag()) == (large, [64], [False])
+    assert f"my/large has rank 24, {RESTARTS}\nAt rank 64, " in served.printed()
+
+    save_head(served, "own/head")
+    assert served.ask("my/head").startswith("My weights are")
+    assert (served.ask("my/small"), limits(served), has_flag()) == (small, [64], [True])
+    assert f"vLLM gets {VOCABULARY}: my/head has embed_tokens or lm_head." in served.printed()
+    served.wait_printed(f"The engine serves with rank limit 64 and {VOCABULARY}.")
+    assert served.printed().count("The engine restarts.") == 2
+    assert f"{VOCABULARY}: an adapter has" in served.run(*words, "--dry-run").stderr
 
 
 @pytest.mark.costly
@@ -203,4 +243,4 @@ def test_an_engine_that_cannot_start_with_the_higher_limit_goes_back(served):  #
     served.serve("base", "--adapters-from=my/=own")
     served.save("own/large", rank=24)
     assert (served.ask("my/large"), served.ask("my/small"), limits(served)) == ("502", small, [16])
-    assert "The engine cannot start with rank limit 64. It goes back to 16" in served.printed()
+    assert "The engine cannot start with rank limit 64, so it goes back to rank limit 16" in served.printed()

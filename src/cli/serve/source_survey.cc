@@ -1,4 +1,4 @@
-#include "cli/serve/rank_survey.h"
+#include "cli/serve/source_survey.h"
 
 #include <algorithm>
 #include <chrono>
@@ -13,7 +13,7 @@
 #include "base/async.h"
 #include "base/result.h"
 #include "base/task_group.h"
-#include "base/with_timeout.h"
+#include "base/wait_for.h"
 #include "kinds/model/folder.h"
 #include "kinds/model/snapshots.h"
 #include "local/serve/adapter_search.h"
@@ -30,47 +30,40 @@ constexpr std::size_t kLocalSampleMax = 256;
 constexpr std::size_t kStoreSampleMax = 32;  // Each takes three requests.
 constexpr std::size_t kReadersPerSource = 8;
 
-using Sample = std::shared_ptr<std::vector<std::string>>;
+}  // namespace
 
-Async<> read_sample(AdapterChecker* checker, Sample uris, SurveyedSource* source) {
+Async<> SourceSurvey::read_sample(Sample uris, SurveyedSource* source) {
   while (!uris->empty()) {
     std::string uri = std::move(uris->back());
     uris->pop_back();
-    const auto checked = co_await checker->check(std::move(uri), CheckDepth::kHeader);
-    if (!checked || checked->rank > serve::kLaterRankMax) continue;
+    const auto checked = co_await checker_.check(std::move(uri), CheckDepth::kHeader);
+    if (!checked || checked->rank > rank_max_) continue;
     ++source->adapters;
     source->needs.add(checked->rank, checked->targets);
   }
+  ++finished_readers_;
+  changed_.notify_all();
   co_return Result<>();
 }
 
-Async<> survey_source(AdapterChecker* checker, TaskGroup* tasks, SurveyedSource* source) {
+Async<> SourceSurvey::survey_source(SurveyedSource* source) {
   const Sample uris = std::make_shared<std::vector<std::string>>();
   if (const std::string path = kinds::local_path(source->uri); !path.empty()) {
     *uris = serve::sample_adapters(path, kLocalSampleMax);
   } else {
-    const auto listed = co_await checker->sample(source->uri);
+    const auto listed = co_await checker_.sample(source->uri);
     // Neighbours in a list tend to come from one run.
     const std::size_t count = listed ? std::min(listed->size(), kStoreSampleMax) : 0;
     for (std::size_t i = 0; i < count; ++i) uris->push_back((*listed)[i * listed->size() / count]);
   }
-  std::erase(*uris, source->suspect);
-  if (!source->suspect.empty()) uris->push_back(source->suspect);
+  for (const std::string& suspect : source->suspects) {
+    std::erase(*uris, suspect);
+    uris->push_back(suspect);
+  }
   for (std::size_t i = 0; i < kReadersPerSource; ++i)
-    tasks->spawn("read adapters' headers", read_sample(checker, uris, source));
+    tasks_.spawn("read adapters' headers", read_sample(uris, source));
   co_return Result<>();
 }
-
-Async<> survey_all(AdapterChecker* checker, TaskGroup* tasks,
-                   std::vector<SurveyedSource>* sources) {
-  CO_CHECK(co_await checker->start());
-  for (SurveyedSource& source : *sources)
-    tasks->spawn("list adapters", survey_source(checker, tasks, &source));
-  co_await tasks->wait_idle();
-  co_return Result<>();
-}
-
-}  // namespace
 
 std::string SurveyedSource::text() const {
   const std::string path = kinds::local_path(uri);
@@ -85,12 +78,15 @@ std::string SurveyedSource::text() const {
 
 std::vector<SurveyedSource> unattended_sources(const ServeOptions& options,
                                                const std::vector<serve::AdapterArgument>& arguments,
-                                               const std::string& suspect) {
+                                               const std::vector<adapter::RoomRequest>& earlier) {
   std::vector<SurveyedSource> sources;
   for (const kinds::Folder& folder : options.folders) {
     sources.push_back({.uri = folder.uri});
-    if (kinds::find_folder(options.folders, suspect) == &folder)
-      sources.back().suspect = kinds::adapter_uri(folder, suspect).value_or("");
+    for (const adapter::RoomRequest& request : earlier) {
+      if (kinds::find_folder(options.folders, request.name) != &folder) continue;
+      if (auto uri = kinds::adapter_uri(folder, request.name))
+        sources.back().suspects.push_back(*std::move(uri));
+    }
   }
   for (const gateway::PublishSource& run : options.publish.sources)
     sources.push_back({.uri = run.prefix});
@@ -100,10 +96,13 @@ std::vector<SurveyedSource> unattended_sources(const ServeOptions& options,
   return sources;
 }
 
-Task<std::vector<SurveyedSource>> RankSurvey::run() {
+Task<std::vector<SurveyedSource>> SourceSurvey::run() {
   if (sources_.empty()) co_return sources_;
-  auto reading = survey_all(&checker_, &tasks_, &sources_);
-  (void)co_await with_timeout(clock_, kSurveyLimit, "the sources", std::move(reading));
+  const Result<> started = co_await checker_.start();
+  if (!started) co_return sources_;
+  for (SurveyedSource& source : sources_) tasks_.spawn("list adapters", survey_source(&source));
+  const auto is_done = [this] { return finished_readers_ == kReadersPerSource * sources_.size(); };
+  (void)co_await wait_for(clock_, changed_, kSurveyLimit, is_done);
   co_await stop();
   co_return sources_;
 }

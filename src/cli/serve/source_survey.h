@@ -1,13 +1,17 @@
-// Finds out at the start of `dynamod serve` which ranks its folders and runs have. It reads the
-// headers of a sample, for a few seconds at most. An adapter that it misses costs one restart.
+// Finds out at the start of `dynamod serve` which ranks and modules its folders and runs have. It
+// reads the headers of a sample, for a few seconds at most. An adapter that it misses costs one
+// restart.
 #pragma once
 
 #include <cstddef>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "adapter/cache/room_request.h"
 #include "base/async.h"
+#include "base/broadcast.h"
 #include "base/system/process_doors.h"
 #include "base/task_group.h"
 #include "cli/serve/adapter_checker.h"
@@ -20,8 +24,8 @@ namespace dynamod::cli {
 // A place from which adapters arrive unattended.
 struct SurveyedSource {
   std::string uri = {};
-  std::string suspect = {};  // It is read first: the URI of the adapter that has last needed more.
-  // These describe the adapters that have passed, and whose rank is at most serve::kLaterRankMax.
+  std::vector<std::string> suspects = {};  // These URIs are read first.
+  // These two describe the adapters that have passed.
   std::size_t adapters = 0;
   AdapterNeeds needs = {};
 
@@ -29,19 +33,21 @@ struct SurveyedSource {
   [[nodiscard]] std::string text() const;
 };
 
-// Returns those of --adapters-from, --publish-from and --watch. `suspect` is an adapter's name, or
-// "".
+// Returns those of --adapters-from, --publish-from and --watch. The adapters that have needed more
+// room in earlier runs are their suspects.
 [[nodiscard]] std::vector<SurveyedSource> unattended_sources(
     const ServeOptions& options, const std::vector<serve::AdapterArgument>& arguments,
-    const std::string& suspect);
+    const std::vector<adapter::RoomRequest>& earlier);
 
-class RankSurvey {
+class SourceSurvey {
  public:
-  // `doors` and `checker` outlive the object.
-  RankSurvey(ProcessDoors& doors, AdapterChecker& checker, std::vector<SurveyedSource> sources)
+  // `doors` and `checker` outlive the object. An adapter above `rank_max` does not count.
+  SourceSurvey(ProcessDoors& doors, AdapterChecker& checker, std::vector<SurveyedSource> sources,
+               unsigned rank_max)
       : clock_(*doors.clock),
         checker_(checker),
         sources_(std::move(sources)),
+        rank_max_(rank_max),
         tasks_(doors.executor) {}
 
   // Returns what the sources have. One that cannot be listed or read is empty.
@@ -51,9 +57,17 @@ class RankSurvey {
   Task<> stop() { return tasks_.stop(); }
 
  private:
+  using Sample = std::shared_ptr<std::vector<std::string>>;
+
+  Async<> survey_source(SurveyedSource* source);
+  Async<> read_sample(Sample uris, SurveyedSource* source);
+
   Clock& clock_;
   AdapterChecker& checker_;
   std::vector<SurveyedSource> sources_;
+  unsigned rank_max_;
+  std::size_t finished_readers_ = 0;
+  Broadcast changed_;
   TaskGroup tasks_;
 };
 

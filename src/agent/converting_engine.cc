@@ -41,22 +41,17 @@ Async<std::vector<engine::HeldAdapter>> ConvertingEngine::list() {
   co_return adapters;
 }
 
-Task<engine::EngineHealth> ConvertingEngine::health() {
-  engine::EngineHealth health = co_await engine_->health();
-  if (health.cause == engine::HealthCause::kNotListening) {
-    auto remove = [this] { return adapter::remove_converted(cache_); };
-    (void)co_await offload(offload_, std::move(remove));  // What is left ends with its hold.
-  }
-  co_return health;
-}
-
-Task<> wait_for_engine_end(engine::Engine* engine, Clock* clock) {
+Task<> ConvertingEngine::remove_copies_after_end(Clock* clock) {
   // vLLM closes its port only after it has stopped its workers.
   constexpr Duration kEndLimit = std::chrono::seconds(10);
   constexpr Duration kEndRecheck = std::chrono::milliseconds(100);
   for (const SteadyTime end = clock->now() + kEndLimit; clock->now() < end;) {
-    const engine::EngineHealth health = co_await engine->health();
-    if (health.cause == engine::HealthCause::kNotListening) co_return;
+    const engine::EngineHealth health = co_await engine_->health();
+    if (health.cause == engine::HealthCause::kNotListening) {
+      auto remove = [this] { return adapter::remove_converted(cache_); };
+      (void)co_await offload(offload_, std::move(remove));  // What is left ends with its hold.
+      co_return;
+    }
     co_await clock->sleep_for(kEndRecheck);
   }
 }

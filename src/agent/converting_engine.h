@@ -24,8 +24,10 @@ class ConvertingEngine final : public engine::EngineWrapper {
 
   [[nodiscard]] Async<> load(std::string name, std::string folder) override;
   [[nodiscard]] Async<std::vector<engine::HeldAdapter>> list() override;
-  // Also removes the copies if the engine's process has ended.
-  [[nodiscard]] Task<engine::EngineHealth> health() override;
+
+  // Call when the agent stops. It removes the copies if the engine's process ends within a few
+  // seconds. An agent that stops alone thus keeps them for its engine.
+  Task<> remove_copies_after_end(Clock* clock);
 
  private:
   std::unique_ptr<engine::Engine> engine_;
@@ -34,10 +36,5 @@ class ConvertingEngine final : public engine::EngineWrapper {
   Offload& offload_;
   Log log_;
 };
-
-// Checks the health of a ConvertingEngine, or of its wrapper, until the engine's process has ended
-// or a few seconds have passed. An agent that stops with its pod thus leaves no copies, and one
-// that stops alone keeps them for the engine.
-Task<> wait_for_engine_end(engine::Engine* engine, Clock* clock);
 
 }  // namespace dynamod::agent

@@ -86,10 +86,12 @@ TEST_F(ConvertingEngineTest, KeepsACopyUntilTheEngineCannotReadIt) {
   const std::string copy = load(plain);
   EXPECT_TRUE(loop.await(converting->unload("a")));
   choosy->cause = engine::HealthCause::kBusy;
-  loop.await(wait_for_engine_end(converting.get(), &loop));
+  loop.await(converting->remove_copies_after_end(&loop));
   EXPECT_TRUE(std::filesystem::exists(copy));
   choosy->cause = engine::HealthCause::kNotListening;
-  loop.await(wait_for_engine_end(converting.get(), &loop));
+  loop.await(converting->health());  // An agent without a free descriptor sees the same cause.
+  EXPECT_TRUE(std::filesystem::exists(copy));
+  loop.await(converting->remove_copies_after_end(&loop));
   EXPECT_FALSE(std::filesystem::exists(copy));
 }
 

@@ -46,10 +46,10 @@ Url address_in(const kube::Pod& pod, std::uint16_t port) {
   return {.scheme = "http", .host = pod.status.pod_ip, .port = port, .target = "/"};
 }
 
-std::string engine_process_id(const kube::Pod& pod) {
+bool has_restarted_engine(const kube::Pod& pod) {
   const auto& statuses = pod.status.container_statuses;
   const auto own = std::ranges::find(statuses, kSleepingContainer, &kube::ContainerStatus::name);
-  return fmt::format("{} {}", pod.metadata.uid, own == statuses.end() ? 0 : own->restart_count);
+  return own != statuses.end() && own->restart_count > 0;
 }
 
 }  // namespace
@@ -98,7 +98,8 @@ Async<> EngineSleeper::review() {
     if (pod.metadata.deleting()) continue;
     scene.pod = kinds::sleep_state_of(pod.metadata);
     scene.is_ready = kube::is_ready(pod);
-    scene.has_slept = slept_.contains(engine_process_id(pod));
+    scene.has_slept = slept_.contains(pod.metadata.uid);
+    scene.was_restarted = has_restarted_engine(pod);
     switch (serve::next_sleep_step(scene)) {
       case serve::SleepStep::kNone:
         break;
@@ -107,10 +108,13 @@ Async<> EngineSleeper::review() {
       case serve::SleepStep::kWake:
         co_return co_await wake(pod);
       case serve::SleepStep::kStopForRam:
-        say_(fmt::format("Only {} of RAM is free, too little for its {}, so it stops instead.",
-                         size_text(scene.available_ram_bytes), size_text(scene.sleep_bytes)));
-        [[fallthrough]];
+        say_(
+            fmt::format("The engine stops instead of sleeping, because only {} of RAM is free, "
+                        "and it needs twice its {}.",
+                        size_text(scene.available_ram_bytes), size_text(scene.sleep_bytes)));
+        co_return co_await mark(pod, kinds::SleepState::kUnable);
       case serve::SleepStep::kStopRestarted:
+        say_("The engine has been restarted, so this time it stops instead of sleeping.");
         co_return co_await mark(pod, kinds::SleepState::kUnable);
     }
   }
@@ -122,7 +126,7 @@ Async<> EngineSleeper::sleep(kube::Pod pod) {
   const bool sleeps =
       co_await order(pod, serve::kSleepTarget, kSleepLimit, "did not fall asleep, so it stops");
   if (!sleeps) co_return co_await mark(pod, kinds::SleepState::kUnable);
-  slept_.insert(engine_process_id(pod));
+  slept_.insert(pod.metadata.uid);
   // Otherwise the agent could report this sleep only after the next wake.
   (void)co_await await_agent(pod, kinds::SleepState::kAsleep);
   co_return Result<>();

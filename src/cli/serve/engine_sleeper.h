@@ -54,7 +54,7 @@ class EngineSleeper {
   // These two only announce changes, because they can lag behind a patch of ours.
   runtime::Informer<kinds::DynamoComponentDeployment> components_;
   runtime::Informer<kube::Pod> pods_;
-  std::set<std::string> slept_;  // These processes have slept before.
+  std::set<std::string> slept_;  // The pods with these UIDs have slept before.
   bool has_changed_ = true;
   Broadcast changed_;
 };

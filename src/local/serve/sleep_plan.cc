@@ -19,11 +19,10 @@ bool ram_holds(std::uint64_t sleep_bytes, std::uint64_t available_ram_bytes) {
 SleepStep next_sleep_step(const SleepScene& scene) {
   using kinds::SleepState;
   const bool is_idle = scene.workers == kinds::IdleState::kIdle;
-  if (scene.pod == SleepState::kAsleep) {
-    if (!is_idle) return SleepStep::kWake;
-    return scene.has_slept ? SleepStep::kNone : SleepStep::kStopRestarted;
-  }
-  if (scene.pod == SleepState::kUnable || !is_idle || !scene.is_ready) return SleepStep::kNone;
+  if (!is_idle) return scene.pod == SleepState::kAsleep ? SleepStep::kWake : SleepStep::kNone;
+  if (scene.pod == SleepState::kUnable) return SleepStep::kNone;
+  if (scene.was_restarted) return SleepStep::kStopRestarted;
+  if (scene.pod == SleepState::kAsleep || !scene.is_ready) return SleepStep::kNone;
   return scene.has_slept || ram_holds(scene.sleep_bytes, scene.available_ram_bytes)
              ? SleepStep::kSleep
              : SleepStep::kStopForRam;

@@ -25,7 +25,8 @@ struct SleepScene {
   kinds::IdleState workers = kinds::IdleState::kAwake;
   kinds::SleepState pod = kinds::SleepState::kUnable;
   bool is_ready = true;
-  bool has_slept = false;  // This process of the engine already has its RAM.
+  bool has_slept = false;  // The engine already has its RAM.
+  bool was_restarted = false;
   std::uint64_t sleep_bytes = 0;
   std::uint64_t available_ram_bytes = 0;
 };
@@ -35,7 +36,10 @@ enum class SleepStep : std::uint8_t {
   kSleep,
   // With these two, the operator is to stop the pod.
   kStopForRam,
-  kStopRestarted,  // The engine has crashed in its sleep, and its successor would take the GPU.
+  // After a crash in its sleep, the engine holds the GPU. After a failed wake, it has only the
+  // memory that was left then. A new pod also starts without the restarts, which count against a
+  // wake.
+  kStopRestarted,
   kWake,
 };
 

@@ -37,7 +37,6 @@ TEST(NextSleepStep, FollowsTheOperatorWhileTheRamHoldsTheEngine) {
       {"it has crashed", IdleState::kIdle, SleepState::kAwake, kNone, 0, false, false},
       {"it is to stop", IdleState::kIdle, SleepState::kUnable, kNone},
       {"it sleeps", IdleState::kIdle, SleepState::kAsleep, kNone, 0, true},
-      {"it was restarted in its sleep", IdleState::kIdle, SleepState::kAsleep, kStopRestarted},
       {"a request", IdleState::kWaking, SleepState::kAsleep, kWake},
       {"an edit", IdleState::kStarting, SleepState::kAsleep, kWake},
       {"idling was turned off", IdleState::kAwake, SleepState::kAsleep, kWake},
@@ -53,6 +52,18 @@ TEST(NextSleepStep, FollowsTheOperatorWhileTheRamHoldsTheEngine) {
               row.expected)
         << row.name;
   }
+}
+
+TEST(NextSleepStep, ARestartedEngineServesUntilItIsIdleAndThenStops) {
+  const auto step = [](IdleState workers, SleepState pod) {
+    return next_sleep_step(
+        {.workers = workers, .pod = pod, .has_slept = true, .was_restarted = true});
+  };
+  EXPECT_EQ(step(IdleState::kAwake, SleepState::kAwake), SleepStep::kNone);
+  EXPECT_EQ(step(IdleState::kWaking, SleepState::kAsleep), SleepStep::kWake);
+  EXPECT_EQ(step(IdleState::kIdle, SleepState::kAwake), SleepStep::kStopRestarted);
+  EXPECT_EQ(step(IdleState::kIdle, SleepState::kAsleep), SleepStep::kStopRestarted);
+  EXPECT_EQ(step(IdleState::kIdle, SleepState::kUnable), SleepStep::kNone);
 }
 
 TEST(RamHolds, NoEngineOfUnknownSize) {

@@ -84,6 +84,8 @@ def test_an_engine_that_does_not_wake_is_restarted_and_the_request_is_answered(s
     assert "The engine did not wake, so it is restarted: CUDA Error: out of memory" in served.printed()
     assert len(engines(served)) == 1
     assert engines(served) != first
+    eventually(lambda: not engines(served), "the end of the restarted engine")
+    assert "this time it stops instead of sleeping" in served.printed()
 
 
 @pytest.mark.costly

@@ -2,7 +2,7 @@
 
 import asyncio
 import json
-from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager
 from dataclasses import asdict, dataclass
 from pathlib import Path
@@ -24,7 +24,9 @@ PARTS = ("answers", "capacity", "many", "folder", "costs")
 DTYPES: dict[weights.Dtype, str] = {"BF16": "bfloat16", "F32": "float32"}
 WAKE = "a wake, until the first token, s"
 FOLDER_PREFIX = "folder/"
-IDLE_AFTER, IDLE_SECONDS_MAX, RELEASE_SECONDS_MAX = "5s", 120, 20
+IDLE_AFTER, IDLE_SECONDS_MAX = "5s", 120
+# An agent notices within this time that its engine sleeps, and no wake begins before that.
+AGENT_NOTICE_SECONDS = 4
 # The part `answers` overfills the host slots by this many adapters.
 EVICTIONS = 10
 # The other contenders have this many adapters' answers checked.
@@ -101,10 +103,12 @@ class Bench:
             await server.client.ask(first)
             if not await _wait(serve.is_idle, IDLE_SECONDS_MAX):
                 raise ServerError(f"the engine was not idle after {IDLE_SECONDS_MAX} s")
+            # The status says Idle while the engine is still giving up its memory.
+            began = clock()
+            await server.wait_until_resting()
+            self._journal.figure(name, "falling asleep or stopping, s", clock() - began)
+            await asyncio.sleep(AGENT_NOTICE_SECONDS)
             if busy is not None:
-                # The status can say Idle while the engine is still giving up its memory.
-                await _wait(lambda: (card.used_mib() or 0) - unused < (busy - unused) / 10, RELEASE_SECONDS_MAX)
-                await asyncio.sleep(1)
                 self._journal.figure(name, "GPU memory while serving, MiB", busy - unused)
                 self._journal.figure(name, "GPU memory while idle, MiB", (card.used_mib() or 0) - unused)
             self._journal.figure(name, WAKE, await server.client.first_token(first))
@@ -147,6 +151,12 @@ class Bench:
         with self._serving("flags", directory) as serve:
             self._started[directory] = serve
             return await serve.engine_started()
+
+    async def install(self, programs: Iterable[Path]) -> None:
+        """Runs each program until it has started its engine, which it downloads first if that is missing."""
+        for program in programs:
+            with self._serving("installation", program=program) as serve:
+                await serve.engine_started()
 
     def answers_file(self, name: str) -> Path:
         return self._workspace.output / f"answers-{name}.jsonl"

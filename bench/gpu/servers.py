@@ -28,6 +28,7 @@ START_SECONDS_MAX = 900
 COMMAND_SECONDS_MAX = 120
 DRAIN_SECONDS_MAX = 10
 RELEASE_SECONDS_MAX = 30
+SLEEP_SECONDS_MAX = 300
 # `serve` prints this, and would then start the engine again and again.
 ENGINE_ENDED = "The engine ended"
 BUSY_REQUESTS = re.compile(r"^vllm:num_requests_(?:running|waiting)(?:\{.*\})? (\S+)$", re.MULTILINE)
@@ -54,6 +55,16 @@ class Server:
     async def loaded(self) -> set[str]:
         """Returns the names that the engine has, without the digests that dynamod appends."""
         return {model["id"].partition("@")[0] for model in json.loads(await call(self.engine(), "/v1/models"))["data"]}
+
+    async def wait_until_resting(self) -> None:
+        """Returns when the engine sleeps or has ended. One that is falling asleep answers only afterwards."""
+        deadline, sleeps = clock() + SLEEP_SECONDS_MAX, ("--enable-sleep-mode",) in self.launch.flags
+        with suppress(RequestError):
+            while clock() < deadline:
+                answer = await call(self.engine(), "/is_sleeping" if sleeps else "/health")
+                if sleeps and json.loads(answer)["is_sleeping"]:
+                    return
+                await asyncio.sleep(0.1)
 
     async def drain(self) -> None:
         """Waits until the engine has dropped the requests of clients that have left."""

@@ -301,6 +301,8 @@ class ModuleRules {
   }
 
   void report_embeddings() {
+    // A list of target modules takes the place of the flag, and has a rule of its own.
+    if (!findings_.engine().slots.targets.empty()) return;
     report_.awaits_vocabulary = findings_.engine().adds_vocabulary;
     if (report_.awaits_vocabulary) return;
     const bool is_skipped = findings_.engine_has(Behavior::kSkipsEmbeddings);

@@ -90,11 +90,12 @@ std::span<const std::string_view> classes_of_older_vllm() {
   return kClassesOfOlderVllm;
 }
 
-// A flag of ours would override the same setting in a config file that we cannot see.
+// A flag of ours would override the same setting in a config file that we cannot see. vLLM ignores
+// it beside a list of target modules.
 bool may_add_vocabulary_flag(std::string_view version, const EngineFlags& flags) {
   return engines::has_behavior(engines::EngineKind::kVllm, engines::parse_engine_version(version),
                                engines::Behavior::kSkipsEmbeddings) &&
-         !flags.options.has(engines::Option::kLoraEmbeddings) &&
+         !flags.options.has(engines::Option::kLoraEmbeddings) && flags.slots.targets.empty() &&
          flags.config_file != ConfigFile::kUnread;
 }
 

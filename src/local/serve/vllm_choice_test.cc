@@ -80,6 +80,7 @@ TEST(VocabularyFlag, IsOursOnlyIfTheReleaseHasItAndTheUserLeftIt) {
   };
   EXPECT_TRUE(may_add("0.36.0", {"--seed=1"}));
   EXPECT_FALSE(may_add("0.31.0", {}));
+  EXPECT_FALSE(may_add("0.36.0", {"--lora-target-modules", "q_proj", "lm_head"}));
   EXPECT_FALSE(may_add("0.36.0", {"--enable-lora-embedding-modules"}));
   EXPECT_FALSE(may_add("0.36.0", {"--no-enable-lora-embedding-modules"}));
   EXPECT_FALSE(may_add("0.36.0", {"--config", "unread.yaml"}));

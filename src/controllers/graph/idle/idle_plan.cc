@@ -121,13 +121,13 @@ IdlePlan plan_idling(const kinds::DynamoGraphDeployment& graph, ObservedGraph& o
                      const IdleSources& sources) {
   DemandWatch& demand = sources.demand;
   const kube::ObjectKey key = graph.metadata.key();
-  const auto has_state = [&graph](const auto& pair) {
-    const auto& [wanted, role] = pair;
+  const auto has_state = [&](std::size_t i) {
+    const ObservedComponent& role = observed.states[i];
     return (role.stored && kinds::idle_state_of(role.stored->metadata) != IdleState::kAwake) ||
-           stops_for_edit(graph, wanted, role);
+           stops_for_edit(graph, observed.components[i], role);
   };
   if (!graph.metadata.annotations.contains(kinds::kIdleAfterAnnotation) &&
-      std::ranges::none_of(std::views::zip(observed.components, observed.states), has_state)) {
+      std::ranges::none_of(std::views::iota(0UZ, observed.states.size()), has_state)) {
     demand.forget(key);
     return {};
   }

@@ -64,7 +64,7 @@ TEST(JudgeAdapter, TakesAnAdapterOfItsBase) {
             2U * 2 * 16 * (64 + 128));
 }
 
-TEST(JudgeAdapter, AwaitsAHigherRankLimitOnlyForARealRankWithinTheCeiling) {
+TEST(JudgeAdapter, AwaitsAHigherRankLimitOnlyWithinTheCeiling) {
   struct Row {
     unsigned tensors;
     unsigned stated;
@@ -75,7 +75,7 @@ TEST(JudgeAdapter, AwaitsAHigherRankLimitOnlyForARealRankWithinTheCeiling) {
   };
   const Row rows[] = {{16, 16, false, 64, 0, false}, {17, 17, false, 64, 17, false},
                       {64, 64, false, 64, 64, false}, {64, 8, true, 64, 64, false},
-                      {8, 64, true, 64, 64, false},   {8, 64, false, 64, 0, true},
+                      {8, 64, true, 64, 64, false},   {8, 64, false, 64, 64, false},
                       {65, 65, false, 64, 0, true},   {64, 64, false, 0, 0, true}};
   for (const Row& row : rows) {
     AdapterConfig stated = config();

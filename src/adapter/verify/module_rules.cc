@@ -174,7 +174,6 @@ class ModuleRules {
     check_widths(path, shape, match.widths);
     if (is_vocabulary(path) && loader_ == Loader::kVllm) {
       embeddings_.add(path);
-      embedding_rank_ = std::max(embedding_rank_, shape.rank);
       if (findings_.engine_has(Behavior::kSkipsEmbeddings)) return;
     }
     ++applied_;
@@ -232,11 +231,7 @@ class ModuleRules {
     const unsigned rank =
         std::max({report_.rank, config_.rank, reads_pattern ? config_.pattern_rank_max : 0});
     if (limit == 0 || rank <= limit) return;
-    // Without a rank_pattern, PEFT writes no r above its tensors' rank. Such a config is no reason
-    // to restart an engine.
-    const bool is_real =
-        report_.rank > limit || embedding_rank_ > limit || config_.has_rank_pattern;
-    if (is_real && rank <= findings_.engine().rank_ceiling) {
+    if (rank <= findings_.engine().rank_ceiling) {
       report_.awaited_rank = rank;
       return;
     }
@@ -335,7 +330,6 @@ class ModuleRules {
   Loader loader_;
   bool is_padded_;
   std::size_t applied_ = 0;
-  std::uint64_t embedding_rank_ = 0;
   std::uint64_t width_ = 0;  // inputs and outputs of all applied modules
   PathCount unmatched_;
   PathCount unstacked_;

@@ -90,10 +90,7 @@ def test_a_folder_raises_the_limit_once_and_no_request_fails(user, monkeypatch):
     user.train("own/huge", rank=128)
     user.train("own/spoilt", rank=64)
     spoil(user.folder / "own/spoilt")
-    user.train("own/claims")
-    config = user.folder / "own/claims/adapter_config.json"
-    config.write_text(json.dumps(json.loads(config.read_text()) | {"r": 64}))
-    assert [user.weights(f"my/{name}") for name in ("huge", "spoilt", "claims", "small")] == [502, 502, 502, small]
+    assert [user.weights(f"my/{name}") for name in ("huge", "spoilt", "small")] == [502, 502, small]
     assert workers(user) == first
 
     wanted = {f"my/r{rank}": user.train(f"own/r{rank}", rank) for rank in (17, 64)}

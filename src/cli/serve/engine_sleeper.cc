@@ -95,7 +95,7 @@ Async<> EngineSleeper::review() {
   for (const auto& component : components)
     scene.workers = std::max(scene.workers, kinds::idle_state_of(component.metadata));
   for (const kube::Pod& pod : pods) {
-    if (pod.metadata.deleting()) continue;
+    scene.is_deleted = pod.metadata.deleting();
     scene.pod = kinds::sleep_state_of(pod.metadata);
     scene.is_ready = kube::is_ready(pod);
     scene.has_slept = slept_.contains(pod.metadata.uid);
@@ -115,6 +115,8 @@ Async<> EngineSleeper::review() {
         co_return co_await mark(pod, kinds::SleepState::kUnable);
       case serve::SleepStep::kStopRestarted:
         say_("The engine has been restarted, so this time it stops instead of sleeping.");
+        [[fallthrough]];
+      case serve::SleepStep::kShow:
         co_return co_await mark(pod, kinds::SleepState::kUnable);
     }
   }

@@ -53,8 +53,9 @@ class GraphStates {
   std::map<std::string_view, IdleState> by_graph_;
 };
 
-// `dynamod serve` marks the pods whose engine it can put to sleep, and the operator keeps those while
-// they are idle. A sleeping pod lacks its base model's label, so to everyone else it has stopped.
+// `dynamod serve` marks the pods whose engine it can put to sleep, and the operator keeps those
+// while they are idle. A sleeping pod lacks its base model's label, so to everyone else it has
+// stopped.
 inline constexpr std::string_view kSleepAnnotation = "dynamod.dev/sleep";
 
 enum class SleepState : std::uint8_t {

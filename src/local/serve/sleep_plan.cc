@@ -18,6 +18,8 @@ bool ram_holds(std::uint64_t sleep_bytes, std::uint64_t available_ram_bytes) {
 
 SleepStep next_sleep_step(const SleepScene& scene) {
   using kinds::SleepState;
+  if (scene.is_deleted)
+    return scene.pod == SleepState::kAsleep ? SleepStep::kShow : SleepStep::kNone;
   const bool is_idle = scene.workers == kinds::IdleState::kIdle;
   if (!is_idle) return scene.pod == SleepState::kAsleep ? SleepStep::kWake : SleepStep::kNone;
   if (scene.pod == SleepState::kUnable) return SleepStep::kNone;

@@ -27,6 +27,7 @@ struct SleepScene {
   bool is_ready = true;
   bool has_slept = false;  // The engine already has its RAM.
   bool was_restarted = false;
+  bool is_deleted = false;
   std::uint64_t sleep_bytes = 0;
   std::uint64_t available_ram_bytes = 0;
 };
@@ -41,6 +42,8 @@ enum class SleepStep : std::uint8_t {
   // wake.
   kStopRestarted,
   kWake,
+  // A deleted pod drains until the operator tells its agent so, for which it must see the pod.
+  kShow,
 };
 
 [[nodiscard]] SleepStep next_sleep_step(const SleepScene& scene);

@@ -66,6 +66,16 @@ TEST(NextSleepStep, ARestartedEngineServesUntilItIsIdleAndThenStops) {
   EXPECT_EQ(step(IdleState::kIdle, SleepState::kUnable), SleepStep::kNone);
 }
 
+TEST(NextSleepStep, ADeletedPodIsOnlyShownAgain) {
+  for (const IdleState workers : {IdleState::kIdle, IdleState::kWaking}) {
+    SleepScene scene{.workers = workers, .has_slept = true, .is_deleted = true};
+    scene.pod = SleepState::kAsleep;
+    EXPECT_EQ(next_sleep_step(scene), SleepStep::kShow);
+    scene.pod = SleepState::kAwake;
+    EXPECT_EQ(next_sleep_step(scene), SleepStep::kNone);
+  }
+}
+
 TEST(RamHolds, NoEngineOfUnknownSize) {
   EXPECT_FALSE(ram_holds(0, UINT64_MAX));
 }

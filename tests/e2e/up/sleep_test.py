@@ -89,7 +89,7 @@ def test_an_engine_that_does_not_wake_is_restarted_and_the_request_is_answered(s
 
 
 @pytest.mark.costly
-@pytest.mark.parametrize("fault", ["it cannot sleep", "it dies in its sleep", "the user forbids it"])
+@pytest.mark.parametrize("fault", ["it cannot sleep", "it dies in its sleep", "its pod is deleted", "the user forbids it"])
 def test_an_idle_engine_that_does_not_sleep_is_stopped(served, fault):  # noqa: F811
     answer = served.save("kept")
     if fault == "it cannot sleep":
@@ -99,6 +99,9 @@ def test_an_idle_engine_that_does_not_sleep_is_stopped(served, fault):  # noqa: 
     if fault == "it dies in its sleep":
         wait_for_sleep(served, 1)
         os.kill(engines(served)[0], signal.SIGKILL)
+    if fault == "its pod is deleted":
+        wait_for_sleep(served, 1)
+        served.kubectl("delete", "pod", "--wait=false", "-l", "nvidia.com/dynamo-component-type=worker")
 
     eventually(lambda: not served.pods("-l", "nvidia.com/dynamo-component-type=worker"), "the pod's end")
     assert engines(served) == []

@@ -40,6 +40,7 @@ struct EngineLimits {
   // `dynamod serve` raises rank_max to this if an adapter needs it. With 0, the limit is fixed.
   unsigned rank_ceiling = 0;
   bool adds_vocabulary = false;  // It likewise sets slots.has_vocabulary_flag.
+  bool knows_vocabulary = false;  // No flag that `slots` lacks can enable those modules.
 
   [[nodiscard]] engines::EngineKind kind() const;
   [[nodiscard]] std::string_view name() const;

@@ -107,6 +107,25 @@ TEST(JudgeAdapter, AwaitsTheVocabularyOnlyForItsModules) {
   EXPECT_EQ(report.awaited_rank, 32U);
 }
 
+TEST(JudgeAdapter, RefusesAVocabularyThatTheEngineIsKnownToSkip) {
+  auto tensors = pair("base_model.model.lm_head", 64, 384, 8);
+  const auto query = pair(layer(0, "self_attn.q_proj"), 64, 128, 8);
+  tensors.insert(tensors.end(), query.begin(), query.end());
+  const auto refusal = [&](const char* version, const engines::SlotSettings& slots) {
+    const Expected expected{.engine = {.rank_max = 16,
+                                       .setup = EngineLimits::Setup::kUnknown,
+                                       .version = engines::parse_engine_version(version),
+                                       .slots = slots,
+                                       .knows_vocabulary = true},
+                            .base = tiny()};
+    return problem(judge_adapter(config({"q_proj", "lm_head"}), tensors, expected));
+  };
+  EXPECT_THAT(refusal("0.36", {}), HasSubstr("--enable-lora-embedding-modules"));
+  EXPECT_EQ(refusal("0.36", {.has_vocabulary_flag = true}), "");
+  EXPECT_EQ(refusal("0.36", {.targets = {"q_proj", "lm_head"}}), "");
+  EXPECT_EQ(refusal("0.31", {}), "");
+}
+
 // With target_modules=["embed_tokens", "lm_head"], as PEFT saves it.
 TEST(JudgeAdapter, TakesPairsForTheVocabulary) {
   auto tensors = pair("base_model.model.lm_head", 64, 384, 8);

@@ -308,6 +308,8 @@ class ModuleRules {
         "runs with --enable-lora-embedding-modules",
         engines::first_version_with(Behavior::kSkipsEmbeddings).text(),
         embeddings_.count == 1 ? leaf_of(embeddings_.first) : "embed_tokens and lm_head");
+    if (is_skipped && findings_.engine().knows_vocabulary)
+      return findings_.refuse_unsupported(message);
     if (applied_ == 0) return findings_.refuse_by_default(message);
     is_skipped ? findings_.warn(lora::kIgnoredWeights, message) : findings_.note(message);
   }

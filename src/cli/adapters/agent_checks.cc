@@ -46,7 +46,8 @@ adapter::EngineLimits engine_limits(const AgentFlags& flags) {
           .version = engines::parse_engine_version(flags.engine_version),
           .slots = std::move(slots),
           .rank_ceiling = flags.rank_ceiling,
-          .adds_vocabulary = flags.adds_vocabulary};
+          .adds_vocabulary = flags.adds_vocabulary,
+          .knows_vocabulary = flags.knows_vocabulary};
 }
 
 BaseSearch::BaseSearch(const Services& services, const AgentFlags& flags,

@@ -198,6 +198,9 @@ void add_agent_flags(Command& command, AgentFlags& flags) {
   add_flag(command, "vocabulary-on-request", flags.adds_vocabulary,
            "set by `dynamod serve`, which restarts the engine for adapters with embed_tokens or "
            "lm_head");
+  add_flag(command, "refuse-skipped-vocabulary", flags.knows_vocabulary,
+           "set by `dynamod serve`: refuse adapters whose embed_tokens or lm_head the engine would "
+           "skip");
   const auto set_engine_flags = [&flags](const std::string& text) -> Result<> {
     for (const engines::EngineTraits& engine : engines::all_engines())
       CHECK_OK(engines::parse_slot_settings(text, engine.kind));

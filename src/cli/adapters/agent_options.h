@@ -71,6 +71,7 @@ struct AgentFlags {
   unsigned rank_max = 0;  // 0: not known
   unsigned rank_ceiling = 0;
   bool adds_vocabulary = false;
+  bool knows_vocabulary = false;
   std::string engine_flags;  // those that decide what its slots cost and hold
   bool probe = false;     // of every load
   std::string name;       // among the agents of this cache; "" makes one

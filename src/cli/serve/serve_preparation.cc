@@ -106,6 +106,9 @@ Async<> ServePreparation::plan(ServeSetup* setup) {
   if (starts_vllm(plan)) limits.slots = plan.engine_flags.slots;
   // An engine that someone else has started may have any chat template.
   if (!plan.engine_url.empty()) limits.slots.has_template_flag = true;
+  // The agents do not see a config file.
+  limits.knows_vocabulary =
+      starts_vllm(plan) && plan.engine_flags.config_file == serve::ConfigFile::kNone;
   const bool fits_vocabulary =
       starts_vllm(plan) && serve::may_add_vocabulary_flag(plan.vllm.version, plan.engine_flags);
   // An adapter that needs the flag will get it, so the check must not warn of its absence.
@@ -391,6 +394,8 @@ Async<> ServePreparation::equip(ServeSetup* setup, UpOptions* up) {
   // Otherwise vLLM asks the hub for the model's files, and ends. Agents may still reach it later.
   for (node::ImageMapping& image : up->images) {
     if (is_offline && !image.virtualenv.empty()) image.variables["HF_HUB_OFFLINE"] = "1";
+    if (setup->expected.engine.knows_vocabulary)
+      image.variables["DYNAMOD_REFUSE_SKIPPED_VOCABULARY"] = "true";
   }
   co_return Result<>();
 }

@@ -241,3 +241,11 @@ def test_an_engine_that_cannot_start_with_the_higher_limit_goes_back(served):  #
     served.save("own/large", rank=24)
     assert (served.ask("my/large"), served.ask("my/small"), limits(served)) == ("502", small, [16])
     assert "The engine cannot start with rank limit 64, so it goes back to rank limit 16" in served.printed()
+
+
+@pytest.mark.usefixtures("vllm_runtime")
+def test_an_adapter_whose_vocabulary_the_engine_would_skip_is_refused(served):  # noqa: F811
+    small = served.save("own/small")
+    served.serve("base", "--adapters-from=my/=own", "--", "--no-enable-lora-embedding-modules")
+    save_head(served, "own/head")
+    assert (served.ask("my/head"), served.ask("my/small")) == ("502", small)

@@ -18,6 +18,7 @@ import pytest
 
 from conftest import EXAMPLES, START_SECONDS, WORKERS, Machine, eventually
 from harness import tiny_model
+from harness.engine_environment import GPU_VLLM
 from harness.namespace import WITHOUT_USER_NAMESPACES
 from harness.paths import DYNAMOD, PLAIN_VLLM, REPOSITORY
 from harness.ports import free_port
@@ -93,7 +94,9 @@ def vllm_runtime(tmp_path):
     """An installed runtime whose `vllm serve` is the stand-in, and a base model in ./base."""
     runtime = tmp_path / "runtimes/vllm-serve"
     (runtime / "bin").mkdir(parents=True)
-    (runtime / "bin/vllm").write_text(f'#!/bin/sh\nshift\nexec {sys.executable} {PLAIN_VLLM} "$@"\n')
+    (runtime / "bin/vllm").write_text(
+        f'#!/bin/sh\nshift\nSTAND_IN_VERSION={GPU_VLLM} exec {sys.executable} {PLAIN_VLLM} "$@"\n'
+    )
     (runtime / "bin/vllm").chmod(0o755)
     (runtime / "bin/python3").symlink_to(sys.executable)
     words = (REPOSITORY / "src/local/runtimes/pins/vllm-serve.txt").read_text().split()

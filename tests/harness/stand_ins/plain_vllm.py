@@ -90,5 +90,7 @@ parser.add_argument("--host")
 parser.add_argument("--port", type=int, default=8000)
 flags, _ = parser.parse_known_args()
 assert os.environ["VLLM_ALLOW_RUNTIME_LORA_UPDATING"] == "True"
+version = os.environ.get("STAND_IN_VERSION", "0.31.0")
+
 kind = SleepingVllm if flags.enable_sleep_mode and os.environ.get("VLLM_SERVER_DEV_MODE") == "1" else Vllm
-kind(flags.host or os.environ["DYN_SYSTEM_HOST"], flags.port, flags.served_model_name, "0.31.0").serve_forever()
+kind(flags.host or os.environ["DYN_SYSTEM_HOST"], flags.port, flags.served_model_name, version).serve_forever()

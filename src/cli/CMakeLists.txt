@@ -2,7 +2,6 @@ dynamod_layer(cli
   USES
     adapter agent agent/engine base controllers/graph controllers/operator http install kinds kube kube/client kube/runtime local/mock
     local/node local/shim local/up protocol/engines protocol/inference protocol/lora protocol/placement protocol/telemetry ui gateway
-    protocol/worker
     gateway/tenants
     agent/auth
     ui/overview
@@ -21,7 +20,6 @@ dynamod_layer(cli
     ask_client.cc plugin/ask_command.cc plugin/typed_prompt.cc plugin/cluster_names.cc plugin/session_flags.cc
     plugin/add_command.cc plugin/apply_command.cc plugin/model_follower.cc plugin/namespace_workers.cc plugin/overview_commands.cc plugin/quit_key.cc
     plugin/diagnosis_commands.cc plugin/source_argument.cc
-    serve/engine_sleeper.cc
     serve/adapter_checker.cc serve/answer_warnings.cc serve/base_model.cc serve/running_engine.cc serve/serve_command.cc serve/serve_directory.cc
     serve/between_saves.cc serve/checkpoint_follower.cc serve/serve_guide.cc serve/served_models.cc serve/serve_preparation.cc
     serve/adapter_intake.cc serve/serve_memory.cc serve/snapshot_keeper.cc plugin/source_snapshot.cc

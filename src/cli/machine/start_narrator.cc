@@ -47,7 +47,6 @@ NarratedGraph narrated_graph(const serve::ServePlan& plan) {
           .workers = plan.workers,
           .is_mock = plan.engine == engines::EngineKind::kMock,
           .has_idle_time = !plan.idle_after.empty(),
-          .can_sleep = plan.sleep_bytes != 0,
           .engine_url = plan.engine_url};
 }
 
@@ -139,13 +138,8 @@ Async<kinds::IdleState> StartNarrator::follow_idle_state(OneMachine* machine) {
   const bool is_idle = state == kinds::IdleState::kIdle;
   if (std::exchange(is_idle_, is_idle) != is_idle) {
     runs_.clear();
-    if (graph_.can_sleep) {
-      screen_.say(is_idle ? "The engine is idle, so it goes to sleep. The next request wakes it."
-                          : "The engine is waking.");
-    } else {
-      screen_.say(is_idle ? "The engine is idle, so it stops. The next request starts it again."
-                          : "The engine is starting again.");
-    }
+    screen_.say(is_idle ? "The engine is idle, so it stops. The next request starts it again."
+                        : "The engine is starting again.");
   }
   co_return state;
 }

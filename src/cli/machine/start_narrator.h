@@ -21,7 +21,6 @@ struct NarratedGraph {
   bool is_mock = false;  // Otherwise the engine is vLLM, or the one at `engine_url`.
   bool has_gateway = true;
   bool has_idle_time = false;  // The user can also add the annotation later.
-  bool can_sleep = false;
   std::string engine_url = {};
 };
 

@@ -62,8 +62,8 @@ void add_serve_flags(Command& command, ServeOptions& options) {
   add_folder_flag(command, options.folders, RelativePaths::kResolved);
   add_publish_flags(command, options.publish);
   add_option(command, "--idle-after", options.idle_after,
-             "put the engine to sleep, or stop it, after this long without a request, such as 15m; "
-             "the next request wakes it");
+             "stop the engine after this long without a request, such as 15m; the next request "
+             "starts it again");
   add_option(command, "--workers", options.workers, "number of engines, each with its own GPUs")
       .between(1, kServeWorkersMax);
   add_option(command, "--engine", options.engine,
@@ -234,7 +234,7 @@ Result<> run_dry(ServeOptions& options, const Env& env, ServeSetup& setup) {
         setup.models.size(), setup.models.size() == 1 ? "" : "s",
         setup.plan.rank_limit == 0 ? ""
                                    : fmt::format(" and rank limit {}", setup.plan.rank_limit))));
-    for (const std::string& line : folder_and_idle_lines(options, setup.plan, *make_real_files()))
+    for (const std::string& line : folder_and_idle_lines(options, *make_real_files()))
       print_line(line);
   }
   if (setup.refusals.empty()) return {};

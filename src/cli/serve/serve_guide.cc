@@ -60,15 +60,14 @@ bool is_named(const DynamoModel& model, const serve::LastStart& command_line) {
 
 }  // namespace
 
-std::vector<std::string> folder_and_idle_lines(const ServeOptions& options,
-                                               const serve::ServePlan& plan, const Files& files) {
+std::vector<std::string> folder_and_idle_lines(const ServeOptions& options, const Files& files) {
   std::vector<std::string> lines;
   lines.reserve(options.folders.size() + 1);
   for (const kinds::Folder& folder : options.folders)
     lines.push_back(ui::terminal_line(folder_line(folder, files)));
   if (!options.idle_after.empty())
-    lines.push_back(fmt::format("  The engine {} after {} without a request.",
-                                plan.sleep_bytes == 0 ? "stops" : "sleeps", options.idle_after));
+    lines.push_back(
+        fmt::format("  The engine stops after {} without a request.", options.idle_after));
   return lines;
 }
 
@@ -104,11 +103,6 @@ Async<> ServeGuide::declare_models() {
   CO_CHECK(setup_.memory.write_last_start());
   keeper_ = std::make_unique<SnapshotKeeper>(*doors_, *client, setup_.plan.machine->cache_dir);
   screen_.spawn("keep snapshots", keeper_->run());
-  if (setup_.plan.sleep_bytes != 0) {
-    sleeper_ = std::make_unique<EngineSleeper>(*doors_, machine_, setup_.plan,
-                                               std::bind_front(&InstanceScreen::say, &screen_));
-    screen_.spawn("let the engine sleep", sleeper_->run());
-  }
   for (const auto& [adapter, error] : setup_.refused)
     CO_CHECK(co_await record_refusal(&machine_.client(), &*setup_.manifests, adapter, error));
   co_return Result<>();
@@ -137,8 +131,7 @@ Async<> ServeGuide::report_serving() {
        std::span(setup_.refused_updates)
            .first(std::min(setup_.refused_updates.size(), kNamedModelsMax)))
     screen_.say("  NOT UPDATED: " + ui::terminal_line(refusal));
-  for (const std::string& line : folder_and_idle_lines(options_, setup_.plan, *doors_->files))
-    screen_.say(line);
+  for (const std::string& line : folder_and_idle_lines(options_, *doors_->files)) screen_.say(line);
   if (options_.watch) screen_.say("  New and changed checkpoints are served as they are saved.");
   for (const gateway::PublishSource& source : options_.publish.sources)
     screen_.say(ui::terminal_line("  Trainers may publish from " +
@@ -257,8 +250,6 @@ Task<> ServeGuide::stop() {
   follower_.reset();
   if (keeper_) co_await keeper_->stop();
   keeper_.reset();
-  if (sleeper_) co_await sleeper_->stop();
-  sleeper_.reset();
   const serve::ServePlan& plan = setup_.plan;
   if (plan.engine_url.empty()) co_return;
   RunningEngine engine(*doors_, doors_->env, parse_engine_url(plan.engine_url).value());

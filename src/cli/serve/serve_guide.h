@@ -8,7 +8,6 @@
 
 #include "cli/machine/start_narrator.h"
 #include "cli/serve/checkpoint_follower.h"
-#include "cli/serve/engine_sleeper.h"
 #include "cli/serve/serve_preparation.h"
 #include "cli/serve/snapshot_keeper.h"
 
@@ -16,7 +15,6 @@ namespace dynamod::cli {
 
 // Returns the indented lines that describe --adapters-from and --idle-after, if they are given.
 [[nodiscard]] std::vector<std::string> folder_and_idle_lines(const ServeOptions& options,
-                                                             const serve::ServePlan& plan,
                                                              const Files& files);
 
 class ServeGuide {
@@ -46,7 +44,6 @@ class ServeGuide {
   InstanceScreen& screen_;
   std::unique_ptr<CheckpointFollower> follower_;  // It exists only with --watch.
   std::unique_ptr<SnapshotKeeper> keeper_;
-  std::unique_ptr<EngineSleeper> sleeper_;  // It exists only if the engine can sleep.
   std::vector<std::string> served_;
   std::vector<std::string> warnings_;  // about the answers of served adapters
   std::string suggested_;

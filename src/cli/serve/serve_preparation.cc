@@ -20,7 +20,6 @@
 #include "local/runtimes/catalog.h"
 #include "local/serve/engine_room.h"
 #include "local/serve/lora_dtype.h"
-#include "local/serve/sleep_plan.h"
 #include "local/serve/slot_choice.h"
 #include "local/serve/trained_base.h"
 #include "local/serve/vllm_choice.h"
@@ -265,13 +264,6 @@ Async<> ServePreparation::fit_slots(ServeSetup* setup) {
   for (const std::string& line : choice.report) say(line);
   plan.rank_limit = choice.settings.rank;
   plan.slot_flags = choice.flags;
-  std::uint64_t slot_bytes = choice.cost.batch_bytes();
-  for (const serve::SlotChoice& room : setup->rooms.larger)
-    slot_bytes = std::max(slot_bytes, room.cost.batch_bytes());
-  const std::uint64_t sleep_bytes = choice.cost.weight_bytes + slot_bytes;
-  if (!plan.idle_after.empty() && serve::ram_holds(sleep_bytes, needs.ram_bytes) &&
-      std::ranges::all_of(engines_.starts, &EngineStart::can_sleep))
-    plan.sleep_bytes = sleep_bytes;
   limits.has_chosen_targets = choice.settings.targets != flags.slots.targets;
   limits.slots = choice.settings;
   co_return Result<>();

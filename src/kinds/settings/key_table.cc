@@ -170,9 +170,6 @@ struct KeyTable {
       {"idle-state", kState,
        "On a component deployment whose workers were [stopped](../idle.md): `Idle`, `Waking`, "
        "`Starting` or `WakeFailed`."},
-      {"sleep", kState,
-       "On a pod of `serve` whose engine [can sleep](../idle.md#sleep-on-a-gpu): `Awake` or "
-       "`Asleep`."},
       {"released-pods", kState, "On a component deployment, how many of its old pods may stop."},
       {"surge-pods", kState, "On a component deployment, a lower `maxSurge` during an update."},
       {"earlier-sets", kState,

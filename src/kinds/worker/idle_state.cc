@@ -47,18 +47,6 @@ IdleState GraphStates::combined() const {
   return kAwake;
 }
 
-std::string_view to_string(SleepState state) {
-  if (state == SleepState::kUnable) return "";
-  return state == SleepState::kAwake ? "Awake" : "Asleep";
-}
-
-SleepState sleep_state_of(const kube::ObjectMeta& pod) {
-  for (const SleepState state : {SleepState::kAwake, SleepState::kAsleep}) {
-    if (pod.annotation(kSleepAnnotation) == to_string(state)) return state;
-  }
-  return SleepState::kUnable;
-}
-
 Result<Duration> parse_idle_after(std::string_view text) {
   const Result<Duration> time = parse_duration(std::string(text));
   if (time && *time >= kIdleAfterMin && *time <= kIdleAfterMax) return *time;

@@ -53,22 +53,6 @@ class GraphStates {
   std::map<std::string_view, IdleState> by_graph_;
 };
 
-// `dynamod serve` marks the pods whose engine it can put to sleep, and the operator keeps those
-// while they are idle. A sleeping pod lacks its base model's label, so to everyone else it has
-// stopped.
-inline constexpr std::string_view kSleepAnnotation = "dynamod.dev/sleep";
-
-enum class SleepState : std::uint8_t {
-  kUnable,  // The annotation is absent, so the pod stops when it is idle.
-  kAwake,
-  kAsleep,  // This lasts from before the engine falls asleep until after it has woken.
-};
-
-// Returns the value of kSleepAnnotation. It is "" for kUnable.
-[[nodiscard]] std::string_view to_string(SleepState state);
-// An unknown value gives kUnable.
-[[nodiscard]] SleepState sleep_state_of(const kube::ObjectMeta& pod);
-
 // Parses the value of kIdleAfterAnnotation. Fails with kInvalid, and says what is allowed.
 [[nodiscard]] Result<Duration> parse_idle_after(std::string_view text);
 

@@ -138,11 +138,6 @@ std::shared_ptr<PodWorker> Node::find(const kube::ObjectKey& pod) const {
   return worker == workers_.end() ? nullptr : worker->second;
 }
 
-Task<> Node::restart(kube::ObjectKey pod, std::string container, std::string cause) {
-  const std::shared_ptr<PodWorker> worker = find(pod);
-  if (worker) co_await worker->restart(std::move(container), std::move(cause));
-}
-
 Async<> Node::end_pod(std::shared_ptr<PodWorker> worker) {
   co_await worker->end();
   co_return Result<>{};

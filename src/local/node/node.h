@@ -43,9 +43,6 @@ class Node {
 
   [[nodiscard]] kube::PodStreams& streams() { return streams_; }
 
-  // See PodWorker::restart(). It does nothing for an unknown pod.
-  [[nodiscard]] Task<> restart(kube::ObjectKey pod, std::string container, std::string cause);
-
  private:
   void on_change(const PodPtr& before, const PodPtr& now);
   void add(PodPtr pod);

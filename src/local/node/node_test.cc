@@ -256,19 +256,6 @@ TEST_F(NodeTest, ALivenessProbeRestarts) {
               Contains("Killing: Container main failed liveness probe, will be restarted"));
 }
 
-TEST_F(NodeTest, AnOrderedRestartReturnsWhenTheProcessHasEnded) {
-  create(R"("command":["serve"])");
-  runtime_.only().ignores_term = true;
-  loop_.await(node_->restart({"default", "web"}, "other", "It is unknown"));
-  loop_.await(node_->restart({"default", "other"}, "main", "It is unknown"));
-  EXPECT_THAT(runtime_.only().signals, ::testing::IsEmpty());
-  loop_.await(node_->restart({"default", "web"}, "main", "It did not wake"));
-  EXPECT_THAT(runtime_.only().signals, Contains(SIGKILL));
-  loop_.run_for(std::chrono::seconds(1));
-  EXPECT_EQ(runtime_.only().starts.size(), 2u);
-  EXPECT_THAT(event_notes(), Contains("Killing: It did not wake"));
-}
-
 TEST_F(NodeTest, DeletionGivesTimeAndThenTheObjectGoes) {
   create(R"("command":["serve"])", R"("terminationGracePeriodSeconds":5,)");
   runtime_.only().ignores_term = true;

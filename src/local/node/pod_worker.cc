@@ -164,18 +164,6 @@ void PodWorker::note_images() {
   }
 }
 
-Task<> PodWorker::restart(std::string container, std::string cause) {
-  const auto spec = std::ranges::find(spec_.containers, container, &ContainerSpec::name);
-  const auto index = static_cast<std::size_t>(spec - spec_.containers.begin());
-  if (index >= states_.size() || !states_[index].running()) co_return;
-  const std::string run_id = states_[index].run->id;
-  states_[index].unhealthy = std::move(cause);
-  states_[index].unhealthy_grace = Duration::zero();
-  poke();
-  while (supervisor_ && states_[index].running() && states_[index].run->id == run_id)
-    co_await wait_change();
-}
-
 Task<> PodWorker::end() {
   closing_ = true;
   if (spec_.shutdown_grace)

@@ -47,9 +47,6 @@ class PodWorker {
   // left to stop_leftover_pods(), and so is one that does not answer.
   [[nodiscard]] Task<> end();
   [[nodiscard]] Task<> stop();
-  // Ends the container's run as a failed liveness probe does, but without a grace period, and
-  // returns when it has ended. `cause` becomes an event. It does nothing unless the container runs.
-  [[nodiscard]] Task<> restart(std::string container, std::string cause);
 
   [[nodiscard]] const std::string& folder() const { return folder_; }
 

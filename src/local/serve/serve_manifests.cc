@@ -12,7 +12,6 @@
 #include "kinds/names.h"
 #include "kinds/worker/idle_state.h"
 #include "kube/validation.h"
-#include "local/serve/sleep_plan.h"
 #include "protocol/engines/polled_paths.h"
 #include "protocol/engines/slot_rules.h"
 #include "ui/plugin/new_model.h"
@@ -100,14 +99,13 @@ json::object vllm_pod_spec(const ServePlan& plan) {
     words.push_back(fmt::format("--max-lora-rank={}", plan.rank_limit));
   if (plan.machine) words.push_back(fmt::format("--port={}", kEnginePodPort));
   if (plan.machine && !flags.may_set_access_log) words.emplace_back(engines::kUnloggedPollsFlag);
-  if (plan.sleep_bytes != 0) words.emplace_back(kSleepFlag);
   words.insert(words.end(), flags.words.begin(), flags.words.end());
   json::object engine{{"name", "main"},
                       {"image", fmt::format("vllm/vllm-openai:v{}", plan.vllm.version)},
                       {"args", container_args(words)}};
-  // Only then does vLLM have the routes for sleeping, and report the settings that trainers check.
-  // The gateway keeps those routes closed.
-  if (!plan.publish_flags.empty() || plan.sleep_bytes != 0)
+  // Only then does vLLM report the settings that trainers check. The gateway keeps its other
+  // routes closed.
+  if (!plan.publish_flags.empty())
     engine["env"] = json::array{json::object{{"name", "VLLM_SERVER_DEV_MODE"}, {"value", "1"}}};
   if (!plan.machine || plan.machine->requests_gpus) {
     const json::object limits{{"nvidia.com/gpu", std::to_string(flags.gpus)}};
@@ -156,8 +154,6 @@ json::object graph_manifest(const ServePlan& plan) {
                       {"modelRef", json::object{{"name", plan.base_name}}}};
   json::object annotations;
   if (starts_vllm) annotations["dynamod.dev/agent"] = "inject";
-  if (plan.sleep_bytes != 0)
-    annotations[kinds::kSleepAnnotation] = to_string(kinds::SleepState::kAwake);
   if (!plan.machine) annotations[kinds::kAdapterGateAnnotation] = "true";
   // The first pods lack this, because it would shorten the time that they get for their answers.
   if (plan.is_replacement) annotations["nvidia.com/deployment-strategy"] = "Recreate";

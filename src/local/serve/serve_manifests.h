@@ -49,9 +49,8 @@ struct ServePlan {
   int workers = 1;
   std::string api_keys_file = {};
   std::vector<std::string> publish_flags = {};
-  std::vector<std::string> folders = {};  // the values of --adapters-from
-  std::string idle_after = {};            // If it is "", the engine never idles.
-  std::uint64_t sleep_bytes = 0;  // An idle engine moves this much into RAM. With 0, it stops.
+  std::vector<std::string> folders = {};    // the values of --adapters-from
+  std::string idle_after = {};              // If it is "", the engine never idles.
   std::optional<MachinePlan> machine = {};  // none for a cluster
 };
 

@@ -44,15 +44,6 @@ bool is_too_old(const Gpu& gpu) {
   return gpu.capability != 0 && gpu.capability < local::kCudaNeeds.capability;
 }
 
-// The name of a vGPU ends with its profile, as in "NVIDIA A10-24Q" and "GRID A100D-40C".
-bool is_virtual(const Gpu& gpu) {
-  const std::size_t dash = gpu.name.rfind('-');
-  if (dash == std::string::npos) return false;
-  const std::string_view profile = std::string_view(gpu.name).substr(dash + 1);
-  return profile.size() > 1 && profile.find_first_not_of("0123456789") == profile.size() - 1 &&
-         (profile.ends_with('Q') || profile.ends_with('C'));
-}
-
 class StartPlanner {
  public:
   StartPlanner(const EngineMachine& machine, const EngineCommand& command, const EngineModel& model)
@@ -64,7 +55,6 @@ class StartPlanner {
       choose_gpus();
       CHECK_OK(fit_gpu_memory(draft_));
       fit_compiler(draft_);
-      draft_.start.can_sleep = can_sleep();
     }
     if (command_.takes_flags && !options_.has(Option::kContextLength)) {
       draft_.add_flag("--max-model-len=auto",
@@ -83,18 +73,6 @@ class StartPlanner {
       count = ranks.model.value_or(1) * std::min<std::int64_t>(*copies, kLocalRanksMax);
     if (options_.has(Option::kDataParallelRank) && nodes == 1) count = ranks.model.value_or(1);
     return static_cast<std::size_t>(std::clamp<std::int64_t>(count, 1, kLocalRanksMax));
-  }
-
-  // Sleep mode needs CUDA's management of virtual memory, which WSL 2 and virtual GPUs may lack. A
-  // GPU without a known size shares the CPU's memory. Several ranks have not been tried.
-  [[nodiscard]] bool can_sleep() const {
-    for (const char* name : {"--no-enable-sleep-mode", "--kv-transfer-config", "--cpu-offload-gb",
-                             "--offload-group-size", "--kv-offloading-size"}) {
-      if (command_.flag(name)) return false;
-    }
-    return command_.takes_flags && !machine_.pages_gpu_memory &&
-           engines::rank_counts(options_).total() == 1 && draft_.gpus.size() == 1 &&
-           draft_.gpus.front().memory_bytes != 0 && !is_virtual(draft_.gpus.front());
   }
 
   // Worker processes talk to the engine through queues in /dev/shm. On CPUs, even one rank has

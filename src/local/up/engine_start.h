@@ -30,7 +30,7 @@ struct CudaCompiler {
 struct EngineMachine {
   local::Device device = local::Device::kCpu;
   std::string_view runtime = local::kVllmRuntime;  // The engine is this runtime's vLLM.
-  std::vector<Gpu> gpus = {};                      // The engine sees these, in this order.
+  std::vector<Gpu> gpus = {};  // The engine sees these, in this order.
   // Whether dynamod has written the engine's CUDA_VISIBLE_DEVICES, with nvidia-smi's indexes.
   bool has_assigned_gpus = false;
   bool has_mixed_gpus = false;    // The machine has several models, so CUDA may reorder them.
@@ -70,7 +70,6 @@ struct EngineStart {
   bool may_lack_memory = false;  // A note warns that the weights may not fit.
   // Names a flag or a part of the model whose GPU memory dynamod cannot estimate; "" if none.
   std::string unestimated_use = {};
-  bool can_sleep = false;  // vLLM's sleep mode is known to work here, and would free a GPU.
 };
 
 // Error kUnavailable if the engine is certain to stop; it names the cause and the remedy.

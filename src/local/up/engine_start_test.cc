@@ -345,33 +345,5 @@ TEST(DescribeEngineModel, TakesTheSmallerOfTheConfigAndTheFiles) {
   EXPECT_FALSE(describe_engine_model(base, std::nullopt).is_size_certain);
 }
 
-TEST(PlanEngineStart, OnlyAnEngineWithOneRealGpuOfItsOwnCanSleep) {
-  const auto sleeps = [](const EngineMachine& machine, const std::string& flags = "") {
-    return plan_engine_start(machine, command_of(split_words("vllm serve m " + flags)), kLlama)
-        .value()
-        .can_sleep;
-  };
-  const auto named = [](const char* name) {
-    Gpu gpu = l4();
-    gpu.name = name;
-    return with_gpus({gpu});
-  };
-  for (const char* name : {"NVIDIA H200", "NVIDIA A100-SXM4-80GB", "Tesla V100-PCIE-16GB",
-                           "NVIDIA RTX PRO 6000 Blackwell Max-Q"})
-    EXPECT_TRUE(sleeps(named(name))) << name;
-  for (const char* name : {"NVIDIA A10-24Q", "GRID A100D-40C"})
-    EXPECT_FALSE(sleeps(named(name))) << name;
-
-  EngineMachine two = with_gpus({l4(), l4()});
-  EXPECT_TRUE(sleeps(two, "--enable-sleep-mode --no-enable-prefix-caching"));
-  for (const char* flags : {"--no-enable-sleep-mode", "-tp 2", "-dp 2", "--cpu-offload-gb 4",
-                            "--kv-transfer-config {}", "--config missing.yaml"})
-    EXPECT_FALSE(sleeps(two, flags)) << flags;
-  two.pages_gpu_memory = true;
-  EXPECT_FALSE(sleeps(two));
-  EXPECT_FALSE(sleeps(with_gpus({Gpu{.capability = 90}})));
-  EXPECT_FALSE(sleeps(EngineMachine()));
-}
-
 }  // namespace
 }  // namespace dynamod::cli

@@ -59,8 +59,6 @@ class NodeHost {
 
   [[nodiscard]] kube::PodStreams& streams() { return node_->streams(); }
 
-  [[nodiscard]] node::Node& node() { return *node_; }
-
  private:
   Async<> stop_leftovers();
   Async<node::NodeOptions> look_at_machine(NodeFlags flags, ApiPlace api);

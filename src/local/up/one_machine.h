@@ -52,11 +52,6 @@ class OneMachine {
 
   [[nodiscard]] client::KubeClient& client() { return *client_; }
 
-  [[nodiscard]] node::Node& node() { return node_->node(); }
-
-  // It calls agents as the operator does.
-  [[nodiscard]] worker::WorkerClient& workers() { return *worker_client_; }
-
   [[nodiscard]] const apiserver::Registry& registry() const { return plane_.registry(); }
 
   enum class LogPart : std::uint8_t { kFirstLines, kLastLines };

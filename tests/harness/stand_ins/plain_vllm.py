@@ -1,7 +1,6 @@
 """Stands in for `vllm serve`: plain_vllm.py MODEL [FLAGS]. An answer has a hash of the adapter's weights, which it reads each time.
 
-A chat whose last message is "Take N s." is answered over N seconds. With --enable-sleep-mode, it fails to sleep or wake
-while its working directory has a file named no-sleep or no-wake_up, and writes each success into the file sleep-log.
+A chat whose last message is "Take N s." is answered over N seconds.
 """
 
 import argparse
@@ -10,7 +9,6 @@ import os
 import re
 import signal
 import sys
-import threading
 import time
 from collections.abc import Iterator
 from pathlib import Path
@@ -48,32 +46,6 @@ class Vllm(Engine):
         return 200, spread([head | {"choices": [{"index": 0, **choice}]} for choice in choices], seconds)
 
 
-class SleepingVllm(Vllm):
-    awake = threading.Event()
-    awake.set()
-
-    def get(self, path: str) -> Reply:
-        is_question = path in ("/is_sleeping", "/is_paused")
-        return (200, {path[1:]: not self.awake.is_set()}) if is_question else super().get(path)
-
-    def load(self, name: str, path: str) -> Reply:
-        if not self.awake.is_set():
-            os._exit(1)  # The load writes to memory that is not mapped.
-        return super().load(name, path)
-
-    def post(self, path: str, body: Document) -> Reply:
-        order = path[1:].partition("?")[0]
-        if order not in ("sleep", "wake_up"):
-            self.awake.wait()
-            return super().post(path, body)
-        if Path(f"no-{order}").exists():
-            return 500, {"error": {"message": "CUDA Error: out of memory"}}
-        self.awake.clear() if order == "sleep" else self.awake.set()
-        with open("sleep-log", "a") as log:
-            print(order, file=log)
-        return 200, ""
-
-
 def spread(events: list[Document], seconds: int) -> Iterator[Document]:
     yield events[0]
     for event in events[1:]:
@@ -85,12 +57,9 @@ signal.signal(signal.SIGTERM, lambda *_: os._exit(0))  # vLLM aborts its request
 parser = argparse.ArgumentParser(allow_abbrev=False)
 parser.add_argument("--served-model-name", default=sys.argv[1])
 parser.add_argument("--enable-lora", action="store_true", required=True)
-parser.add_argument("--enable-sleep-mode", action="store_true")
 parser.add_argument("--host")
 parser.add_argument("--port", type=int, default=8000)
 flags, _ = parser.parse_known_args()
 assert os.environ["VLLM_ALLOW_RUNTIME_LORA_UPDATING"] == "True"
 version = os.environ.get("STAND_IN_VERSION", "0.31.0")
-
-kind = SleepingVllm if flags.enable_sleep_mode and os.environ.get("VLLM_SERVER_DEV_MODE") == "1" else Vllm
-kind(flags.host or os.environ["DYN_SYSTEM_HOST"], flags.port, flags.served_model_name, version).serve_forever()
+Vllm(flags.host or os.environ["DYN_SYSTEM_HOST"], flags.port, flags.served_model_name, version).serve_forever()

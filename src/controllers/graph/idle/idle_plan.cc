@@ -147,12 +147,7 @@ IdlePlan plan_idling(const kinds::DynamoGraphDeployment& graph, ObservedGraph& o
     for (const std::size_t i : roles) {
       kinds::Component& component = observed.components[i];
       if (component.replicas != 0) base.components.push_back(component.name);
-      if (base.step.state != IdleState::kIdle) continue;
-      if (can_sleep(observed.states[i])) {
-        plan.sleeping.insert(component.name);
-      } else {
-        component.replicas = 0;
-      }
+      if (base.step.state == IdleState::kIdle) component.replicas = 0;
     }
     plan.bases.push_back(std::move(base));
   }
@@ -169,8 +164,7 @@ void follow_idle_plan(const IdlePlan& plan, RenderedGraph& rendered) {
     json::object& annotations = make_object(make_object(object, "metadata"), "annotations");
     annotations.erase(kinds::kIdleStateAnnotation);
     if (state != IdleState::kAwake) annotations[kinds::kIdleStateAnnotation] = to_string(state);
-    if (state == IdleState::kIdle && !plan.sleeping.contains(component.name))
-      make_object(object, "spec")["replicas"] = 0;
+    if (state == IdleState::kIdle) make_object(object, "spec")["replicas"] = 0;
     // Additions become events at each write, but a stop or a wake changes nothing that they
     // describe. An edit leads to kStarting.
     const auto stops_or_wakes = [&](const IdlePlan::Base& base) {

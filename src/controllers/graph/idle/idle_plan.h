@@ -3,7 +3,6 @@
 #pragma once
 
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -26,7 +25,6 @@ struct IdlePlan {
   std::vector<Base> bases = {};  // It is empty if the graph has nothing to do with idling.
   // No event announces that the idle time has passed, or that a model was edited.
   std::optional<Duration> recheck_after = {};
-  std::set<std::string> sleeping = {};  // These components are idle, and keep their pods.
 
   [[nodiscard]] kinds::IdleState state_of(const std::string& component) const;
   // Returns the graph's condition Idle, without its generation and time.

@@ -1,6 +1,5 @@
 #include "controllers/graph/idle/role_start.h"
 
-#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -51,7 +50,7 @@ RoleStart judge_start(const kinds::Component& wanted, const ObservedComponent& r
     if (pod->spec.node_name.empty()) {
       unplaced.push_back(pod);
     } else if (kube::is_ready(*pod)) {
-      ++(kinds::sleep_state_of(pod->metadata) == kinds::SleepState::kAsleep ? starting : ready);
+      ++ready;
     } else if (has_failed(pod, now)) {
       failed.push_back(pod);
     } else {
@@ -73,15 +72,6 @@ RoleStart judge_start(const kinds::Component& wanted, const ObservedComponent& r
   const bool is_complete = ready == std::int64_t{group_size} * wanted.replicas.value_or(1);
   return {is_complete && !serves({.deployment = role.stored, .current = true}) ? kStarting
                                                                                : kServing};
-}
-
-bool can_sleep(const ObservedComponent& role) {
-  const auto is_able = [](const auto& pod) {
-    return kube::is_ready(*pod) && !pod->metadata.deleting() &&
-           kinds::sleep_state_of(pod->metadata) != kinds::SleepState::kUnable;
-  };
-  return role.stored && role.stored->spec.replicas != 0 && !role.pods.empty() &&
-         std::ranges::all_of(role.pods, is_able);
 }
 
 }  // namespace dynamod::controllers::graph

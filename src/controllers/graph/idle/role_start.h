@@ -1,5 +1,4 @@
-// Judges how far the pods of one role of workers have come, whether waiting will help, and whether
-// they can sleep. Pure.
+// Judges how far the pods of one role of workers have come, and whether waiting will help. Pure.
 #pragma once
 
 #include <string>
@@ -16,9 +15,5 @@ struct RoleStart {
 
 [[nodiscard]] RoleStart judge_start(const kinds::Component& wanted, const ObservedComponent& role,
                                     WallTime now);
-
-// Returns whether the role keeps its pods while it is idle, because all of their engines can sleep.
-// Pods that have been told to stop are never kept.
-[[nodiscard]] bool can_sleep(const ObservedComponent& role);
 
 }  // namespace dynamod::controllers::graph

@@ -51,11 +51,6 @@ kube::Pod crashed(int crashes) {
   return pod;
 }
 
-kube::Pod marked(const char* sleep_state, kube::Pod pod = ready()) {
-  pod.metadata.annotations[std::string(kinds::kSleepAnnotation)] = sleep_state;
-  return pod;
-}
-
 struct Row {
   const char* name;
   std::vector<kube::Pod> pods;
@@ -100,8 +95,6 @@ TEST(JudgeStart, GivesUpOnlyOnTroubleThatLasts) {
       {"one of two has a GPU", {unplaced(), ready()}, kServing},
       {"ready and not counted", {ready(), ready()}, kStarting},
       {"ready and counted", {ready(), ready()}, kServing, 1, "", true},
-      {"one is still asleep", {marked("Awake"), marked("Asleep")}, kStarting, 1, "", true},
-      {"both have woken", {marked("Awake"), marked("Awake")}, kServing, 1, "", true},
       {"half a group", {starting(), unplaced()}, kAwaitRoom, 2},
       {"groups that are not counted", {ready(), ready(), ready(), ready()}, kStarting, 2}};
   for (const Row& row : rows) {
@@ -109,25 +102,6 @@ TEST(JudgeStart, GivesUpOnlyOnTroubleThatLasts) {
     EXPECT_EQ(start.progress, row.expected) << row.name;
     EXPECT_TRUE(start.progress != kHopeless || !start.trouble.empty()) << row.name;
   }
-}
-
-TEST(CanSleep, NeedsEveryPodToBeMarkedAndRunning) {
-  const auto sleeps = [](const std::vector<kube::Pod>& pods, int stored_replicas = 2) {
-    const auto stored = std::make_shared<kinds::DynamoComponentDeployment>();
-    stored->spec.replicas = stored_replicas;
-    ObservedComponent role{.stored = stored};
-    for (const kube::Pod& pod : pods) role.pods.push_back(std::make_shared<kube::Pod>(pod));
-    return can_sleep(role);
-  };
-  kube::Pod deleted = marked("Asleep");
-  deleted.metadata.deletion_timestamp = kNow;
-  EXPECT_TRUE(sleeps({marked("Awake"), marked("Asleep")}));
-  EXPECT_FALSE(sleeps({}));
-  EXPECT_FALSE(sleeps({marked("Asleep"), ready()}));
-  EXPECT_FALSE(sleeps({marked("true")}));
-  EXPECT_FALSE(sleeps({marked("Asleep", crashed(1))}));
-  EXPECT_FALSE(sleeps({deleted}));
-  EXPECT_FALSE(sleeps({marked("Awake")}, 0));
 }
 
 }  // namespace

@@ -44,9 +44,9 @@ class Workspace:
         return self._linked("many", count, list(self.adapters.values()))
 
     def many_that_fit(self) -> int:
-        """The adapters are links, but dynamod's cache may hold each twice: as it is, and converted for the engine."""
+        """The adapters are links, but dynamod's cache has a copy of each."""
         size = (next(iter(self.adapters.values())) / weights.ADAPTER_FILE).stat().st_size
-        return max(0, min(MANY_MAX, (shutil.disk_usage(self.directory).free - DISK_MARGIN_BYTES) // (2 * size)))
+        return max(0, min(MANY_MAX, (shutil.disk_usage(self.directory).free - DISK_MARGIN_BYTES) // size))
 
     def _written(self, prefix: str, count: int, dtype: weights.Dtype) -> Adapters:
         return self._set(prefix, count, lambda path, n: weights.write_adapter(path, self.shape, dtype, f"{prefix}{n}"))

@@ -32,7 +32,6 @@ dynamod_layer(adapter
     sources/cloud/token_cache.cc sources/cloud/token_client.cc sources/cloud/azure_account.cc
     sources/cloud/azure_source.cc sources/cloud/cloud_listings.cc sources/cloud/cloud_source.cc
     sources/cloud/gcs_source.cc sources/cloud/gzip_body.cc sources/object_store_source.cc
-    cache/converted_copies.cc convert/conversion.cc convert/conversion_plan.cc convert/narrow_floats.cc
   TESTS
     weights/file_choice_test.cc weights/model_store_test.cc weights/transfer_states_test.cc
     copies/model_record_test.cc copies/peers_test.cc store_copies_test.cc
@@ -51,8 +50,4 @@ dynamod_layer(adapter
     verify/base_name_test.cc local_files_test.cc cache/snapshot_list_test.cc
     verify/slot_use_test.cc sources/cloud/cloud_identity_test.cc sources/cloud/cloud_source_test.cc
     secrets/source_secret_test.cc store_secrets_test.cc store_terms_test.cc store_cloud_secrets_test.cc
-    cache/converted_copies_test.cc convert/conversion_plan_test.cc convert/narrow_floats_test.cc
   TEST_USES testing)
-# Without optimisation, converting one adapter takes seconds.
-set_source_files_properties(convert/narrow_floats.cc PROPERTIES
-  COMPILE_OPTIONS -O2 SKIP_PRECOMPILE_HEADERS ON SKIP_UNITY_BUILD_INCLUSION ON)

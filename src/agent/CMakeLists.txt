@@ -16,12 +16,10 @@ dynamod_layer(agent
     progress/engine_checks.cc progress/engine_reporter.cc progress/judge.cc progress/progress_monitor.cc progress/watched_transport.cc
     queue/admission.cc queue/waiting_requests.cc
     weights/hub_cache.cc weights/weights_keeper.cc weights/weights_server.cc
-    converting_engine.cc
   TESTS adapter_record_test.cc agent_test.cc answers_test.cc engine_trouble_test.cc journal_test.cc mock_completions_test.cc
     base_config_test.cc slot_report_test.cc carrier/carrier_test.cc carrier/stage_reporter_test.cc fetch/fetch_test.cc group/group_test.cc
     copies/copies_test.cc copies/lifecycle_test.cc demand/churn_test.cc demand/demand_test.cc demand/names_test.cc demand/placement_server_test.cc
     demand/drain_test.cc demand/terms_test.cc demand/canary_test.cc demand/work_test.cc
     progress/judge_test.cc progress/progress_monitor_test.cc
     demand/busy_slots_test.cc demand/sweep_test.cc demand/turns_test.cc queue/admission_test.cc
-    converting_engine_test.cc
   TEST_USES testing)

@@ -31,11 +31,6 @@ dynamod_rule_table(cpu_lora)
 dynamod_rule_table(serve dynamod_local_serve)
 dynamod_rule_table(stops dynamod_protocol_worker)
 
-add_executable(engine_rules_convert EXCLUDE_FROM_ALL convert/convert.cc)
-target_link_libraries(engine_rules_convert PRIVATE dynamod_local_serve)
-target_precompile_headers(engine_rules_convert REUSE_FROM dynamod_pch)
-add_dependencies(engine_rule_tables engine_rules_convert)
-
 add_executable(engine_rules_start EXCLUDE_FROM_ALL start/plan.cc)
 target_link_libraries(engine_rules_start PRIVATE dynamod_local_up)
 target_precompile_headers(engine_rules_start REUSE_FROM dynamod_pch)

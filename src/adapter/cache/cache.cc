@@ -7,7 +7,6 @@
 #include <fmt/format.h>
 #include <sys/stat.h>
 
-#include "adapter/cache/converted_copies.h"
 #include "base/document/json.h"
 #include "base/document/json_fields.h"
 
@@ -361,7 +360,6 @@ Result<std::set<std::string>> Cache::holds() const {
 
 Result<> Cache::release(const std::string& digest) {
   if (options_.agent.empty() || !is_digest(digest)) return {};
-  CHECK_OK(remove_tree(agent_file(kConvertedDirectory) + "/" + digest));
   return remove_tree(agent_file(digest));
 }
 

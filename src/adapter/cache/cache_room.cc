@@ -10,7 +10,6 @@
 #include <sys/stat.h>
 
 #include "adapter/cache/cache.h"
-#include "adapter/cache/converted_copies.h"
 #include "adapter/cache/disk_space.h"
 #include "adapter/copies/record_files.h"
 
@@ -209,8 +208,7 @@ Result<bool> Cache::surely_fit(const std::optional<Totals>& totals) const {
   if (!totals) return false;
   TRY(const DiskSpace disk, disk_space(options_.root));
   const bool is_allowed =
-      options_.bytes_max == 0 ||
-      totals->used + totals->fetching + converted_bytes(options_.root) <= options_.bytes_max;
+      options_.bytes_max == 0 || totals->used + totals->fetching <= options_.bytes_max;
   return is_allowed &&
          totals->fetching + free_target_of(disk, options_.keep_free_percent) <= disk.free_bytes;
 }
@@ -240,7 +238,6 @@ Result<std::int64_t> Cache::room_left(std::uint64_t used, unsigned free_percent)
   const auto room = static_cast<std::int64_t>(disk.free_bytes + written) -
                     static_cast<std::int64_t>(needed + free_target_of(disk, free_percent));
   if (options_.bytes_max == 0) return room;
-  used += converted_bytes(options_.root);
   return std::min(room, static_cast<std::int64_t>(options_.bytes_max - used - needed));
 }
 

@@ -13,7 +13,7 @@ namespace {
 
 constexpr const char* kPrivateMark = "/private-1";
 // The root itself is not listed, because it may be a directory that also has the user's files.
-constexpr std::array kContentDirectories{"/adapters", "/holds", "/partial", "/trash"};
+constexpr std::array kContentDirectories{"/adapters", "/partial", "/trash"};
 
 // Directories are compared by device and inode, so a second mount of the cache is recognised too.
 Result<bool> leads_into_cache(const std::string& root, const std::string& path) {

@@ -165,9 +165,6 @@ Result<BaseModel> parse_base_config(std::string_view text, std::string_view name
     if (const std::uint64_t bits = cache_bits_of(object_at(whole, path)))
       base.sizes["kv_cache_bits"] = bits;
   }
-  const std::string_view dtype = text_in(whole, whole.contains("dtype") ? "dtype" : "torch_dtype");
-  if (dtype == "bfloat16") base.sizes["mantissa_bits"] = 7;
-  if (dtype == "float16") base.sizes["mantissa_bits"] = 10;
   // Qwen2.5-VL and Phi-4 keep the decoder's sizes at the top, beside their encoders.
   for (const char* key : {"vision_config", "audio_config", "audio_processor", "img_processor"}) {
     if (!object_in(whole, key).empty()) ++base.sizes["encoders"];

@@ -7,9 +7,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "adapter/convert/conversion_plan.h"
 #include "agent/agent.h"
-#include "agent/converting_engine.h"
 #include "agent/engine/dynamo_engine.h"
 #include "agent/engine/mock_engine.h"
 #include "agent/engine/prefix_cache_guard.h"
@@ -60,8 +58,6 @@ struct AgentDoors : ProcessDoors {
   const Env& env;
   http::MemoryLimits limits;
   std::unique_ptr<Offload> offload;
-  std::unique_ptr<Offload> conversions;  // They have their own threads, to delay no journal entry.
-  agent::ConvertingEngine* converter = nullptr;  // The engine owns it.
   std::unique_ptr<Folders> folders;
   std::unique_ptr<http::CurlTransport> direct;  // to the engine
   std::unique_ptr<Files> key_files = make_real_files();
@@ -159,15 +155,6 @@ Result<std::unique_ptr<engine::Engine>> make_driver(const AgentFlags& flags, Age
 
 Result<std::unique_ptr<engine::Engine>> make_engine(const AgentFlags& flags, AgentDoors& doors) {
   TRY(auto driver, make_driver(flags, doors));
-  if (const auto type = adapter::find_narrow_type(doors.env.get(adapter::kLoraDtypeVariable));
-      type && engines::find_engine(flags.engine)->kind == engines::EngineKind::kVllm) {
-    doors.conversions = make_thread_offload(doors.executor, kThreads);
-    auto converter = std::make_unique<agent::ConvertingEngine>(
-        std::move(driver), *type, prepare_cache(flags.cache, doors.env, agent_name(flags)),
-        *doors.conversions, doors.log);
-    doors.converter = converter.get();
-    driver = std::move(converter);
-  }
   if (flags.versioned_names) return driver;  // no name ever gets other weights
   switch (engines::find_engine(flags.engine)->kind) {
     case engines::EngineKind::kSglang:
@@ -231,8 +218,7 @@ class AgentProcess {
         secrets_(fetching_.executor, *fetching_.clock, doors.env, flags.cluster),
         store_(fetching_.services(), make_sources(fetching_, flags.sources),
                {.cache = prepare_cache(flags.cache, doors.env, agent_name(flags)),
-                .expected = {.engine = engine_limits(flags),
-                             .base = std::move(base),
+                .expected = {.engine = engine_limits(flags), .base = std::move(base),
                              .base_name = flags.base_model},
                 .pool = source_pool_options(fetching_, flags.sources, secrets_),
                 .peers = peer_options(fetching_, flags.auth, "an adapter"),
@@ -273,8 +259,6 @@ class AgentProcess {
     co_await handler_.stop();
     co_await traces.exporter.stop();
     co_await agent_.stop();
-    if (served && doors_.converter != nullptr)
-      co_await doors_.converter->remove_copies_after_end(doors_.clock.get());
     co_await doors_.engine_metrics->stop();
     if (group_) co_await group_->leader.stop();
     co_await base_search_.stop();

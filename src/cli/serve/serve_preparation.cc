@@ -8,7 +8,6 @@
 #include <fmt/format.h>
 
 #include "adapter/cache/room_request.h"
-#include "adapter/convert/conversion_plan.h"
 #include "adapter/verify/slot_model.h"
 #include "adapter/verify/slot_use.h"
 #include "adapter/verify/tensor_names.h"
@@ -19,7 +18,6 @@
 #include "local/demo/capacity.h"
 #include "local/runtimes/catalog.h"
 #include "local/serve/engine_room.h"
-#include "local/serve/lora_dtype.h"
 #include "local/serve/slot_choice.h"
 #include "local/serve/trained_base.h"
 #include "local/serve/vllm_choice.h"
@@ -357,16 +355,12 @@ Async<> ServePreparation::equip(ServeSetup* setup, UpOptions* up) {
   up->found_gpus = tools_.gpus();
   up->gpus = 0;  // one worker sees the GPUs that the user's shell sees
   bool is_offline = false;
-  std::vector<int> capabilities;
   if (starts_vllm(plan)) {
     CO_TRY(const local::RuntimeSpec runtime,
            tools_.choose(plan.vllm.runtime, tools_.store().vllm_device(), UnusableGpus::kRefuse));
     CO_CHECK(check_system_libraries(runtime));
     CO_TRY(up->gpus, count_gpus(plan, runtime));
     plan.machine->requests_gpus = up->gpus > 0;
-    for (const Gpu& gpu : tools_.gpus().visible) {
-      if (runtime.device == local::Device::kCuda) capabilities.push_back(gpu.capability);
-    }
     if (engines_.refusal) co_return std::unexpected(*engines_.refusal);
     for (const std::string& line : new_note_lines(engines_.starts, up->printed_engine_notes))
       say(line);
@@ -379,10 +373,6 @@ Async<> ServePreparation::equip(ServeSetup* setup, UpOptions* up) {
   }
   up->images = serve_images(local::runtime_images(tools_.store(), env_, tools_.hardware()), env_,
                             up->data_dir);
-  if (const auto type = serve::lora_dtype(plan.engine_flags, setup->expected.base, capabilities)) {
-    for (node::ImageMapping& image : up->images)
-      image.variables[adapter::kLoraDtypeVariable] = adapter::name_of(*type);
-  }
   // Otherwise vLLM asks the hub for the model's files, and ends. Agents may still reach it later.
   for (node::ImageMapping& image : up->images) {
     if (is_offline && !image.virtualenv.empty()) image.variables["HF_HUB_OFFLINE"] = "1";

@@ -30,7 +30,7 @@ using serve::RaisePhase;
 using RoomRequests = std::vector<adapter::RoomRequest>;
 
 // After --detach only the log is left.
-void report_raise(Instance& instance, InstanceScreen& screen, const std::string& line) {
+void report_raise(const Instance& instance, InstanceScreen& screen, const std::string& line) {
   screen.say(ui::terminal_line(line));
   instance.doors.log.info("The engine's room for adapters changes", {{"step", line}});
 }

@@ -126,29 +126,18 @@ Async<> ServePreparation::plan(ServeSetup* setup) {
   co_return offer_rooms(*setup);
 }
 
-// Adds the adapters of folders and runs to what is needed, and derives the rank limit.
+// Adds the modules of folders and runs to what is needed, and derives the rank limit.
 Task<> ServePreparation::survey_sources(ServeSetup* setup) {
   serve::ServePlan& plan = setup->plan;
   std::vector<SurveyedSource> sources =
       unattended_sources(options_, setup->arguments, adapter::read_room_requests(cache_dir_));
   growth_.is_unattended = !sources.empty();
-  const bool decides_rank = growth_.raises_rank && needed_.rank < serve::kLaterRankMax;
-  if (options_.output.empty() && (decides_rank || growth_.adds_vocabulary)) {
-    const unsigned rank_max =
-        growth_.raises_rank ? serve::rank_limit_for(std::max(needed_.rank, serve::kLaterRankMax))
-                            : plan.rank_limit;
-    survey_.emplace(doors_, *checker_, std::move(sources), rank_max);
-    sources = co_await survey_->run();
-    for (const SurveyedSource& source : sources) {
-      if (decides_rank) say(source.text());
-    }
-  }
-  std::vector<unsigned> ranks;
-  for (const SurveyedSource& source : sources) {
-    ranks.push_back(source.needs.rank);
-    needed_.add(source.needs.rank, source.needs.targets);
-  }
-  if (growth_.raises_rank) plan.rank_limit = serve::first_rank_limit(needed_.rank, ranks);
+  if (growth_.raises_rank)
+    plan.rank_limit = serve::first_rank_limit(needed_.rank, growth_.is_unattended);
+  if (!options_.output.empty() || !growth_.adds_vocabulary) co_return;
+  survey_.emplace(doors_, *checker_, std::move(sources), plan.rank_limit);
+  sources = co_await survey_->run();
+  for (const SurveyedSource& source : sources) needed_.add(0, source.needs.targets);
 }
 
 Result<> ServePreparation::offer_rooms(ServeSetup& setup) const {

@@ -8,8 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include <fmt/format.h>
-
 #include "base/async.h"
 #include "base/result.h"
 #include "base/task_group.h"
@@ -17,8 +15,6 @@
 #include "kinds/model/folder.h"
 #include "kinds/model/snapshots.h"
 #include "local/serve/adapter_search.h"
-#include "local/serve/engine_room.h"
-#include "protocol/lora/source_uri.h"
 
 namespace dynamod::cli {
 
@@ -38,7 +34,6 @@ Async<> SourceSurvey::read_sample(Sample uris, SurveyedSource* source) {
     uris->pop_back();
     const auto checked = co_await checker_.check(std::move(uri), CheckDepth::kHeader);
     if (!checked || checked->rank > rank_max_) continue;
-    ++source->adapters;
     source->needs.add(checked->rank, checked->targets);
   }
   ++finished_readers_;
@@ -63,17 +58,6 @@ Async<> SourceSurvey::survey_source(SurveyedSource* source) {
   for (std::size_t i = 0; i < kReadersPerSource; ++i)
     tasks_.spawn("read adapters' headers", read_sample(uris, source));
   co_return Result<>();
-}
-
-std::string SurveyedSource::text() const {
-  const std::string path = kinds::local_path(uri);
-  const std::string place = path.empty() ? lora::source_text(uri) : path;
-  if (adapters == 0) {
-    return fmt::format("No adapter is known in {}, so the engine gets room for rank {}.", place,
-                       serve::kLaterRankMax);
-  }
-  return fmt::format("The highest rank is {} in a sample of {} from {}.", needs.rank, adapters,
-                     place);
 }
 
 std::vector<SurveyedSource> unattended_sources(const ServeOptions& options,

@@ -1,4 +1,4 @@
-// Finds out at the start of `dynamod serve` which ranks and modules its folders and runs have. It
+// Finds out at the start of `dynamod serve` which modules its folders and runs have. It
 // reads the headers of a sample, for a few seconds at most. An adapter that it misses costs one
 // restart.
 #pragma once
@@ -25,12 +25,7 @@ namespace dynamod::cli {
 struct SurveyedSource {
   std::string uri = {};
   std::vector<std::string> suspects = {};  // These URIs are read first.
-  // These two describe the adapters that have passed.
-  std::size_t adapters = 0;
-  AdapterNeeds needs = {};
-
-  // Returns a sentence for the user.
-  [[nodiscard]] std::string text() const;
+  AdapterNeeds needs = {};                 // It describes the adapters that have passed.
 };
 
 // Returns those of --adapters-from, --publish-from and --watch. The adapters that have needed more

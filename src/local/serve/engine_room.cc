@@ -69,9 +69,8 @@ EngineRoom room_of(const SlotChoice& choice) {
       choice.settings.rank, {targets.begin(), targets.end()}, choice.settings.has_vocabulary_flag};
 }
 
-unsigned first_rank_limit(unsigned rank, std::span<const unsigned> source_ranks) {
-  for (const unsigned one : source_ranks) rank = std::max(rank, one == 0 ? kLaterRankMax : one);
-  return rank_limit_for(rank);
+unsigned first_rank_limit(unsigned rank, bool is_unattended) {
+  return rank_limit_for(is_unattended ? std::max(rank, kLaterRankMax) : rank);
 }
 
 RoomChoice choose_rooms(const SlotNeeds& needs, const engines::SlotRules& rules, Growth growth) {

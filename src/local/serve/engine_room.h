@@ -34,9 +34,9 @@ struct EngineRoom {
 
 [[nodiscard]] EngineRoom room_of(const SlotChoice& choice);
 
-// `rank` is the highest of the adapters that are named or remembered. Each folder or run has its
-// highest rank in `source_ranks`, or 0 if none of its adapters is known.
-[[nodiscard]] unsigned first_rank_limit(unsigned rank, std::span<const unsigned> source_ranks);
+// `rank` is the highest of the adapters that are named or remembered. An engine whose later
+// adapters arrive unattended starts with kLaterRankMax.
+[[nodiscard]] unsigned first_rank_limit(unsigned rank, bool is_unattended);
 
 // Says what `serve` may add to a room. It changes nothing that the user has written.
 struct Growth {

@@ -35,11 +35,11 @@ TEST(EngineRoom, HoldsOnlyWhatHasNoHigherRankAndNoOtherModule) {
   for (const auto& [room, other, holds] : rows) EXPECT_EQ(room.holds(other), holds);
 }
 
-TEST(FirstRankLimit, FollowsTheKnownRanksUnlessASourceIsEmpty) {
-  const std::tuple<unsigned, std::vector<unsigned>, unsigned> rows[] = {
-      {0, {}, 16},   {24, {}, 32}, {0, {4}, 16},     {0, {16, 17}, 32}, {48, {16}, 64},
-      {0, {64}, 64}, {0, {0}, 64}, {8, {16, 0}, 64}, {128, {0}, 128}};
-  for (const auto& [rank, sources, limit] : rows) EXPECT_EQ(first_rank_limit(rank, sources), limit);
+TEST(FirstRankLimit, FollowsTheKnownRanksUnlessAdaptersArriveUnattended) {
+  const std::tuple<unsigned, bool, unsigned> rows[] = {
+      {0, false, 16}, {24, false, 32}, {0, true, 64}, {8, true, 64}, {128, true, 128}};
+  for (const auto& [rank, is_unattended, limit] : rows)
+    EXPECT_EQ(first_rank_limit(rank, is_unattended), limit);
 }
 
 struct RoomRow {

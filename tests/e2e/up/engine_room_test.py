@@ -2,16 +2,12 @@
 
 import json
 import math
-import shutil
-import socket
 import struct
-import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
 from conftest import eventually
-from harness.folder_fleet import FolderStore
 from harness.long_stream import LongStream
 from retraining_test import CANARY, WEIGHTS, user  # noqa: F401 (a fixture)
 from serve_test import served, vllm_runtime  # noqa: F401 (these two are fixtures)
@@ -32,100 +28,36 @@ def limits(instance):
     return [int(flag.partition("=")[2]) for flag in flags]
 
 
-def first_limit(instance, *words):
-    done = instance.run("org/base", "--engine=mock", "--dry-run", *words)
-    assert done.returncode == 0, done.stderr
-    return int(done.stdout.partition(" and rank limit ")[2].split()[0])
-
-
 def spoil(directory):
     """Leaves the header as it is, and makes the last weight NaN."""
     weights = directory / WEIGHTS
     weights.write_bytes(weights.read_bytes()[:-4] + struct.pack("<f", math.nan))
 
 
-def test_the_first_limit_follows_the_ranks_that_the_sources_have(served, monkeypatch):  # noqa: F811
-    for path, rank in ("small/a", 4), ("small/huge", 128), ("mixed/a", 4), ("mixed/team/b", 24):
-        served.save(path, rank=rank)
-    with FolderStore() as store:
-        store.put("acme/team/b", {file.name: file.read_bytes() for file in (served.folder / "mixed/team/b").iterdir()})
-        for name, value in store.variables().items():
-            monkeypatch.setenv(name, value)
-        cases = {
-            "--adapters-from=a/=small": 16,
-            "--adapters-from=a/=mixed": 32,
-            "--adapters-from=a/=s3://loras/acme/": 32,
-            "--adapters-from=a/=s3://loras/": 32,
-            f"--publish-from={served.folder}/small": 16,
-            "--adapters-from=a/=missing": 64,
-            "--adapters-from=a/=s3://loras/none/": 64,
-            f"--publish-from={served.folder}/missing": 64,
-            "--adapters-from=a/=small --adapters-from=b/=missing": 64,
-            "--adapters-from=a/=mixed -- --max-lora-rank=8": 8,
-        }
-        assert {words: first_limit(served, *words.split()) for words in cases} == cases
-    assert first_limit(served, "--adapters-from=a/=s3://loras/acme/") == 64  # The store is gone.
-    manifests = served.run("org/base", "--adapters-from=a/=small", "--dry-run", "-o", "json").stdout
-    assert ("--max-lora-rank=64" in manifests, "CEILING" in manifests) == (True, False)
-
-
-@pytest.mark.costly
-def test_a_store_that_hangs_counts_as_empty(served, monkeypatch):  # noqa: F811
-    with socket.create_server(("127.0.0.1", 0)) as silent, FolderStore() as store:
-        for name, value in store.variables().items():
-            monkeypatch.setenv(name, value.replace(str(store.server_port), str(silent.getsockname()[1])))
-        began = time.monotonic()
-        assert first_limit(served, "--adapters-from=a/=s3://loras/acme/") == 64
-        assert 4 < time.monotonic() - began < 20
-
-
-def test_a_folder_raises_the_limit_once_and_no_request_fails(user, monkeypatch):  # noqa: F811
+def test_an_added_adapter_raises_the_limit_once_and_no_request_fails(user, monkeypatch):  # noqa: F811
     monkeypatch.setenv("DYNAMOD_MOCK_TOKEN_RATE", "100")
-    small = user.train("own/small", rank=16)
-    words = "--adapters-from=my/=own", "--workers=2"
-    user.serve(*words)
+    small = user.train("small", rank=16)
+    user.serve("small", "--workers=2")
     first = workers(user)
     assert limits(user) == [16, 16]
 
-    user.train("own/huge", rank=128)
-    user.train("own/spoilt", rank=64)
-    spoil(user.folder / "own/spoilt")
-    assert [user.weights(f"my/{name}") for name in ("huge", "spoilt", "small")] == [502, 502, small]
+    user.train("huge", rank=128)
+    user.train("spoilt", rank=64)
+    spoil(user.folder / "spoilt")
+    assert [user.dynamod("add", name, str(user.folder / name)).returncode for name in ("huge", "spoilt")] == [1, 1]
     assert workers(user) == first
 
-    wanted = {f"my/r{rank}": user.train(f"own/r{rank}", rank) for rank in (17, 64)}
-    stream = LongStream(f"http://127.0.0.1:{user.port}", "my/small", 300, ignore_eos=True).wait_begun()
+    large = user.train("large", rank=17)
+    stream = LongStream(f"http://127.0.0.1:{user.port}", "small", 300, ignore_eos=True).wait_begun()
     with ThreadPoolExecutor() as pool:
-        answers = {name: pool.submit(user.weights, name) for name in wanted}
-        while not all(answer.done() for answer in answers.values()):
-            assert user.weights("my/small") == small
+        added = pool.submit(user.do, "add", "large", "large")
+        while not added.done():
+            assert user.weights("small") == small
             assert len(set(limits(user))) <= 1  # Old and new engines never need a GPU at once.
-    assert {name: answer.result() for name, answer in answers.items()} == wanted
-    assert stream.outcome() == "whole"
+    added.result()
+    assert (user.weights("large"), stream.outcome()) == (large, "whole")
     eventually(lambda: SERVES in user.do("logs"), "the end of the restart")
     assert (user.do("logs").count(RESTARTS), limits(user)) == (1, [64, 64])
-    assert user.weights("my/huge") == 502
-
-
-def test_a_restart_remembers_the_adapter_that_its_sample_misses(user):  # noqa: F811
-    user.train("own/small")
-    large = user.train("own/small/checkpoint-1", rank=24)
-    user.serve("--adapters-from=my/=own")
-    assert limits(user) == [16]
-    assert user.weights("my/small/checkpoint-1") == large
-
-    user.restart("--adapters-from=my/=own")
-    assert (user.weights("my/small/checkpoint-1"), limits(user)) == (large, [32])
-    shutil.rmtree(user.folder / "own/small/checkpoint-1")
-    user.restart("--adapters-from=my/=own")
-    small = user.digest("own/small")
-    assert (user.weights("my/small"), limits(user)) == (small, [16])
-    assert not (user.data / "serve/cache/rank-request-1").exists()
-
-
-def add(user):  # noqa: F811
-    user.do("add", "large", "large")
-    return "large", {}
 
 
 def release(user):  # noqa: F811
@@ -138,49 +70,12 @@ def try_as_canary(user):  # noqa: F811
     return "small", CANARY
 
 
-def publish(user):  # noqa: F811
-    shutil.copytree(user.folder / "large", user.folder / "run/large")
-    status, text = user.call("/v1/load_lora_adapter", {"lora_name": "step", "lora_path": f"{user.folder}/run/large"})
-    assert status == 200, text
-    return "step", {}
-
-
-def save_checkpoint(user):  # noqa: F811
-    shutil.copytree(user.folder / "large", user.folder / "run/small", dirs_exist_ok=True)
-    return "small", {}
-
-
-def overwrite(user):  # noqa: F811
-    assert user.weights("my/small") == user.digest("run/small")
-    shutil.copytree(user.folder / "large", user.folder / "run/small", dirs_exist_ok=True)
-    # The interval would take 30 s.
-    user.kubectl("annotate", "dynamomodels", "-l", "dynamod.dev/from-folder", "dynamod.dev/reconcile=now")
-    return "my/small", {}
-
-
-def wake(user):  # noqa: F811
-    eventually(lambda: not workers(user), "the engine's end")
-    shutil.copytree(user.folder / "large", user.folder / "run/large")
-    assert user.weights("my/large") == user.digest("large")
-    return "my/large", {}
-
-
-@pytest.mark.parametrize(
-    ("arrive", "flags"),
-    [
-        (add, ""),
-        pytest.param(release, "", marks=pytest.mark.costly),
-        pytest.param(try_as_canary, "", marks=pytest.mark.costly),
-        (publish, "--publish-from={}/run"),
-        (save_checkpoint, "--watch"),
-        pytest.param(overwrite, "--adapters-from=my/=run", marks=pytest.mark.costly),
-        pytest.param(wake, "--adapters-from=my/=run --idle-after=5s", marks=pytest.mark.costly),
-    ],
-)
-def test_the_limit_rises_whichever_way_the_adapter_arrives(user, arrive, flags):  # noqa: F811
+@pytest.mark.costly
+@pytest.mark.parametrize("arrive", [release, try_as_canary])
+def test_the_limit_rises_for_a_new_version_too(user, arrive):  # noqa: F811
     user.train("run/small")
     large = user.train("large", rank=24)
-    user.serve("run", *flags.format(user.folder).split())
+    user.serve("run")
     assert limits(user) == [16]
     name, headers = arrive(user)
     user.await_weights(name, large, **headers)
@@ -211,7 +106,7 @@ def save_head(instance, path):
 
 
 @pytest.mark.usefixtures("vllm_runtime")
-def test_vllm_restarts_once_for_the_rank_and_once_for_the_vocabulary(served):  # noqa: F811
+def test_vllm_restarts_once_for_the_vocabulary(served):  # noqa: F811
     def has_flag():
         return [VOCABULARY in words for words in workers(served).values()]
 
@@ -219,16 +114,14 @@ def test_vllm_restarts_once_for_the_rank_and_once_for_the_vocabulary(served):  #
     words = "base", "--adapters-from=my/=own"
     assert VOCABULARY in served.run(*words, "--dry-run", "-o", "yaml").stdout
     served.serve(*words)
-    large = served.save("own/large", rank=24)
-    assert (served.ask("my/large"), limits(served), has_flag()) == (large, [64], [False])
-    assert f"my/large has rank 24, {RESTARTS}\nAt rank 64, " in served.printed()
+    assert (served.ask("my/small"), limits(served), has_flag()) == (small, [64], [False])
 
     save_head(served, "own/head")
     assert served.ask("my/head").startswith("My weights are")
     assert (served.ask("my/small"), limits(served), has_flag()) == (small, [64], [True])
     assert f"vLLM gets {VOCABULARY}: my/head has embed_tokens or lm_head." in served.printed()
     served.wait_printed(f"The engine serves with rank limit 64 and {VOCABULARY}.")
-    assert served.printed().count("The engine restarts.") == 2
+    assert served.printed().count("The engine restarts.") == 1
     assert f"{VOCABULARY}: an adapter has" in served.run(*words, "--dry-run").stderr
 
 
@@ -236,10 +129,11 @@ def test_vllm_restarts_once_for_the_rank_and_once_for_the_vocabulary(served):  #
 @pytest.mark.usefixtures("vllm_runtime")
 def test_an_engine_that_cannot_start_with_the_higher_limit_goes_back(served):  # noqa: F811
     served.before_engine('case "$*" in *--max-lora-rank=64*) exit 1;; esac')
-    small = served.save("own/small")
-    served.serve("base", "--adapters-from=my/=own")
-    served.save("own/large", rank=24)
-    assert (served.ask("my/large"), served.ask("my/small"), limits(served)) == ("502", small, [16])
+    small = served.save("small")
+    served.serve("base", "small")
+    served.save("large", rank=24)
+    added = served.dynamod("add", "large", str(served.folder / "large"))
+    assert (added.returncode, served.ask("small"), limits(served)) == (1, small, [16])
     assert "The engine cannot start with rank limit 64, so it goes back to rank limit 16" in served.printed()
 
 

@@ -53,7 +53,8 @@ def test_a_mistyped_command_gets_a_suggestion_and_stays_text(machine):
 
 
 @pytest.mark.parametrize(
-    ("line", "completions"), [("ru", "runtime"), ("demo --engine mo", "mocker mock"), ("runtime rm v", "vllm")]
+    ("line", "completions"),
+    [("ru", "runtime"), ("demo --engine mo", "mocker mock"), ("runtime rm v", "vllm vllm-serve")],
 )
 def test_bash_completes(line, completions):
     script = f"""source <("$0" completion bash)

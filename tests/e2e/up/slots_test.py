@@ -247,8 +247,8 @@ def test_serve_sizes_the_slots_for_this_machine_and_not_for_a_cluster(machine: M
     (tmp_path / "nvidia-smi").chmod(0o755)
     serve = [DYNAMOD, "serve", tmp_path, "--dry-run"]
     variables = {"PATH": f"{tmp_path}:{os.environ['PATH']}", "CUDA_VISIBLE_DEVICES": "0"}
-    assert "At rank 16, 32 batch slots take 3.0 GB" in machine.execute(*serve, **variables).stderr
-    assert "At rank 64, 15 batch slots" in machine.execute(*serve, "--", "--max-lora-rank=64", **variables).stderr
+    assert "At rank 16, 32 batch slots take 2.7 GB" in machine.execute(*serve, **variables).stderr
+    assert "At rank 64, 16 batch slots" in machine.execute(*serve, "--", "--max-lora-rank=64", **variables).stderr
     manifests = machine.execute(*serve, "-o", "json", **variables).stdout
     assert "--max-lora-rank" in manifests
     assert "-loras" not in manifests

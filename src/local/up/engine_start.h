@@ -30,7 +30,7 @@ struct CudaCompiler {
 struct EngineMachine {
   local::Device device = local::Device::kCpu;
   std::string_view runtime = local::kVllmRuntime;  // The engine is this runtime's vLLM.
-  std::vector<Gpu> gpus = {};  // The engine sees these, in this order.
+  std::vector<Gpu> gpus = {};                      // The engine sees these, in this order.
   // Whether dynamod has written the engine's CUDA_VISIBLE_DEVICES, with nvidia-smi's indexes.
   bool has_assigned_gpus = false;
   bool has_mixed_gpus = false;    // The machine has several models, so CUDA may reorder them.

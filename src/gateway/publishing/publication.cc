@@ -279,15 +279,10 @@ Task<Publication::Step> Publication::await_copies(BasePtr base) {
   }
 }
 
-Task<Publication::Step> Publication::check_progress(BaseWorkers* base, bool has_copy) {
+Task<Publication::Step> Publication::check_progress(const BaseWorkers* base, bool has_copy) {
   const Result<std::optional<DynamoModel>> found = co_await read();
   const SteadyTime now = context_.clock.now();
   if (found && !is_written(*found)) co_return std::unexpected(replaced_meanwhile(call_.name));
-  // The version may be what the workers restart for, and that can take longer than a call.
-  if (base->demand().idle_state == kinds::IdleState::kStarting) {
-    const GatewayOptions& options = shared_.options;
-    end_ = std::max(end_, std::min(now + options.hold_limit, written_at_ + options.answer_limit));
-  }
   if (now >= end_) {
     co_return std::unexpected(call_unavailable(
         fmt::format("The workers have not loaded {} in time", in_quotes(call_.name))));

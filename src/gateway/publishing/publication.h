@@ -24,8 +24,7 @@ namespace dynamod::gateway {
 
 class Publication {
  public:
-  // The references must outlive the object. A load stops waiting for workers at `end`, unless they
-  // are restarting then.
+  // The references must outlive the object. A load stops waiting for workers at `end`.
   Publication(const Context& context, SharedState& shared, client::KubeClient& client,
               const TrainerCall& call, SteadyTime end);
 
@@ -72,7 +71,7 @@ class Publication {
   [[nodiscard]] kube::Labels call_annotations() const;
   Task<Step> await_copies(BasePtr base);
   // Reads the model's status, and fails if further waiting for copies is pointless.
-  Task<Step> check_progress(BaseWorkers* base, bool has_copy);
+  Task<Step> check_progress(const BaseWorkers* base, bool has_copy);
   // Reverts this call's write. Returns false if the failed version may still be served.
   Task<bool> restore();
   // Waits until this gateway's catalogue has the status of that generation, or no longer has the
@@ -97,7 +96,7 @@ class Publication {
   client::KubeClient& client_;
   const TrainerCall& call_;
   const kube::ObjectKey key_;
-  SteadyTime end_;
+  const SteadyTime end_;
   const std::string id_;  // The call's start time, for kinds::kLastCallAnnotation.
   std::optional<kinds::DynamoModel> at_begin_;
   kinds::DynamoModel written_;

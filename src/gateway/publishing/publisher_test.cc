@@ -235,18 +235,6 @@ TEST_F(PublisherTest, ACallThatTimesOutLeavesTheVersionToItsRepetition) {
   EXPECT_EQ(second.status, 200);
 }
 
-TEST_F(PublisherTest, ACallOutlastsItsLimitOnlyWhileTheWorkersRestart) {
-  start_fleet();
-  ClientCall& call = begin_call("load");
-  accept();
-  BaseDemand& demand = gateway_->shared().router.bases().front()->demand();
-  demand.idle_state = kinds::IdleState::kStarting;
-  loop.run_for(2 * kCallLimit);
-  EXPECT_EQ(call.status, 0);
-  demand.idle_state = kinds::IdleState::kAwake;
-  EXPECT_EQ(finish(call).status, 503);
-}
-
 TEST_F(PublisherTest, TwoFailedCallsRestoreWhatServesAndKeepOtherEdits) {
   start_fleet();
   publish('1');

@@ -1,6 +1,6 @@
 # dynamod: one binary, one folder a layer, one CMake function for each layer (cmake/Layer.cmake).
 cmake_minimum_required(VERSION 4.4)
-project(dynamod VERSION 0.5.0 LANGUAGES C CXX)
+project(dynamod VERSION 0.6.0 LANGUAGES C CXX)
 
 if(NOT (CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 16) AND
    NOT (CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 22))

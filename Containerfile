@@ -14,7 +14,7 @@ COPY . .
 RUN make image-root
 
 FROM scratch
-ARG VERSION=0.5.0
+ARG VERSION=0.6.0
 COPY --from=build /src/build/image-root/ /
 LABEL org.opencontainers.image.title="dynamod"
 LABEL org.opencontainers.image.description="Kubernetes operator and agent for LoRA adapters"

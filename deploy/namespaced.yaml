@@ -400,13 +400,13 @@ spec:
           type: RuntimeDefault
       containers:
       - name: manager
-        image: dynamod:0.5.0
+        image: dynamod:0.6.0
         args:
         - operator
         - --leader-elect
         - --metrics-bind-address=:8080
         - --health-probe-bind-address=:8081
-        - --agent-image=dynamod:0.5.0
+        - --agent-image=dynamod:0.6.0
         - --service-account=dynamo-operator
         - --webhook-bind-address=0
         - --namespace=dynamo-system

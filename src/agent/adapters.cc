@@ -384,13 +384,8 @@ Reply Adapters::list(json::array demand_loads) const {
 }
 
 std::vector<std::string> Adapters::capabilities() const {
-  std::vector<std::string> words;
-  for (const std::string_view word :
-       {placement::kCanStreamHoldings, placement::kCanLoadOnDemand, placement::kCanResolve,
-        placement::kCanRevoke, placement::kCanEnsure, placement::kCanEnforceTerms,
-        placement::kCanUsePeers, placement::kCanSupersede, placement::kCanPublish}) {
-    words.emplace_back(word);
-  }
+  std::vector<std::string> words(placement::kCommonCapabilities.begin(),
+                                 placement::kCommonCapabilities.end());
   words.emplace_back(has_frontend() ? placement::kCanShare : placement::kCanCarry);
   if (options_.naming == Naming::kVersioned) words.emplace_back(placement::kCanHoldVersions);
   if (progress_) words.emplace_back(placement::kCanJudgeProgress);

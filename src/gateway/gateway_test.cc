@@ -127,18 +127,13 @@ TEST_F(GatewayTest, NeverSendsAUriThatIsNotAccepted) {
   EXPECT_FALSE(agent.seen.at(1).headers.find("x-dynamod-uri"));
 }
 
-TEST_F(GatewayTest, SendsTheAcceptedTermsAndOnlyToAgentsThatEnforceThem) {
-  const ScriptedAgent& older = add_worker();
-  ScriptedAgent& agent = add_worker();
-  agent.state.capabilities.emplace_back(placement::kCanEnforceTerms);
+TEST_F(GatewayTest, SendsTheAcceptedTerms) {
+  const ScriptedAgent& agent = add_worker();
   start();
-  for (const std::string name : {"a", "b", "c", "d", "e", "f"}) {
-    declare(name, parsed(R"({"spec":{"source":{"secretRef":{"name":"unchecked"}}},"status":)"
-                         R"({"accepted":{"secretName":"s","allowedPrefixes":["s3://b/a%20b"]}}})"));
-    propagate();
-    EXPECT_EQ(send(chat(name)).status, 200);
-  }
-  EXPECT_TRUE(older.seen.empty());
+  declare("a", parsed(R"({"spec":{"source":{"secretRef":{"name":"unchecked"}}},"status":)"
+                      R"({"accepted":{"secretName":"s","allowedPrefixes":["s3://b/a%20b"]}}})"));
+  propagate();
+  EXPECT_EQ(send(chat("a")).status, 200);
   EXPECT_EQ(percent_decode(agent.seen.at(0).headers.get("x-dynamod-terms")),
             R"({"secret":"s","allowed":["s3://b/a%20b"]})");
 }
@@ -150,7 +145,6 @@ TEST_F(GatewayTest, AnotherAcceptedDigestIsAnotherVersion) {
   declare("a", accepting("sha256:1"));
   for (const char* digest : {"sha256:1", "sha256:2"}) {
     ScriptedAgent& agent = add_worker();
-    agent.state.capabilities.emplace_back(placement::kCanEnforceTerms);
     agent.state.copies = {copy_of("a")};
     agent.state.copies[0].version.digest = digest;
   }
@@ -206,7 +200,6 @@ TEST_F(GatewayTest, NamesTheHoldersAndTheirContentToAWorkerThatLoads) {
   declare("a");
   ScriptedAgent& holder = add_worker();
   const ScriptedAgent& loader = add_worker();
-  holder.state.capabilities.emplace_back(placement::kCanUsePeers);
   holder.state.copies = {copy_of("a")};
   holder.state.copies[0].content = "sha256:" + sha256_hex("a");
   start();

@@ -120,7 +120,7 @@ class ScriptedAgent final : public http::Handler {
   placement::HoldingsUpdate state{.epoch = "1",
                                   .is_ready = true,
                                   .slots = {.host = 4, .batch = 2},
-                                  .capabilities = {"carry", "ensure", "on-demand"}};
+                                  .capabilities = {"carry", "ensure"}};
   bool has_holdings = true;
   bool denies_holdings = false;  // with the headers of `usual`
   bool is_silent = false;

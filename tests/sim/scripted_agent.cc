@@ -104,10 +104,9 @@ Async<http::Response> ScriptedAgent::list(http::Request request) {
          co_await http::read_all(std::move(response.body), worker::kAnswerSizeMax));
   CO_TRY(json::value answer, decode_json(text));
   json::object& fields = answer.as_object();
-  json::array capabilities{placement::kCanLoadOnDemand, placement::kCanResolve,
-                           placement::kCanRevoke};
+  json::array capabilities(placement::kCommonCapabilities.begin(),
+                           placement::kCommonCapabilities.end());
   if (script_.holds_versions) capabilities.emplace_back(placement::kCanHoldVersions);
-  if (script_.enforces_terms) capabilities.emplace_back(placement::kCanEnforceTerms);
   fields["capabilities"] = std::move(capabilities);
   fields["engine"] = "mock";
   fields["gateway"] = script_.has_gateway;

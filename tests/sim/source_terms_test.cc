@@ -242,16 +242,6 @@ TEST_P(SourceTermsSim, ReplicasOfASourceThatNeedsTheAgentAvoidStockWorkers) {
   EXPECT_EQ(cluster.ready_of_total("m"), "2/2");
 }
 
-TEST_P(SourceTermsSim, AnOlderAgentDoesNotResolveASourceWithTerms) {
-  script.enforces_terms = false;
-  start(2, {pin('1'), kOnDemandSpec});
-  EXPECT_EQ(ready(), "False AgentRequired");
-  EXPECT_EQ(resolves(), 0U);
-  script.enforces_terms = true;
-  cluster.run_for(15s);
-  EXPECT_EQ(ready(), "True OnDemand");
-}
-
 TEST_P(SourceTermsSim, ADeniedSourceIsSentNowhere) {
   allow("s3://adapters/");
   declare({R"({"source":{"uri":"s3://other/x"}})", kOnDemandSpec}, "demand");

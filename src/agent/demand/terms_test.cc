@@ -51,7 +51,7 @@ TEST_P(AgentTermsTest, AMismatchNeverReachesTheEngine) {
   EXPECT_EQ(post(request), "DigestMismatch");
   EXPECT_EQ(acquire(request).error().reason, lora::EndpointReason::kDigestMismatch);
   EXPECT_THAT(engine.calls, IsEmpty());
-  EXPECT_THAT(adapters->capabilities(), Contains(placement::kCanEnforceTerms));
+  EXPECT_THAT(adapters->capabilities(), Contains("terms"));
 }
 
 TEST_P(AgentTermsTest, OtherTermsForALoadedNameAreCheckedAndLeaveTheEngineAlone) {

@@ -91,7 +91,6 @@ void take_version(const kinds::ServedVersion& served, TextPool& texts, Model& mo
     model.terms =
         texts.get(percent_encode(encode_json(lora::encode_source_terms(terms)), ":/,[]{}\""));
   }
-  model.needs = lora::needed_enforcement(terms);
 }
 
 // Finds the URI of an accepted version that the spec no longer names. The model's author can edit

@@ -14,7 +14,6 @@
 #include "base/text/text.h"
 #include "base/text/text_pool.h"
 #include "gateway/routing/candidate.h"
-#include "protocol/lora/source_terms.h"
 #include "protocol/placement/version.h"
 
 namespace dynamod::gateway {
@@ -39,8 +38,6 @@ struct Model {
   bool is_on_demand = false;    // Agents may load the accepted version for a request.
   bool has_ready_endpoint = false;
   bool has_interval = false;  // The operator accepts new files at its source by itself.
-  // An agent must support this level to enforce `terms`.
-  lora::Enforcement needs = lora::Enforcement::kNone;
   bool is_scaled_to_zero = false;  // see kinds::Availability
   Startup startup = Startup::kDone;
   std::uint32_t copies_max = UINT32_MAX;

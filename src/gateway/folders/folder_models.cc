@@ -41,7 +41,7 @@ constexpr Duration kMissingLimit = kFolderInterval + std::chrono::seconds(10);
 std::vector<Keeper> listing_workers(const BaseWorkers& base) {
   std::vector<Keeper> workers;
   base.for_each_worker(nullptr, [&](const WorkerPtr& worker, BaseWorkers::WorkerState state) {
-    if (state.is_usable && worker->can_publish) workers.push_back({worker, true, false});
+    if (state.is_usable) workers.push_back({worker, true, false});
   });
   return workers;
 }
@@ -201,10 +201,6 @@ Async<> FolderModels::run_lookup(Lookup lookup) {
 
 Task<std::expected<std::string, LookupResult>> FolderModels::list_directory(FolderAdapter adapter) {
   const std::vector<Keeper> workers = listing_workers(*adapter.base);
-  if (workers.empty() && adapter.base->usable() > 0) {
-    co_return std::unexpected(LookupResult{folder_misconfigured(
-        adapter.name, "the workers' agents are older than release 0.3.0. Upgrade them")});
-  }
   LookupResult failure{.cause = "no worker has answered whether its folder has it"};
   for (const WorkerPtr& worker : likely_keepers(workers, adapter.name)) {
     auto calling = upstream_.call_worker(worker, listing_request(adapter));

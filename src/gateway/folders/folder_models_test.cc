@@ -24,14 +24,8 @@ class FolderModelsTest : public GatewayTest {
     options_.base_models = {"base"};
   }
 
-  ScriptedAgent& add_lister() {
-    ScriptedAgent& agent = add_worker();
-    agent.state.capabilities.emplace_back("publish");
-    return agent;
-  }
-
   void start_with_worker() {
-    add_lister();
+    add_worker();
     start();
   }
 
@@ -201,7 +195,7 @@ TEST_F(FolderModelsTest, ADirectoryThatVanishesBeforeItsAcceptanceLeavesNoObject
 
 TEST_F(FolderModelsTest, AsksAnotherWorkerIfOneLacksTheVolume) {
   options_.folders = {kinds::parse_folder("acme/=/mnt").value()};
-  add_lister().usual = failed_listing("SourceUnavailable");
+  add_worker().usual = failed_listing("SourceUnavailable");
   start_with_worker();
   for (const char* name : {"acme/a", "acme/b", "acme/c", "acme/d", "acme/e", "acme/f"}) {
     begin_and_wait(chat(name));
@@ -215,7 +209,7 @@ TEST_F(FolderModelsTest, FollowsTheWorkersToAnotherBaseModel) {
   put_model("acme/x", loop.wall(), "on-the-old-base");
   start();
   loop.run_for(2 * kFolderInterval);
-  add_worker(json::object(), "new").state.capabilities.emplace_back("publish");
+  add_worker(json::object(), "new");
   loop.run_for(seconds(3));
   begin_and_wait(chat("acme/x"));
   EXPECT_EQ(string_at(api.all("dynamomodels").at(0), "spec.baseModelName"), "new");
@@ -260,7 +254,7 @@ TEST_F(FolderModelsTest, ARequestIsDemandWhileItWaitsForAWorker) {
   loop.run_for(seconds(10));
   EXPECT_EQ(demand().in_flight, 1);
   EXPECT_EQ(demand().held, 1);
-  add_lister();
+  add_worker();
   loop.run_for(seconds(1));
   accept("acme/x");
   EXPECT_EQ(finish(call).status, 200);
@@ -293,7 +287,7 @@ TEST_F(FolderModelsTest, WrongNamesLeaveTheRoomForHeldRequests) {
 }
 
 TEST_F(FolderModelsTest, OutlastsASilentWorkerAndAFailedWrite) {
-  add_lister().replies = {{.delay = kNever}};
+  add_worker().replies = {{.delay = kNever}};
   start();
   api.add_fault({.verb = "create", .status = 500});
   ClientCall& call = begin(chat("acme/x"));
@@ -312,13 +306,11 @@ TEST_F(FolderModelsTest, SaysWhyItCannotCreateAModel) {
   EXPECT_THAT(call.error("message"), HasSubstr("Kubernetes' API has failed"));
 }
 
-TEST_F(FolderModelsTest, NeedsOneBaseModelAndAgentsThatEnforceThePrefix) {
+TEST_F(FolderModelsTest, NeedsOneBaseModel) {
   options_.base_models = {};
   start();
   EXPECT_EQ(send(chat("acme/x")).status, 503);
   add_worker();
-  propagate();
-  EXPECT_THAT(send(chat("acme/x")).error("message"), HasSubstr("Upgrade them"));
   add_worker(json::object(), "other");
   propagate();
   EXPECT_THAT(send(chat("acme/x")).error("message"), HasSubstr("several base models"));
@@ -382,7 +374,7 @@ class WakingFolderTest : public FolderModelsTest {
     gateway_->shared().router.find_base("base")->demand().idle_state = kinds::IdleState::kWaking;
     ClientCall& call = begin_and_wait(chat("acme/x"));
     loop.run_for(seconds(10));
-    add_lister().replies = {std::move(listing)};
+    add_worker().replies = {std::move(listing)};
     agents_[0].usual.pieces = {R"({"revision":"r2"})"};
     loop.run_for(seconds(1));
     return call;
@@ -532,7 +524,7 @@ TEST_F(FolderModelsTest, ReplacesTheModelOfAnEarlierFlag) {
 
 TEST_F(FolderModelsTest, ATrainerMayPublishOverAFolder) {
   options_.publish.sources = {parse_publish_source("/run").value()};
-  add_lister().state.capabilities.emplace_back("versioned-names");
+  add_worker().state.capabilities.emplace_back("versioned-names");
   start();
   serve_first("acme/x");
   agents_[0].usual.pieces = {R"({"digest":"sha256:)" + std::string(64, '1') + "\"}"};

@@ -36,8 +36,8 @@ ApiError no_worker_answers(const BaseWorkers& base, const std::string& cause) {
     return call_unavailable(cause.empty() ? "No worker is ready"
                                           : "No worker has answered: " + cause);
   return {501, "publishing_unsupported",
-          "No worker can take a published adapter. Upgrade their agents, and give a graph of "
-          "Dynamo's workers the annotation dynamod.dev/versioned-names."};
+          "No worker can take a published adapter. Start their agents with --versioned-names, or "
+          "give a graph of Dynamo's workers the annotation dynamod.dev/versioned-names."};
 }
 
 json::object object_of(const Result<Answer>& answer) {

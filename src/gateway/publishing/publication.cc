@@ -81,11 +81,6 @@ ApiError keeps_no_copies(const DynamoModel& model) {
       "lora_name"};
 }
 
-ApiError cluster_too_old() {
-  return {501, "publishing_unsupported",
-          "The cluster does not enforce spec.source.within. Upgrade dynamod's operator and CRDs."};
-}
-
 }  // namespace
 
 Publication::Publication(const Context& context, SharedState& shared, client::KubeClient& client,
@@ -220,11 +215,9 @@ Task<Publication::Step> Publication::write(kinds::DynamoModelSpec wanted) {
   written_.spec = wanted;
   const auto edit = [&](const Found& found) { return plan_write(found, wanted); };
   CO_TRY(Found stored, co_await update_object(edit));
-  const bool is_whole = stored->spec.source == written_.spec.source;
   written_ = *std::move(stored);
   written_at_ = context_.clock.now();
-  if (is_whole) co_return Step();
-  co_return std::unexpected(cluster_too_old());
+  co_return Step();
 }
 
 Async<DynamoModel> Publication::create(kinds::DynamoModelSpec spec) {
@@ -262,7 +255,6 @@ Task<Publication::Step> Publication::await_copies(BasePtr base) {
     if (model && model->is_accepted && model->version.uid == written_.metadata.uid &&
         model->observed_generation >= written_.metadata.generation &&
         model->version.source == source && model->version.digest == spec.source->digest) {
-      if (model->needs != lora::Enforcement::kWithin) co_return std::unexpected(cluster_too_old());
       keepers = without_failed(base->keepers(&model->version), endpoints_);
     }
     if (!is_kept(keepers, 1)) lacked_copy_at = clock.now();

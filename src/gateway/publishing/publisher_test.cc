@@ -26,10 +26,8 @@ class PublisherTest : public GatewayTest {
  protected:
   void start_fleet(int workers = 2) {
     options_.publish.sources = {parse_publish_source("/run").value()};
-    for (int count = 0; count < workers; ++count) {
-      std::vector<std::string>& words = add_worker().state.capabilities;
-      words.insert(words.end(), {"publish", "versioned-names"});
-    }
+    for (int count = 0; count < workers; ++count)
+      add_worker().state.capabilities.emplace_back("versioned-names");
     see('1');
     start();
   }

@@ -99,7 +99,6 @@ TEST_F(GatewayCanaryTest, ACanaryMayBeLoadedOnDemandUnderAnyPolicy) {
 }
 
 TEST_F(GatewayCanaryTest, EachVersionHasItsOwnTerms) {
-  worker_.state.capabilities.emplace_back("terms");
   json::value patch = canary_patch(100);
   patch.at("status").as_object()["accepted"] = json::object{{"secretName", "old"}};
   change(patch);
@@ -267,7 +266,6 @@ TEST_F(GatewayCanaryTest, AnAbortTakesEffectWithoutTheOperator) {
 }
 
 TEST_F(GatewayCanaryTest, TheSpecNamesAPinnedCanaryByItsDigestToo) {
-  worker_.state.capabilities.emplace_back(placement::kCanEnforceTerms);
   worker_.state.copies[1].version.source = sha256_hex(uri_of("a"));
   worker_.state.copies[1].version.digest = "sha256:2";
   start();

@@ -21,7 +21,7 @@ class BalancerTest : public ::testing::Test {
   BalancerTest() {
     for (WorkerId id = 0; id < 3; ++id) {
       EXPECT_EQ(fleet_.add_worker("pod-" + std::to_string(id)), id);
-      report(id, {.is_snapshot = true, .capabilities = {"carry", "on-demand"}});
+      report(id, {.is_snapshot = true, .capabilities = {"carry"}});
     }
     report(0, {.copies = {{version_, "a"}}});
   }

@@ -39,7 +39,7 @@ struct WorkerLoad {
   [[nodiscard]] std::uint32_t waiting() const { return requests - std::min(started, requests); }
 
   [[nodiscard]] bool can_load() const {
-    return is_available() && takes_loads && (slots.host == 0 || kept_adapters < slots.host);
+    return is_available() && (slots.host == 0 || kept_adapters < slots.host);
   }
 
   std::uint64_t key = 0;  // rendezvous_key() of the pod's UID
@@ -48,7 +48,6 @@ struct WorkerLoad {
   std::uint32_t active_adapters = 0;  // distinct adapters among those requests
   std::uint32_t kept_adapters = 0;    // host slots that demand cannot have
   Availability availability = Availability::kAvailable;
-  bool takes_loads = true;      // its agent can load on demand
   SteadyTime queue_end = {};    // when its queued prefills and loads should be over
   SteadyTime copies_from = {};  // it gets no background copy before this time
   placement::Speeds speeds = placement::kDefaultSpeeds;  // no member is 0

@@ -299,7 +299,7 @@ TEST(ChooseWorker, FiltersByStandingAndAvailability) {
 TEST(ChooseWorker, LoadsOnlyWhereItIsPossible) {
   Fleet fleet = idle_fleet(4);
   fleet[0].load.availability = kUnusable;
-  fleet[1].load.takes_loads = false;
+  fleet[1].load.availability = Availability::kLeaving;
   fleet[2].load.kept_adapters = 8;
   EXPECT_EQ(choose(fleet, kOnDemand), add(3));
   fleet[3].load.availability = kUnusable;
@@ -325,7 +325,6 @@ TEST(ChooseWorker, KeepsItsPromisesForAnyFleet) {
       WorkerLoad& worker = candidate.load;
       set_load(worker, {below(24), below(3), 1s * below(4)});
       worker.availability = below(5) != 0 ? kAvailable : kUnusable;
-      worker.takes_loads = below(5) != 0;
       const auto presence = below(2) == 0 ? kAbsent : static_cast<Presence>(below(5));
       candidate.affinity = {presence, below(8), below(500)};
       if (worker.is_available() && presence >= kDownloading) ++copies;
@@ -346,7 +345,7 @@ TEST(ChooseWorker, KeepsItsPromisesForAnyFleet) {
     if (!choice->adds_copy && !choice->background_copy) continue;
     const std::size_t loader = choice->background_copy.value_or(choice->worker);
     ASSERT_LT(fleet.at(loader).affinity.presence, kDownloading) << round;
-    ASSERT_TRUE(fleet[loader].load.is_available() && fleet[loader].load.takes_loads) << round;
+    ASSERT_TRUE(fleet[loader].load.is_available()) << round;
     ASSERT_LT(copies, demand.copies_max) << round;
   }
 }

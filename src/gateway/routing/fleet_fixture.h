@@ -18,7 +18,7 @@ class FleetTest : public ::testing::Test {
   WorkerId add(std::vector<placement::Copy> copies = {}) {
     const WorkerId id = fleet_.add_worker("pod-" + std::to_string(++pods_));
     EXPECT_TRUE(report(id, {.is_snapshot = true,
-                            .capabilities = {"carry", "on-demand"},
+                            .capabilities = {"carry"},
                             .copies = std::move(copies)}));
     return id;
   }

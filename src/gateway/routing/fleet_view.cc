@@ -114,11 +114,7 @@ Result<> FleetView::apply(WorkerId id, const placement::HoldingsUpdate& update, 
     worker.phase = Phase::kConnected;
     worker.epoch = update.epoch;
     worker.is_capable = has_element(update.capabilities, capability_);
-    worker.enforces = placement::enforcement_of(update.capabilities);
-    worker.offers_files = has_element(update.capabilities, placement::kCanUsePeers);
     worker.reports_queue = has_element(update.capabilities, placement::kCanRecall);
-    candidates_[id].load.takes_loads =
-        has_element(update.capabilities, placement::kCanLoadOnDemand);
   } else if (worker.phase != Phase::kConnected || update.epoch != worker.epoch ||
              update.sequence != worker.sequence + 1) {
     disconnect(id);
@@ -214,10 +210,8 @@ std::span<const Candidate> FleetView::candidates(const Wanted& wanted,
     worker.affinity = {};
     worker.health = {};
     worker.held = nullptr;
+    worker.is_excluded = constraints.only.value_or(id) != id;
     // A WorkerState is rarely in the processor's cache, so it is read only if the request needs it.
-    worker.is_excluded =
-        constraints.only.value_or(id) != id ||
-        (wanted.needs != lora::Enforcement::kNone && workers_[id].enforces < wanted.needs);
     worker.is_full =
         !wanted.is_base_model() && host_slots > 0 && workers_[id].held.size() >= host_slots;
   }
@@ -350,9 +344,7 @@ FleetView::Peers FleetView::peers_for(const placement::Version& version,
       if (copy.is_kept && copy.state == CopyState::kLoaded && worker.phase == Phase::kConnected)
         kept = copy.content;
       if (copy.worker == loader) is_earlier = false;
-      if (copy.worker == loader || worker.phase != Phase::kConnected || !worker.offers_files) {
-        continue;
-      }
+      if (copy.worker == loader || worker.phase != Phase::kConnected) continue;
       if (copy.state == CopyState::kLoaded) peers.workers.push_back(copy.worker);
       if (copy.state == CopyState::kLoading && is_earlier) loading.push_back(copy.worker);
     }

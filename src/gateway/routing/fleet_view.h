@@ -32,8 +32,7 @@ struct Backlog {
 // view may be stale. That can cost a retry, but the agent checks the version of each request.
 class FleetView {
  public:
-  // A worker is used only if its snapshot lists `capability`. It gets new copies only if it also
-  // lists kCanLoadOnDemand.
+  // A worker is used only if its snapshot lists `capability`.
   explicit FleetView(std::string_view capability = placement::kCanCarry)
       : capability_(capability) {}
 
@@ -145,8 +144,6 @@ class FleetView {
     bool is_draining = false;     // The agent reports this.
     bool is_terminating = false;  // The pod shows this.
     bool is_capable = false;
-    lora::Enforcement enforces = lora::Enforcement::kNone;
-    bool offers_files = false;
     placement::EngineProgress progress = placement::EngineProgress::kNormal;
     bool was_usable = false;
     std::uint32_t own = 0;  // the requests of this gateway

@@ -26,7 +26,6 @@ TEST_F(FleetTest, UsesOnlyWorkersThatAreConnectedReadyAndCapable) {
   EXPECT_FALSE(balancer_.route(Wanted::base_model()));
   ASSERT_TRUE(report(id, {.is_snapshot = true, .capabilities = {"carry"}}));
   EXPECT_TRUE(balancer_.route(Wanted::base_model()));
-  EXPECT_FALSE(route()) << "it cannot load on demand";
   fleet_.disconnect(id);
   EXPECT_FALSE(balancer_.route(Wanted::base_model()));
   EXPECT_EQ(fleet_.usable_workers(), 0);
@@ -211,17 +210,10 @@ TEST_F(FleetTest, AllCountsReturnToZeroAfterRandomEvents) {
 }
 
 TEST_F(FleetTest, PeersAreTheHoldersAndThenTheEarlierLoaders) {
-  const auto add_peer = [this](CopyState state) {
-    const WorkerId id = add();
-    EXPECT_TRUE(report(
-        id, {.is_snapshot = true, .capabilities = {"carry", "peers"}, .copies = {copy(state)}}));
-    return id;
-  };
-  const WorkerId first = add_peer(CopyState::kLoading);
-  const WorkerId second = add_peer(CopyState::kLoading);
-  add({copy()});  // an older agent
+  const WorkerId first = add({copy(CopyState::kLoading)});
+  const WorkerId second = add({copy(CopyState::kLoading)});
   EXPECT_THAT(fleet_.peers_for(version_, first).workers, IsEmpty());
-  const WorkerId holder = add_peer(CopyState::kLoaded);
+  const WorkerId holder = add({copy(CopyState::kLoaded)});
   EXPECT_THAT(fleet_.peers_for(version_, second).workers, ElementsAre(holder, first));
   EXPECT_THAT(fleet_.peers_for({"uid-a", "source", "r2"}, second).workers, IsEmpty());
   fleet_.disconnect(holder);

@@ -9,7 +9,6 @@
 #include "gateway/routing/choice.h"
 #include "gateway/routing/held_versions.h"
 #include "gateway/routing/work_estimates.h"
-#include "protocol/lora/source_terms.h"
 #include "protocol/placement/prompt.h"
 
 namespace dynamod::gateway {
@@ -29,8 +28,6 @@ struct Wanted {
   std::string_view name;
   Demand demand = {};
   Holders holders = Holders::kAny;  // kLoadedOnly adds no copy
-  // Only a worker that supports this level may answer.
-  lora::Enforcement needs = lora::Enforcement::kNone;
   const placement::Prompt* prompt = &kNoPrompt;
   // The answer begins with its first token, so until then the request can move without losing
   // output.

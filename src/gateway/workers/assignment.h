@@ -21,7 +21,6 @@ struct Worker {
   // After this time, requests stop waiting for the worker. Its agent's updates postpone it.
   std::atomic<SteadyTime> lost_at = SteadyTime();
   std::atomic<bool> judges_progress = false;  // see placement::kCanJudgeProgress
-  std::atomic<bool> can_publish = false;      // see placement::kCanPublish
   std::atomic<bool> refuses_token = false;    // its agent does, so it gets no requests
   std::atomic<bool> sheds_load = false;       // see placement::kCanShedLoad
   std::atomic<bool> can_recall = false;       // See placement::kCanRecall.

@@ -24,7 +24,7 @@ std::string response_tag_for(std::string_view pod_uid) {
 Wanted wanted_of(const Model* model, const WorkerQuery& query) {
   Wanted wanted = model == nullptr ? Wanted::base_model()
                                    : Wanted{model->version, model->name, model->demand(),
-                                            query.holders, model->needs};
+                                            query.holders};
   wanted.prompt = query.prompt;
   wanted.is_movable = query.is_movable;
   wanted.tenant = query.tenant;
@@ -155,7 +155,7 @@ std::vector<BaseWorkers::Keeper> BaseWorkers::keepers(const placement::Version* 
     const std::vector<bool> keeps = pool->fleet.loaded_on(
         version == nullptr ? kBaseVersion : *version, FleetView::Copies::kKept);
     for (const WorkerPtr& worker : pool->workers) {
-      if (worker && worker->can_publish && worker->has_versioned_names)
+      if (worker && worker->has_versioned_names)
         found.push_back({worker, pool->fleet.load(worker->id).is_available(), keeps[worker->id]});
     }
   }

@@ -142,7 +142,6 @@ Result<> Followers::apply(Follower& follower, std::string_view line) {
     }
     follower.worker->judges_progress = has_capability(update, placement::kCanJudgeProgress);
     follower.worker->has_versioned_names = has_capability(update, placement::kCanHoldVersions);
-    follower.worker->can_publish = has_capability(update, placement::kCanPublish);
     follower.worker->sheds_load = has_capability(update, placement::kCanShedLoad);
     follower.worker->can_recall = has_capability(update, placement::kCanRecall);
     follower.worker->takes_shares = has_capability(update, placement::kCanShare);

@@ -64,10 +64,9 @@ Result<> read_term(std::string_view name, const json::value& value, SourceTerms&
 
 }  // namespace
 
-Enforcement needed_enforcement(const SourceTerms& terms) {
-  if (!terms.within.empty()) return Enforcement::kWithin;
-  const bool has_terms = !terms.secret.empty() || !terms.digest.empty() || !terms.trust.empty();
-  return has_terms ? Enforcement::kTerms : Enforcement::kNone;
+bool needs_agent(const SourceTerms& terms) {
+  return !terms.secret.empty() || !terms.digest.empty() || !terms.trust.empty() ||
+         !terms.within.empty();
 }
 
 json::object encode_source_terms(const SourceTerms& terms) {

@@ -37,11 +37,9 @@ struct SourceTerms {
   friend auto operator<=>(const SourceTerms&, const SourceTerms&) = default;
 };
 
-// Which terms a worker enforces. Each level includes those before it.
-enum class Enforcement : std::uint8_t { kNone, kTerms, kWithin };
-
-// A worker below this level must not get the source at all. One that ignores `allowed` may.
-[[nodiscard]] Enforcement needed_enforcement(const SourceTerms& terms);
+// Whether a stock worker, which ignores all terms, must not get the source. It may get one that has
+// only `allowed`.
+[[nodiscard]] bool needs_agent(const SourceTerms& terms);
 
 // The members have the names of the fields; empty ones are left out.
 [[nodiscard]] json::object encode_source_terms(const SourceTerms& terms);

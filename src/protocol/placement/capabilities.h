@@ -2,49 +2,30 @@
 // routes that come with it. Callers test these words, never a version or an engine's name.
 #pragma once
 
-#include <algorithm>
-#include <span>
-#include <string>
+#include <array>
 #include <string_view>
-
-#include "protocol/lora/source_terms.h"
 
 namespace dynamod::placement {
 
-// It streams its holdings (holdings.h).
-inline constexpr std::string_view kCanStreamHoldings = "holdings";
+// It has kEnsurePath.
+inline constexpr std::string_view kCanEnsure = "ensure";
+// Every agent lists these. Gateways and operators of 0.5.0 test each of them.
+inline constexpr auto kCommonCapabilities =
+    std::to_array<std::string_view>({"holdings", "on-demand", "resolve", "revoke", kCanEnsure,
+                                     "terms", "peers", "supersede", "publish"});
+
 // It forwards inference requests that have the headers of version.h to its engine.
 inline constexpr std::string_view kCanCarry = "carry";
-// It loads and evicts copies for requests.
-inline constexpr std::string_view kCanLoadOnDemand = "on-demand";
 // It holds two versions of one name side by side.
 inline constexpr std::string_view kCanHoldVersions = "versioned-names";
-// It enforces a load's terms (protocol/lora/source_terms.h), and reads oci://, gs:// and az://.
-inline constexpr std::string_view kCanEnforceTerms = "terms";
-// It also enforces the term `within`, and has kDigestPath and kEngineSettingsPath.
-inline constexpr std::string_view kCanPublish = "publish";
 // It reports EngineProgress, ends the requests of a stalled engine itself, and sets kFaultHeader.
 inline constexpr std::string_view kCanJudgeProgress = "progress";
-// It takes the hints of peers.h in a load, a resolve and a carried request.
-inline constexpr std::string_view kCanUsePeers = "peers";
-// A load of another source, an unload or a revocation ends a name's earlier downloads at once, and
-// its list says which names are busy (worker::AdapterReport::is_busy).
-inline constexpr std::string_view kCanSupersede = "supersede";
-// It has the route of that name.
-inline constexpr std::string_view kCanResolve = "resolve";
-inline constexpr std::string_view kCanRevoke = "revoke";
-inline constexpr std::string_view kCanEnsure = "ensure";
-inline constexpr std::string_view kCanShare = "shares";  // see window_shares.h
+// A Dynamo worker's agent takes the gateways' shares of its window; see window_shares.h.
+inline constexpr std::string_view kCanShare = "shares";
 // Its fair queue protects the engine from overload, and it has kMovesPath.
 inline constexpr std::string_view kCanShedLoad = "shedding";
 // It reports its queue in its holdings, and gives waiting requests back; see kMovesPath.
 inline constexpr std::string_view kCanRecall = "recall";
-
-[[nodiscard]] inline lora::Enforcement enforcement_of(std::span<const std::string> capabilities) {
-  if (std::ranges::count(capabilities, kCanPublish) > 0) return lora::Enforcement::kWithin;
-  return std::ranges::count(capabilities, kCanEnforceTerms) > 0 ? lora::Enforcement::kTerms
-                                                                : lora::Enforcement::kNone;
-}
 
 // POST {"source":{"uri":"..."}}: resolves and checks a source without downloading its weights.
 // Answers as POST /v1/loras does, with "revision" on success and "reason" on failure.

@@ -42,8 +42,8 @@ struct AdapterReport {
   bool moves = false;                   // as LoadRequest::moves of its last load
   std::string integrity = {};           // lora::integrity_hash() of the terms that its content has met
   // A POST or DELETE of this name is running or queued; `state` alone does not show that. If an
-  // agent has placement::kCanSupersede, and its list has no busy report for a name, then every load
-  // of that name that has reached it has ended. Loads on demand do not count.
+  // agent's list has no busy report for a name, then every load of that name that has reached it
+  // has ended. Loads on demand do not count.
   bool is_busy = false;
   lora::AdapterSummary summary = {};
 

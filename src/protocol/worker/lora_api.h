@@ -26,9 +26,9 @@ inline constexpr std::string_view kHealthPath = "/health";
 // bytes and all that our agent tells of each.
 inline constexpr std::size_t kAnswerSizeMax = std::size_t{8} << 20;
 
-// With placement::kCanSupersede, a load of the same name with another URI, revision or terms, an
-// unload of the name, or a revocation of `uid` ends this load unless its files have arrived. It is
-// then answered with the reason LoadFailed, and leaves no failure in the list.
+// On an agent, a load of the same name with another URI, revision or terms, an unload of the name,
+// or a revocation of `uid` ends this load unless its files have arrived. It is then answered with
+// the reason LoadFailed, and leaves no failure in the list.
 struct LoadRequest {
   std::string name;
   std::string uri;
@@ -36,8 +36,8 @@ struct LoadRequest {
   std::string uid = {};       // for our agent: the DynamoModel's UID
   std::string revision = {};  // for our agent: the revision to load; "" for the current one
   bool moves = false;  // for our agent: the operator releases this copy when the pod terminates
-  lora::SourceTerms terms = {};  // for an agent with the capability: "terms", beside "source"
-  // Hints for an agent with placement::kCanUsePeers; others ignore them. The base URLs of agents
+  lora::SourceTerms terms = {};  // for our agent: "terms", beside "source"
+  // Hints for our agent; stock workers ignore them. The base URLs of agents
   // that hold the content, such as "http://10.0.1.5:9090". Only placement::kPeersMax are sent.
   std::vector<std::string> peers = {};
   // "sha256:<hex>": what those peers, or this agent's cache, hold for `uid` and `uri`. It is no pin:
@@ -56,7 +56,7 @@ struct ResolveHints {
   std::vector<std::string> peers = {};
   std::string known_digest = {};
   // For a caller that has other agents to ask: how long the source may take to list its files. With
-  // zero, only a cache answers. Agents up to 0.2.0 ignore it, and allow 20 s for a digest.
+  // zero, only a cache answers.
   std::optional<Duration> listing_limit = {};
 };
 
@@ -79,7 +79,7 @@ struct ResidentCopy {
   std::string uid = {};  // of its model
   std::string revision = {};
   std::string digest = {};
-  std::string source = {};  // This is the hash of the URI. Agents before 0.4.0 leave it out.
+  std::string source = {};  // This is the hash of the URI.
 };
 
 // The JSON object that every /v1/loras answer is. Fields that are absent or of another type are

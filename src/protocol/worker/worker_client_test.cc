@@ -115,11 +115,7 @@ TEST_F(WorkerClientTest, ResolvesAndRevokesThroughAnAgent) {
 
   agent.answer = R"({"status":"success","loras":{},"hostSlots":4,"gateway":true,)"
                  R"("capabilities":["resolve","on-demand","novel"]})";
-  const WorkerTraits traits{.host_slots = 4,
-                            .reads_uids = true,
-                            .loads_on_demand = true,
-                            .resolves = true,
-                            .has_gateway = true};
+  const WorkerTraits traits{.host_slots = 4, .has_agent = true, .has_gateway = true};
   EXPECT_EQ(list().traits, traits);
   net.close("10.0.1.6:9090");
 }

@@ -8,19 +8,10 @@
 namespace dynamod::worker {
 
 WorkerTraits traits_of(const LoraAnswer& list) {
-  const auto can = [&](std::string_view capability) {
-    return std::ranges::find(list.capabilities, capability) != list.capabilities.end();
-  };
   return {.host_slots = list.slots.host,
-          .reads_uids = !list.capabilities.empty(),
-          .loads_on_demand = can(placement::kCanLoadOnDemand),
-          .holds_versions = can(placement::kCanHoldVersions),
-          .resolves = can(placement::kCanResolve),
-          .revokes = can(placement::kCanRevoke),
+          .has_agent = !list.capabilities.empty(),
+          .holds_versions = std::ranges::count(list.capabilities, placement::kCanHoldVersions) > 0,
           .has_gateway = list.has_gateway,
-          .enforces = placement::enforcement_of(list.capabilities),
-          .uses_peers = can(placement::kCanUsePeers),
-          .supersedes = can(placement::kCanSupersede),
           .is_sick = list.progress == placement::EngineProgress::kStalled ||
                      list.progress == placement::EngineProgress::kPaused,
           .is_paused = list.progress == placement::EngineProgress::kPaused};

@@ -3,7 +3,6 @@
 
 #include <cstdint>
 
-#include "protocol/lora/source_terms.h"
 #include "protocol/worker/lora_api.h"
 
 namespace dynamod::worker {
@@ -11,16 +10,12 @@ namespace dynamod::worker {
 // The default describes a stock worker.
 struct WorkerTraits {
   std::uint32_t host_slots = 0;  // 0 if it reports no limit
-  bool reads_uids = false;       // it takes the uid, revision and moves of a load
-  bool loads_on_demand = false;
+  // An agent takes the uid, revision, moves, terms and peers of a load. It resolves, revokes, loads
+  // on demand, and lets a later operation on a name supersede an earlier one.
+  bool has_agent = false;
   bool holds_versions = false;  // two versions of one name, side by side
-  bool resolves = false;
-  bool revokes = false;
   bool has_gateway = false;
-  lora::Enforcement enforces = lora::Enforcement::kNone;
-  bool uses_peers = false;  // placement::kCanUsePeers
-  bool supersedes = false;  // placement::kCanSupersede
-  bool is_sick = false;     // its engine is stalled or paused
+  bool is_sick = false;  // its engine is stalled or paused
   bool is_paused = false;
 
   friend bool operator==(const WorkerTraits&, const WorkerTraits&) = default;

@@ -1,15 +1,12 @@
 #include "controllers/model/calls/resolver.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 namespace dynamod::controllers::model {
 
 namespace {
 
-constexpr std::array kEnforcements{lora::Enforcement::kNone, lora::Enforcement::kTerms,
-                                   lora::Enforcement::kWithin};
 constexpr std::size_t kResolvesPerAgent = 8;    // an agent also serves requests
 constexpr std::size_t kResolvesPerFleet = 128;  // all of them may read one store
 // Polls leave room for new models, because a store that is down keeps each call for seconds.
@@ -51,55 +48,43 @@ Resolver::Resolver(const Context& context, worker::WorkerClient& client, OnChang
       on_change_(std::move(on_change)),
       tasks_(context.executor) {}
 
-Resolver::QueuePtr Resolver::queue_of(const QueueKey& key) {
-  QueuePtr& queue = fleets_[key];
+Resolver::QueuePtr Resolver::queue_of(const std::string& fleet) {
+  QueuePtr& queue = fleets_[fleet];
   if (!queue) queue = std::make_shared<Queue>();
   return queue;
 }
 
 void Resolver::set_workers(const std::string& fleet, const std::vector<WorkerView>& workers) {
-  for (const lora::Enforcement needs : kEnforcements) {
-    const QueuePtr queue = queue_of({fleet, needs});
-    std::map<std::string, std::shared_ptr<Agent>> known;
-    for (const auto& agent : std::exchange(queue->agents, {}))
-      known[agent->address.origin()] = agent;
-    for (const WorkerView& worker : workers) {
-      if (!worker.answers() || !worker.traits.resolves || worker.terminating ||
-          worker.traits.enforces < needs)
-        continue;
-      std::shared_ptr<Agent>& agent = known[worker.address.origin()];
-      if (!agent) agent = std::make_shared<Agent>(Agent{worker.address});
-      agent->enforces_terms = worker.traits.enforces != lora::Enforcement::kNone;
-      queue->agents.push_back(agent);
-    }
-    for (const WorkerView& worker : workers) {
-      if (worker.answers() && worker.terminating) known.erase(worker.address.origin());
-    }
-    for (const auto& agent : queue->agents) known.erase(agent->address.origin());
-    for (const auto& [origin, lost] : known) {
-      if (queue->agents.empty()) break;
-      for (const auto& interruption : std::exchange(lost->running, {})) interruption->interrupt();
-    }
-    start_calls(queue);
+  const QueuePtr queue = queue_of(fleet);
+  std::map<std::string, std::shared_ptr<Agent>> known;
+  for (const auto& agent : std::exchange(queue->agents, {})) known[agent->address.origin()] = agent;
+  for (const WorkerView& worker : workers) {
+    if (!worker.answers() || !worker.traits.has_agent || worker.terminating) continue;
+    std::shared_ptr<Agent>& agent = known[worker.address.origin()];
+    if (!agent) agent = std::make_shared<Agent>(Agent{worker.address});
+    queue->agents.push_back(agent);
   }
+  for (const WorkerView& worker : workers) {
+    if (worker.answers() && worker.terminating) known.erase(worker.address.origin());
+  }
+  for (const auto& agent : queue->agents) known.erase(agent->address.origin());
+  for (const auto& [origin, lost] : known) {
+    if (queue->agents.empty()) break;
+    for (const auto& interruption : std::exchange(lost->running, {})) interruption->interrupt();
+  }
+  start_calls(queue);
 }
 
-bool Resolver::has_agent(const std::string& fleet, const ModelVersion& version) const {
-  const auto found = fleets_.find({fleet, version.needs});
+bool Resolver::has_agent(const std::string& fleet) const {
+  const auto found = fleets_.find(fleet);
   return found != fleets_.end() && !found->second->agents.empty();
 }
 
 bool Resolver::is_busy(const std::string& fleet) const {
   const auto is_wanted = [](const std::weak_ptr<Job>& job) { return !job.expired(); };
-  return std::ranges::any_of(kEnforcements, [&](lora::Enforcement needs) {
-    const auto found = fleets_.find({fleet, needs});
-    return found != fleets_.end() &&
-           (found->second->calls > 0 || std::ranges::any_of(found->second->waiting, is_wanted));
-  });
-}
-
-void Resolver::forget_fleet(const std::string& fleet) {
-  for (const lora::Enforcement needs : kEnforcements) fleets_.erase({fleet, needs});
+  const auto found = fleets_.find(fleet);
+  return found != fleets_.end() &&
+         (found->second->calls > 0 || std::ranges::any_of(found->second->waiting, is_wanted));
 }
 
 // Returns the job for this version, or null. A job for another version is dropped.
@@ -149,7 +134,7 @@ void Resolver::submit(const std::string& fleet, const kinds::DynamoModel& model,
   auto& caches = job->call.caches;
   if (call.version.terms && !call.version.terms->digest.empty() && caches.size() > 1)
     caches.push_back(call.caches.front());
-  const QueuePtr queue = queue_of({fleet, call.version.needs});
+  const QueuePtr queue = queue_of(fleet);
   // Without agents nothing leaves the queue, so the jobs of edited models are dropped here.
   if (queue->waiting.size() > 2 * jobs_.size())
     std::erase_if(queue->waiting, [](const auto& waiting) { return waiting.expired(); });
@@ -201,8 +186,7 @@ void Resolver::start_calls(const QueuePtr& queue) {
 Async<> Resolver::call(QueuePtr queue, std::shared_ptr<Agent> agent, std::shared_ptr<Job> job) {
   const ModelVersion version = job->call.version;
   const worker::WorkerAddress address(agent->address, job->model.ns);
-  const lora::SourceTerms terms =
-      version.terms && agent->enforces_terms ? *version.terms : lora::SourceTerms();
+  const lora::SourceTerms terms = version.terms ? *version.terms : lora::SourceTerms();
   const bool names_model = !job->call.asks_source_first && job->call.takes_cache;
   worker::ResolveHints hints{.uid = names_model ? job->uid : ""};
   // Only the last call waits for a slow source, so one that hangs hides no agent's cache.

@@ -28,14 +28,15 @@ class Resolver {
   // `client` and the context's services outlive the resolver. stop() it before it is destroyed.
   Resolver(const Context& context, worker::WorkerClient& client, OnChange on_change);
 
-  // Sets the fleet's agents. Calls stay queued while none is suitable, and calls on an agent that
-  // has stopped answering move to another.
+  // Sets the fleet's agents. Calls stay queued while there is none, and calls on an agent that has
+  // stopped answering move to another.
   void set_workers(const std::string& fleet, const std::vector<WorkerView>& workers);
-  [[nodiscard]] bool has_agent(const std::string& fleet, const ModelVersion& version) const;
+  [[nodiscard]] bool has_agent(const std::string& fleet) const;
 
   // Whether a call is queued or in flight.
   [[nodiscard]] bool is_busy(const std::string& fleet) const;
-  void forget_fleet(const std::string& fleet);
+
+  void forget_fleet(const std::string& fleet) { fleets_.erase(fleet); }
 
   // Returns the resolution of `version` on this track, which is empty if none was submitted. One
   // for another version is discarded. When a source with an interval is first seen, it becomes due
@@ -63,7 +64,6 @@ class Resolver {
 
   struct Agent {
     Url address;
-    bool enforces_terms = false;
     std::size_t calls = 0;
     std::set<std::shared_ptr<Interruption>> running = {};
   };
@@ -76,10 +76,8 @@ class Resolver {
   };
 
   using QueuePtr = std::shared_ptr<Queue>;
-  // A fleet has a queue for each level of enforcement that sources need.
-  using QueueKey = std::pair<std::string, lora::Enforcement>;
 
-  QueuePtr queue_of(const QueueKey& key);
+  QueuePtr queue_of(const std::string& fleet);
   [[nodiscard]] std::shared_ptr<Job> find_job(const kinds::DynamoModel& model, Track track,
                                               const ModelVersion& version);
   std::shared_ptr<Job> add_job(const kinds::DynamoModel& model, Track track,
@@ -95,7 +93,7 @@ class Resolver {
   Context context_;
   worker::WorkerClient& client_;
   OnChange on_change_;
-  std::map<QueueKey, QueuePtr> fleets_;
+  std::map<std::string, QueuePtr> fleets_;
   std::map<std::pair<kube::ObjectKey, Track>, std::shared_ptr<Job>> jobs_;
   TaskGroup tasks_;
 };

@@ -22,7 +22,7 @@ class ResolverTest : public ::testing::Test, public http::Handler {
     net_.listen("10.0.0.1:9090", *this);
     WorkerView worker;
     worker.address = parse_url("http://10.0.0.1:9090").value();
-    worker.callable = worker.listed_once = worker.traits.resolves = true;
+    worker.callable = worker.listed_once = worker.traits.has_agent = true;
     resolver_.set_workers("fleet", {worker});
   }
 

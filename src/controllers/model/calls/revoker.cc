@@ -35,7 +35,7 @@ void Revoker::set_workers(const std::string& fleet, const std::vector<WorkerView
   auto before = std::exchange(journal->cursors, {});
   for (const auto& [pod, cursor] : before) cursor->answers = false;  // ends its sender
   for (const WorkerView& worker : workers) {
-    if (!worker.callable || !(worker.traits.revokes || worker.is_unknown_agent())) continue;
+    if (!worker.callable || !(worker.traits.has_agent || worker.is_unknown_agent())) continue;
     const WorkerIdentity& identity = worker;
     std::shared_ptr<Cursor> cursor = before[worker.pod_name];
     if (!cursor || cursor->identity != identity) cursor = std::make_shared<Cursor>(identity);

@@ -71,9 +71,7 @@ void Trials::submit(const RunPtr& run, const TrialPlan& plan, const TrialCall& c
                                        .uid = run->uid,
                                        .uri = plan.version.uri,
                                        .revision = plan.version.revision,
-                                       .terms = worker.traits.enforces != lora::Enforcement::kNone
-                                                    ? demand_terms(plan.version)
-                                                    : lora::SourceTerms(),
+                                       .terms = demand_terms(plan.version),
                                        .hold = kEnsureHold,
                                        .peers = call.hints.peers,
                                        .known_digest = call.hints.digest,

@@ -85,9 +85,8 @@ std::vector<std::string> GateReconciler::missing_on(const kube::Pod& pod) const 
     models.push_back(services_.caches.models.find(key));
   for (const auto& model : models) {
     if (!model || gets_no_loads(*model)) continue;
-    if (worker.listed_once && worker.traits.enforces < lora::Enforcement::kWithin &&
-        worker.traits.enforces <
-            describe_source(services_.policy.policy(), *model, {}).version.needs)
+    if (worker.listed_once && !worker.traits.has_agent &&
+        describe_source(services_.policy.policy(), *model, {}).version.needs_agent)
       continue;
     // During a rename, clients use the accepted name.
     const auto& accepted = model->status.accepted;

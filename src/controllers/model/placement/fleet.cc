@@ -29,8 +29,8 @@ bool stays_usable(const WorkerView& worker) {
   return worker.is_in_service && worker.is_reachable() && !worker.traits.is_sick;
 }
 
-bool lacks_agent(const WorkerView& worker, lora::Enforcement needs) {
-  return worker.answers() && worker.traits.enforces < needs;
+bool lacks_agent(const WorkerView& worker, bool needs_agent) {
+  return needs_agent && worker.answers() && !worker.traits.has_agent;
 }
 
 Obstacle capacity_exceeded(const Occupancy& occupancy, const WorkerView& full, std::size_t placed,
@@ -148,7 +148,7 @@ std::optional<std::size_t> Fleet::index_of(const Text& pod_uid) const {
 SlotShares Occupancy::shares(const WorkerView& worker) const {
   return share_slots(worker.host_slots,
                      {.all_models = demand.all_models,
-                      .has_on_demand = demand.has_on_demand && worker.traits.loads_on_demand});
+                      .has_on_demand = demand.has_on_demand && worker.traits.has_agent});
 }
 
 std::size_t Occupancy::free_slots(const WorkerView& worker) const {
@@ -209,7 +209,7 @@ Assignment assign_copies(const Occupancy& occupancy, const CopiesWanted& wanted)
       continue;
     }
     const bool is_suitable =
-        !lacks_agent(worker, wanted.needs) && !wanted.avoided.contains(worker.pod_uid);
+        !lacks_agent(worker, wanted.needs_agent) && !wanted.avoided.contains(worker.pod_uid);
     const bool is_usable = is_offered || (is_own ? stays_usable(worker) : worker.is_usable());
     candidates.push_back(candidate_of(worker, is_suitable && is_usable));
     candidates.back().takes_scarce_slot = is_rationed && !is_own;
@@ -251,14 +251,14 @@ bool would_move(const Occupancy& occupancy, const LedgerEntry& entry,
   const Fleet& fleet = occupancy.fleet;
   CopiesWanted wanted{.model_key = entry.model_key,
                       .copies = entry.wanted,
-                      .needs = entry.needs,
+                      .needs_agent = entry.needs_agent,
                       .offered = offered};
   std::vector<Candidate> candidates;
   for (const KeptCopy& copy : entry.copies) {
     const auto index = copy.is_assigned ? fleet.index_of(copy.pod_uid) : std::nullopt;
     if (!index) continue;
     const WorkerView& worker = fleet.workers()[*index];
-    const bool is_usable = stays_usable(worker) && !lacks_agent(worker, entry.needs);
+    const bool is_usable = stays_usable(worker) && !lacks_agent(worker, entry.needs_agent);
     candidates.push_back(candidate_of(worker, is_usable));
     wanted.own.push_back(*index);
   }

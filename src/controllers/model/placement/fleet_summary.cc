@@ -31,12 +31,12 @@ Obstacle no_gateway(std::string_view need) {
 
 std::optional<Obstacle> demand_obstacle(const Occupancy& occupancy, bool has_answer) {
   const Fleet& fleet = occupancy.fleet;
-  if (has_answer && !has_trait(fleet, &worker::WorkerTraits::loads_on_demand))
-    return no_gateway("OnDemand needs agents and a gateway, and no worker has such an agent");
+  if (has_answer && !has_trait(fleet, &worker::WorkerTraits::has_agent))
+    return no_gateway("OnDemand needs agents and a gateway, and no worker has an agent");
   if (has_answer && !has_trait(fleet, &worker::WorkerTraits::has_gateway))
     return no_gateway("OnDemand needs a gateway, and none is connected to the workers");
   const auto can_load = [](const WorkerView& one) {
-    return one.traits.loads_on_demand && one.is_usable() && one.pod_ready;
+    return one.traits.has_agent && one.is_usable() && one.pod_ready;
   };
   if (!any_answering(fleet, can_load)) {
     return Obstacle{word_of(kinds::Reason::kNoReadyEndpoints),
@@ -100,7 +100,7 @@ FleetSummary summarize_fleet(const Occupancy& occupancy,
   if (summary.has_dynamo && !has_good_frontend) summary.replicas_routing = Routing::kAssumed;
   if (summary.replicas_obstacle) summary.replicas_routing = Routing::kMissing;
 
-  const bool can_load = has_gateway && has_trait(fleet, &worker::WorkerTraits::loads_on_demand);
+  const bool can_load = has_gateway && has_trait(fleet, &worker::WorkerTraits::has_agent);
   summary.on_demand_routing = can_load ? summary.replicas_routing : Routing::kMissing;
   if (!summary.on_demand_obstacle) summary.on_demand_obstacle = summary.replicas_obstacle;
   return summary;

@@ -150,8 +150,8 @@ TEST(SummarizeFleet, NamesWhatEachPolicyLacks) {
   const PodPtr allocating = frontend_with({lora_on});
   const PodPtr foreign = frontend_with({}, "another graph");
   const worker::WorkerTraits stock;
-  const worker::WorkerTraits agent{.loads_on_demand = true};
-  const worker::WorkerTraits followed{.loads_on_demand = true, .has_gateway = true};
+  const worker::WorkerTraits agent{.has_agent = true};
+  const worker::WorkerTraits followed{.has_agent = true, .has_gateway = true};
 
   const struct {
     bool is_dynamo;
@@ -190,7 +190,7 @@ TEST(SummarizeFleet, NamesWhatEachPolicyLacks) {
 
 TEST(SummarizeFleet, GivesAGatewayTimeAfterARestartOfEverything) {
   WorkerView only = fleet_worker("w-0");
-  only.traits = {.loads_on_demand = true};
+  only.traits = {.has_agent = true};
   const Ledger ledger;
   for (const bool awaits : {true, false}) {
     only.awaits_gateway = awaits;
@@ -205,7 +205,7 @@ TEST(SummarizeFleet, GivesAGatewayTimeAfterARestartOfEverything) {
 
 TEST(SummarizeFleet, NeedsAReadyAgentWithAFreeSlotForDemand) {
   WorkerView only = fleet_worker("w-0", 2);
-  only.traits = {.loads_on_demand = true, .has_gateway = true};
+  only.traits = {.has_agent = true, .has_gateway = true};
   const Ledger ledger;
   const auto obstacle = [&](std::size_t all_models) {
     const Fleet fleet({only});
@@ -221,7 +221,7 @@ TEST(JudgeNewcomer, LeavesEachRoleASlotForRequests) {
   using enum Admission;
   const auto agent = [](const std::string& name, std::uint32_t slots) {
     WorkerView made = fleet_worker(name, slots);
-    made.traits = {.loads_on_demand = true, .has_gateway = true};
+    made.traits = {.has_agent = true, .has_gateway = true};
     made.traits.holds_versions = true;
     made.is_prefill = name.starts_with('p');
     return made;

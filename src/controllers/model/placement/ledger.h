@@ -29,7 +29,7 @@ struct LedgerEntry {
   std::size_t wanted = 0;       // copies in each group
   bool is_short = false;        // It lacks copies, so a change of the workers concerns it.
   std::vector<KeptCopy> copies = {};
-  lora::Enforcement needs = lora::Enforcement::kNone;  // what a worker must be able to enforce
+  bool needs_agent = false;  // see ModelVersion
 
   friend bool operator==(const LedgerEntry&, const LedgerEntry&) = default;
 };

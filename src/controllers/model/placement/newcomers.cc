@@ -29,7 +29,7 @@ Admission judge_newcomer(const Occupancy& occupancy) {
   if (std::ranges::none_of(workers, &WorkerView::takes_trials)) return Admission::kUndecided;
   std::map<bool, bool> role_keeps_slot;  // The key says whether the role prefills.
   for (const WorkerView& worker : workers) {
-    if (worker.takes_trials() && worker.traits.loads_on_demand)
+    if (worker.takes_trials() && worker.traits.has_agent)
       role_keeps_slot[worker.prefills()] |= occupancy.free_slots(worker) > 1;
   }
   return std::ranges::count(std::views::values(role_keeps_slot), false) == 0 ? Admission::kGranted

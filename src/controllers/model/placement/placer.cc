@@ -147,16 +147,16 @@ void Placer::observe_resolution(ModelWorld& world) {
   if (model.metadata.deleting() || !world.problems.empty() || is_halted(world) ||
       world.conflict_owner)
     return resolver_.forget(model.metadata.key(), Track::kWanted);
-  // Only an agent that enforces terms can tell the digest.
+  // Only an agent can tell the digest.
   if (!source.expected_digest.empty() && base_of(model).summary.has_answer &&
-      !resolver_.has_agent(base_of(model).id, source.version_to_resolve()))
+      !resolver_.has_agent(base_of(model).id))
     source.expected_digest.clear();
   source.resolution =
       resolver_.find(model, Track::kWanted, source.version_to_resolve(), source.interval);
   if (!keeps_resolution(world)) resolver_.forget(model.metadata.key(), Track::kWanted);
   if (!source.request.empty() || changes_secret(world) ||
-      (source.version.needs != lora::Enforcement::kNone && is_on_demand(model)))
-    source.has_resolver = resolver_.has_agent(base_of(model).id, source.version);
+      (source.version.needs_agent && is_on_demand(model)))
+    source.has_resolver = resolver_.has_agent(base_of(model).id);
 }
 
 void Placer::observe_frontends(ModelWorld& world) {
@@ -247,7 +247,7 @@ std::vector<EndpointView> Placer::assign(ModelWorld& world, const std::vector<st
                               .copies = world.placement->copies,
                               .spares = spares_for(world) + substitutes.count,
                               .own = {own.begin(), own.end()},
-                              .needs = world.source.version.needs,
+                              .needs_agent = world.source.version.needs_agent,
                               .avoided = failing_engines(world),
                               .unable_to_store = std::move(unable_to_store),
                               .accepts_fewer = !world.placement->small_groups.empty()};
@@ -272,7 +272,7 @@ void Placer::record(const ModelWorld& world) {
                     .wanted = mode_of(world) == Mode::kActive ? world.placement->copies : 0,
                     .is_short = world.placement->shortage || world.placement->wants_substitutes ||
                                 !world.placement->small_groups.empty(),
-                    .needs = world.source.version.needs};
+                    .needs_agent = world.source.version.needs_agent};
   for (const EndpointView& endpoint : world.endpoints) {
     if (!endpoint.is_endpoint) continue;
     const WorkerView& worker = *endpoint.worker;

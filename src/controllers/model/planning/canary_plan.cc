@@ -55,10 +55,7 @@ std::optional<CanaryResult> obstacle_in_workers(const ModelWorld& world, bool ne
     return {{state_without_gateway(world), CanaryCause::kNoGateway}};
   if (const auto* found = find_worker(world, [](auto& one) { return !one.traits.holds_versions; }))
     return {{kRejected, CanaryCause::kOneVersionPerName, found->pod_name}};
-  const auto* outdated = find_worker(
-      world, [&](auto& one) { return one.traits.enforces < world.canary.version.needs; });
-  if (outdated == nullptr) return std::nullopt;
-  return {{kRejected, CanaryCause::kOldAgent, outdated->pod_name}};
+  return std::nullopt;
 }
 
 CanaryResult serving_result(const ModelWorld& world, const ModelPlan& plan,

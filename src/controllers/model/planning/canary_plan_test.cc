@@ -162,9 +162,6 @@ TEST(PlanCanary, CallsNoWorkerWhileSomethingForbidsIt) {
          stored.observed_generation = s.model.metadata.generation;
        },
        kRejected, "GatewayRequired 0% 0/0"},
-      {"old agent",
-       [](S& s) { s.model.spec.canary->source.secret_ref = {{"s"}}; s.workers[1].traits.enforces = lora::Enforcement::kNone; },
-       kRejected, "AgentRequired 0% 0/0"},
       {"suspended", [](S& s) { s.model.spec.suspend = true; }, kWaiting, "Suspended 0% 0/0"},
       {"no stable version", [](S& s) { s.accept(); s.model.status.accepted.reset(); s.model.spec.source->interval = "1m"; }, kWaiting, "Waiting 0% 0/0"},
       {"no worker", [](S& s) { s.workers.clear(); }, kWaiting, "NoReadyEndpoints 0% 0/0"},

@@ -76,7 +76,7 @@ CopyState obstacle_to(const ModelWorld& world, const EndpointView& view, const s
   if (!worker.callable && !is_denied) return CopyState::kPodNotReady;
   if (worker.contact) return CopyState::kNoContact;
   if (!worker.listed_once) return CopyState::kNotListedYet;
-  if (worker.traits.enforces < version.needs) return CopyState::kAgentRequired;
+  if (version.needs_agent && !worker.traits.has_agent) return CopyState::kAgentRequired;
   if (view.blocking_debt != nullptr) return CopyState::kLeftoverCollision;
   if (colliding_former_name(world, view, name) != nullptr) return CopyState::kFormerNameCollision;
   return view.id_collision ? CopyState::kIdCollision : CopyState::kMissing;

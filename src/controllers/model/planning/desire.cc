@@ -14,7 +14,7 @@ namespace {
 // A terminating agent lets its pod stop only when its copies are released. Without a gateway it
 // does not wait, and an old Dynamo worker would answer its last requests with the base model.
 bool awaits_release(const ModelWorld& world, const CopyPlan& copy) {
-  return copy.worker.terminating && copy.worker.traits.reads_uids &&
+  return copy.worker.terminating && copy.worker.traits.has_agent &&
          !copy.worker.falls_back_unchecked() &&
          (world.placement || (copy.adapter.told && copy.adapter.told->moves));
 }
@@ -57,7 +57,7 @@ void desire_former_name(const ModelWorld& world, const Goal& goal, const std::st
     return one.view.is_endpoint && one.worker.gets_requests() && one.view.adapter(name).listed;
   });
   for (EndpointPlan& one : endpoints) {
-    const bool yields = one.worker.traits.reads_uids
+    const bool yields = one.worker.traits.has_agent
                             ? one.worker.terminating && has_staying_copy
                             : !world.placement && one.failure != nullptr &&
                                   one.failure->reason == lora::EndpointReason::kCapacityExceeded;
@@ -115,7 +115,7 @@ void desire_last_good(const ModelWorld& world, const Goal& goal, std::span<Endpo
     const bool has_failed = is_paused || one.has_failed() || one.state == CopyState::kAgentRequired;
     // A copy from a peer is quick, and the update may take longer than the old workers stay.
     const bool copies_first =
-        goal.versions.is_update && one.worker.traits.uses_peers && has_peer && !failed;
+        goal.versions.is_update && one.worker.traits.has_agent && has_peer && !failed;
     // A spare stays free to try the new source, unless the frontend depends on its copy.
     const bool is_spare = world.placement && !one.worker.needs_every_copy &&
                           serving[one.worker.group] >= world.placement->copies;

@@ -85,7 +85,7 @@ void delay_unload(const ModelWorld& world, const Goal& goal, Group& group, Endpo
   // An agent's pod stops only when its copies are released, and is killed with its requests at the
   // end of the grace period. That wait gains nothing if no worker is going to load a replacement.
   // An update that has released the pod has already waited for as long as it should.
-  if (worker.terminating_since && worker.traits.reads_uids &&
+  if (worker.terminating_since && worker.traits.has_agent &&
       (group.established == group.assigned || worker.is_next_to_stop)) {
     if (now >= *worker.terminating_since + kReplacementWait) return;
     wake_at(one.recheck_at, *worker.terminating_since + kReplacementWait);

@@ -93,7 +93,7 @@ TEST(PlanReleases, ComesBackWhenTheNewCopyIsEstablished) {
 TEST(PlanReleases, LetsAnAgentStopIfNoReplacementIsComing) {
   const auto steps = [](std::size_t copies, std::string_view workers, Duration terminating_for) {
     ModelWorld world = placed_world(copies, workers);
-    worker_of(world, 0).traits.reads_uids = true;
+    worker_of(world, 0).traits.has_agent = true;
     worker_of(world, 0).terminating_since = kNow - terminating_for;
     return planned_steps(world);
   };
@@ -105,7 +105,7 @@ TEST(PlanReleases, LetsAnAgentStopIfNoReplacementIsComing) {
 
 TEST(PlanReleases, LetsAnAgentStopThatAnUpdateHasReleased) {
   ModelWorld world = placed_world(1, "tE");
-  worker_of(world, 0).traits.reads_uids = true;
+  worker_of(world, 0).traits.has_agent = true;
   worker_of(world, 0).terminating_since = kNow - kReplacementWait;
   EXPECT_EQ(planned_steps(world), ".L");
   worker_of(world, 0).is_next_to_stop = true;
@@ -116,7 +116,7 @@ TEST(PlanReleases, LeavesTheCopyOfATerminatingWorkerThatWouldUseTheBaseModel) {
   ModelWorld world = placed_world(1, "Ntt");
   worker_of(world, 1).falls_back_to_base = true;
   EXPECT_EQ(planned_steps(world), "..U");
-  worker_of(world, 1).traits.reads_uids = true;
+  worker_of(world, 1).traits.has_agent = true;
   EXPECT_EQ(planned_steps(world), "..U");
   worker_of(world, 1).traits.has_gateway = true;
   EXPECT_EQ(planned_steps(world), ".UU");
@@ -125,7 +125,7 @@ TEST(PlanReleases, LeavesTheCopyOfATerminatingWorkerThatWouldUseTheBaseModel) {
 TEST(PlanReleases, LeavesThatCopyAlsoWhileTheModelIsSuspended) {
   ModelWorld world = placed_world(1, "Ntt");
   edit_model(world, [](kinds::DynamoModel& model) { model.spec.suspend = true; });
-  worker_of(world, 1).traits.reads_uids = worker_of(world, 2).traits.reads_uids = true;
+  worker_of(world, 1).traits.has_agent = worker_of(world, 2).traits.has_agent = true;
   worker_of(world, 1).falls_back_to_base = true;
   EXPECT_EQ(planned_steps(world), "..U");
 }
@@ -317,8 +317,8 @@ TEST(PlanAmendments, RepeatsALoadOnceForOtherTerms) {
   ModelWorld world = placed_world(1, "N");
   AdapterView& adapter = world.endpoints[0].adapters["x"];
   adapter.told.emplace().state = worker::AdapterState::kLoaded;
-  EXPECT_EQ(planned_steps(world), ".");  // an older agent
-  worker_of(world, 0).traits.reads_uids = true;
+  EXPECT_EQ(planned_steps(world), ".");  // a stock worker
+  worker_of(world, 0).traits.has_agent = true;
   EXPECT_EQ(planned_steps(world), "L");
   adapter.amended = CopyTerms{"model-uid", "", true};
   EXPECT_EQ(planned_steps(world), ".");

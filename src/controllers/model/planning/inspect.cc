@@ -14,7 +14,7 @@ using lora::EndpointReason;
 bool meets_terms(const ModelWorld& world, const Versions& versions, const CopyPlan& copy) {
   const ModelVersion& wanted = versions.wanted;
   const auto& told = copy.adapter.told;
-  const bool needs_revision = !versions.rollout_revision.empty() && copy.worker.traits.reads_uids;
+  const bool needs_revision = !versions.rollout_revision.empty() && copy.worker.traits.has_agent;
   if (!told) return wanted.integrity.empty() && !needs_revision;
   // A copy that another model left was not read with this model's credentials.
   return told->integrity == wanted.integrity &&
@@ -62,7 +62,7 @@ const FailedOperation* last_failure(const ModelWorld& world, const Versions& ver
 // the copy of an All model is not amended there.
 bool has_other_terms(const ModelWorld& world, const Versions& versions, const CopyPlan& copy) {
   const auto& told = copy.adapter.told;
-  if (!copy.worker.traits.reads_uids || copy.adapter.running || !told ||
+  if (!copy.worker.traits.has_agent || copy.adapter.running || !told ||
       told->state != worker::AdapterState::kLoaded)
     return false;
   const CopyTerms terms = amended_terms(world, versions.wanted, copy);
@@ -77,7 +77,7 @@ CopyState state_of(const ModelWorld& world, const Versions& versions, const Endp
   if (const auto& running = adapter.running;
       running && !(running->amends && copy.loaded == Loaded::kWanted)) {
     const bool is_superseded =
-        copy.worker.traits.supersedes && running->loads() && !running->amends &&
+        copy.worker.traits.has_agent && running->loads() && !running->amends &&
         !running->falls_back &&
         (running->source != versions.wanted.source || !asks_for(versions, running->terms));
     return is_superseded ? CopyState::kSuperseded : CopyState::kBusy;

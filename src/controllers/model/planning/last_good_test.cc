@@ -224,7 +224,7 @@ TEST(PlanLastGood, AnUpdateThatIsTakenBackReportsAFailedResolve) {
       worker("w-0")
           .lists("x", kBadUri)
           .runs(Operation::Kind::kReload, "x", kGoodUri)
-          .with([](TestEndpoint& view) { view.traits.supersedes = true; });
+          .with([](TestEndpoint& view) { view.traits.has_agent = true; });
   ModelWorld world = world_of(lora("x"), applied_for(lora("x"), kGoodUri), {downloading});
   world.source.interval = std::chrono::minutes(1);
   world.source.resolution.failure = {lora::EndpointReason::kSourceUnavailable, "no answer"};

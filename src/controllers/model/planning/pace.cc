@@ -188,7 +188,7 @@ class Pacer {
     const ModelVersion& wanted = goal_.versions.wanted;
     const auto can_copy = [](const CopyPlan& copy) {
       const WorkerView& worker = copy.worker;
-      return worker.traits.uses_peers && !worker.traits.is_sick && worker.is_reachable();
+      return worker.traits.has_agent && !worker.traits.is_sick && worker.is_reachable();
     };
     const auto can_wait = [&](const CopyPlan& copy) {
       return can_copy(copy) && (copy.due() == Step::kLoad || copy.due() == Step::kReload);

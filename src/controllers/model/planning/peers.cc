@@ -12,7 +12,7 @@ Holders holders_of(const ModelWorld& world, const ModelVersion& version) {
   const auto add = [&](const std::string& digest, const WorkerView& worker) {
     if (holders.digest.empty()) holders.digest = digest;
     const bool is_new = holders.agents.empty() || holders.agents.back()->pod_uid != worker.pod_uid;
-    if (!digest.empty() && digest == holders.digest && worker.traits.uses_peers && is_new)
+    if (!digest.empty() && digest == holders.digest && worker.traits.has_agent && is_new)
       holders.agents.push_back(&worker);
   };
   for (const EndpointView& endpoint : world.endpoints) {

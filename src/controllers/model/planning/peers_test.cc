@@ -22,7 +22,7 @@ Decided plan_for_copiers(std::string_view workers) {
     if (letter == 'H') endpoint.lists("x", "s3://b/x");
     endpoint.with([&](TestEndpoint& view) {
       view.origin = "http://" + pod;
-      view.traits.uses_peers = letter != 'S';
+      view.traits.has_agent = letter != 'S';
       if (letter != 'H') return;
       worker::AdapterReport& told = view.adapters["x"].told.emplace();
       told.source = source_hash("s3://b/x");

@@ -31,7 +31,7 @@ void resolve_source(const ModelWorld& world, const Versions& versions, Agenda& a
       !view.version.integrity.empty() && world.has_assigned_copy() && !view.resolution.since;
   if (!call.takes_cache && !fills_cache) return;
   for (const WorkerView* worker :
-       rank_workers(world, nullptr, call.version.needs, call.takes_cache ? kCachesAskedMax : 1))
+       rank_workers(world, nullptr, call.takes_cache ? kCachesAskedMax : 1))
     call.caches.push_back(worker->origin.str());
 }
 

@@ -26,7 +26,7 @@ struct AgentCopy {
 
 EndpointBuilder agent_with(const std::string& pod, const AgentCopy& copy) {
   return worker(pod).lists("x", kTermsUri).with([&](TestEndpoint& view) {
-    view.traits = {.reads_uids = true, .resolves = true, .enforces = lora::Enforcement::kTerms};
+    view.traits = {.has_agent = true};
     worker::AdapterReport& report = view.adapters["x"].told.emplace();
     report.state = worker::AdapterState::kLoaded;
     report.digest = digest_of_digit(copy.digest);
@@ -220,8 +220,7 @@ TEST(DescribeSource, AnUnrelatedRuleConcernsNoModel) {
   two.cluster.allow->emplace_back("s3://c/");
   EXPECT_FALSE(policy_change_concerns(one, two, model_from({})));
   EXPECT_TRUE(policy_change_concerns({}, two, model_from({})));
-  EXPECT_EQ(describe_source(one, model_from({}), std::nullopt).version.needs,
-            lora::Enforcement::kNone);
+  EXPECT_FALSE(describe_source(one, model_from({}), std::nullopt).version.needs_agent);
 }
 
 TEST(SourceStatus, ReportsDifferentDigestsOnlyOutsideARollout) {

@@ -25,10 +25,7 @@ struct Scene {
       one.origin = "http://" + name;
       one.key = 0;
       one.predates_process = false;
-      one.traits = {.loads_on_demand = true,
-                    .holds_versions = true,
-                    .has_gateway = true,
-                    .enforces = lora::Enforcement::kTerms};
+      one.traits = {.has_agent = true, .holds_versions = true, .has_gateway = true};
     }
   }
 

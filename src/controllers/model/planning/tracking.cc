@@ -103,7 +103,7 @@ std::optional<ModelVersion> earlier_revision(const ModelWorld& world) {
   ModelVersion version = versions.wanted;
   version.revision = accepted->revision;
   version.digest = accepted->digest;
-  version.require_agent();
+  version.needs_agent = true;
   return version;
 }
 

@@ -20,7 +20,7 @@ std::size_t attempt_of(const kinds::DynamoModel& model) {
 }  // namespace
 
 std::vector<const WorkerView*> rank_workers(const ModelWorld& world, const TrialProgress* progress,
-                                            lora::Enforcement needs, std::size_t count) {
+                                            std::size_t count) {
   std::set<Text> holders;
   for (const DemandReport& report : world.demand) {
     if (!report.failure) holders.insert(report.pod_uid);
@@ -37,8 +37,7 @@ std::vector<const WorkerView*> rank_workers(const ModelWorld& world, const Trial
   const std::uint64_t key = placement::rendezvous_key(world.name());
   std::vector<std::tuple<bool, bool, std::uint64_t, const WorkerView*>> ranks;
   for (const WorkerView& worker : *world.workers) {
-    if (!worker.is_usable() || !worker.traits.loads_on_demand || worker.traits.enforces < needs)
-      continue;
+    if (!worker.is_usable() || !worker.traits.has_agent) continue;
     ranks.emplace_back(has_loaded(worker), holders.contains(worker.pod_uid),
                        placement::rendezvous_score(key, worker.key), &worker);
   }
@@ -110,8 +109,7 @@ void TrialRound::ask_spares(bool after_failures) {
            tally_.asked == tally_.refused + (after_failures ? tally_.failed : 0);
   };
   if (!needs_spare()) return;
-  for (const WorkerView* worker :
-       rank_workers(world_, progress_, trial_.version.needs, world_.workers->size())) {
+  for (const WorkerView* worker : rank_workers(world_, progress_, world_.workers->size())) {
     if (!needs_spare()) break;
     const bool has_other_role = !asked_.empty() && worker->prefills() != asked_[0]->prefills();
     if (has_other_role || std::ranges::find(asked_, worker) != asked_.end()) continue;
@@ -126,8 +124,7 @@ TrialCopy::State TrialRound::ask_partner() {
     return other.graph == holder.graph && other.is_prefill != holder.is_prefill;
   };
   if (std::ranges::none_of(*world_.workers, has_other_role)) return TrialCopy::State::kLoaded;
-  for (const WorkerView* worker :
-       rank_workers(world_, progress_, trial_.version.needs, world_.workers->size())) {
+  for (const WorkerView* worker : rank_workers(world_, progress_, world_.workers->size())) {
     if (!has_other_role(*worker) || worker->generation != holder.generation) continue;
     ask(*worker);
     return copy_on(*worker).state;

@@ -18,11 +18,10 @@ namespace dynamod::controllers::model {
 // How many workers a trial tries, one after the other, beyond those that it must ask.
 inline constexpr std::size_t kTrialSparesMax = 3;
 
-// The agents that answer, load on demand and are not sick, best first: those that have the model or
-// have loaded it in `progress`, and then in the order in which gateways try them. At most `count`.
+// The agents that answer and are not sick, best first: those that have the model or have loaded it
+// in `progress`, and then in the order in which gateways try them. At most `count`.
 [[nodiscard]] std::vector<const WorkerView*> rank_workers(const ModelWorld& world,
                                                           const TrialProgress* progress,
-                                                          lora::Enforcement needs,
                                                           std::size_t count);
 
 // Summarises the answers of the workers that a round has selected.

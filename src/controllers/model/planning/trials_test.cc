@@ -102,11 +102,10 @@ TEST(UpdateTrial, EndsAtMostTwoEnginesForEachEdit) {
   EXPECT_EQ(scene.calls(Track::kWanted).size(), 1U);
 }
 
-TEST(UpdateTrial, AsksOnlyAgentsThatCanRunIt) {
+TEST(UpdateTrial, AsksOnlyAgents) {
   Scene scene = updated_on_demand();
   scene.model.spec.source->secret_ref = kinds::SourceSecretRef{"team"};
-  scene.workers[1].traits.loads_on_demand = false;
-  scene.workers[2].traits.enforces = lora::Enforcement::kNone;
+  scene.workers[1].traits.has_agent = scene.workers[2].traits.has_agent = false;
   EXPECT_THAT(scene.calls(Track::kWanted), ElementsAre("w-0"));
 }
 

@@ -69,8 +69,8 @@ Result<ModelVersion> describe_version(const kinds::SourcePolicy& policy,
       .integrity = lora::integrity_hash(terms),
       .uri = source.uri,
       .signers_hash = hash_or_empty(kinds::source_rules(policy, name_space).signers),
-      .needs = lora::needed_enforcement(terms)};
-  if (kinds::has_agent_only_scheme(source.uri)) version.require_agent();
+      .needs_agent = lora::needs_agent(terms)};
+  if (kinds::has_agent_only_scheme(source.uri)) version.needs_agent = true;
   version.terms = share_terms(std::move(terms));
   return version;
 }
@@ -119,7 +119,7 @@ SourceView describe_source(const kinds::SourcePolicy& policy, const kinds::Dynam
   }
   if (version) {
     view.version = *std::move(version);
-    if (view.interval) view.version.require_agent();
+    if (view.interval) view.version.needs_agent = true;
     view.expected_digest = expected_digest(model, view.version);
     return view;
   }

@@ -64,7 +64,6 @@ enum class CanaryCause : std::uint8_t {
   kSpec,  // see CanaryView::rejection
   kNoGateway,
   kOneVersionPerName,
-  kOldAgent,
   kNoStableVersion,
   kScaledToZero,
   kSuspended,

@@ -27,7 +27,7 @@ ModelVersion from_status(const kinds::AcceptedVersion& accepted) {
           .digest = accepted.digest,
           .terms = share_terms(terms),
           .signers_hash = accepted.signers_hash.str(),
-          .needs = lora::needed_enforcement(terms)};
+          .needs_agent = lora::needs_agent(terms)};
 }
 
 kinds::AcceptedVersion to_status(const ModelVersion& version, std::string model_name) {
@@ -53,7 +53,7 @@ ModelVersion with_pin(ModelVersion version, std::string_view digest) {
   lora::SourceTerms terms = terms_of(version);
   terms.digest = digest;
   version.terms = share_terms(std::move(terms));
-  version.require_agent();
+  version.needs_agent = true;
   return version;
 }
 

@@ -4,7 +4,6 @@
 // (status.accepted), the last good one while an update is unfinished, and a canary.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -29,10 +28,7 @@ struct ModelVersion {
   std::string uri = {};  // "" for a version from the status, which has only the hash
   TermsPtr terms = {};   // null if there are none
   std::string signers_hash = {};
-  lora::Enforcement needs = lora::Enforcement::kNone;  // what a worker must be able to enforce
-
-  // Restricts the version to workers whose agent enforces terms, even if the version has none.
-  void require_agent() { needs = std::max(needs, lora::Enforcement::kTerms); }
+  bool needs_agent = false;  // A stock worker cannot read it, or would ignore its terms.
 
   [[nodiscard]] std::string_view secret() const {
     return terms ? std::string_view(terms->secret) : std::string_view();

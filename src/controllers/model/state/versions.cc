@@ -102,8 +102,7 @@ bool takes_resolution(const ModelWorld& world, const Versions& versions, bool is
 bool can_try_secret(const ModelWorld& world) {
   return is_on_demand(*world.model) || world.source.has_resolver ||
          std::ranges::none_of(world.endpoints, [](const EndpointView& endpoint) {
-           return endpoint.worker->listed_once &&
-                  endpoint.worker->traits.enforces == lora::Enforcement::kNone;
+           return endpoint.worker->listed_once && !endpoint.worker->traits.has_agent;
          });
 }
 

@@ -58,9 +58,6 @@ Obstacle canary_condition(const ModelWorld& world, const CanaryResult& canary) {
               pod +
                   " cannot hold two versions of a name: start its agent with --versioned-names, "
                   "or give a Dynamo graph dynamod.dev/gateway and dynamod.dev/versioned-names"};
-    case CanaryCause::kOldAgent:
-      return {word_of(kinds::Reason::kAgentRequired),
-              pod + " needs a newer dynamod agent for this source"};
     case CanaryCause::kNoStableVersion:
       return {word_of(kinds::Reason::kWaiting),
               "The canary waits for the stable version: see the condition Ready"};

@@ -87,12 +87,8 @@ std::string served_text(const ModelWorld& world, const CopyPlan& copy,
 
 Explanation explain_missing_agent(const CopyPlan& copy) {
   std::string text =
-      copy.worker.traits.reads_uids
-          ? "this source needs a newer dynamod agent: upgrade the agent in this pod"
-          : "this source needs the dynamod agent, because Dynamo's own workers support no "
-            "secretRef, digest, signature, interval, or source in OCI, GCS or Azure: add it to "
-            "this pod, "
-            "or upgrade it";
+      "this source needs the dynamod agent, because Dynamo's own workers support no secretRef, "
+      "digest, signature, interval, or source in OCI, GCS or Azure: add it to this pod";
   if (copy.adapter.listed) text += "; the copy that was loaded earlier is still served, unchecked";
   return {kAgentRequired, std::move(text)};
 }

@@ -76,9 +76,9 @@ bool has_pending_change(const ModelWorld& world, const ModelPlan& plan) {
 }
 
 Readiness unresolved(const SourceView& source) {
-  if (source.version.needs != lora::Enforcement::kNone && !source.has_resolver) {
+  if (source.version.needs_agent && !source.has_resolver) {
     return {{word_of(kinds::Reason::kAgentRequired),
-             "This source needs a newer dynamod agent: upgrade the workers' agents"},
+             "This source needs the dynamod agent: add it to the workers' pods"},
             Scope::kModel};
   }
   if (!source.resolution.failure)

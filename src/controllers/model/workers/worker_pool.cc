@@ -232,10 +232,9 @@ Task<worker::Outcome> WorkerPool::carry_out(WorkerPtr worker, Operation order) {
   const worker::WorkerAddress address = worker->queue.identity().worker_address();
   const lora::SourceTerms source_terms =
       order.terms.source ? *order.terms.source : lora::SourceTerms();
-  const lora::Enforcement enforces = worker->queue.traits().enforces;
-  const bool enforces_terms = enforces != lora::Enforcement::kNone;
-  // The worker's capabilities may have changed while the operation was queued.
-  if (enforces < lora::needed_enforcement(source_terms)) {
+  const bool has_agent = worker->queue.traits().has_agent;
+  // Another container may have taken over the port while the operation was queued.
+  if (!has_agent && lora::needs_agent(source_terms)) {
     co_return worker::Outcome{.reason = lora::EndpointReason::kAgentRequired,
                               .message = "the worker cannot enforce the terms of the source"};
   }
@@ -253,7 +252,7 @@ Task<worker::Outcome> WorkerPool::carry_out(WorkerPtr worker, Operation order) {
     count_worker(*worker);
   }
   services_.faults.at("worker.before_load");
-  const CopyTerms terms = worker->queue.traits().reads_uids ? order.terms : CopyTerms{};
+  const CopyTerms terms = worker->queue.traits().has_agent ? order.terms : CopyTerms{};
   const PeerHints hints = order.hints ? *order.hints : PeerHints();
   const worker::LoadRequest wanted{.name = order.name.str(),
                                    .uri = order.uri.str(),
@@ -261,7 +260,7 @@ Task<worker::Outcome> WorkerPool::carry_out(WorkerPtr worker, Operation order) {
                                    .uid = terms.uid.str(),
                                    .revision = terms.revision.str(),
                                    .moves = terms.moves,
-                                   .terms = enforces_terms ? source_terms : lora::SourceTerms(),
+                                   .terms = has_agent ? source_terms : lora::SourceTerms(),
                                    .peers = hints.peers,
                                    .known_digest = hints.digest};
   worker::Outcome loaded = co_await services_.client.load(address, wanted);
@@ -372,7 +371,7 @@ Async<> WorkerPool::list_once(WorkerPtr worker) {
   }
   pump_starved();
   pump(worker);
-  if (is_gone_ && list.traits.revokes && !list.resident.empty())
+  if (is_gone_ && list.traits.has_agent && !list.resident.empty())
     co_await revoke_orphans(worker, std::move(list.resident));
   co_return Result<>{};
 }

@@ -59,10 +59,10 @@ void WorkerQueue::inherit(SteadyTime now, Duration load_limit) {
 
 // A call to the old container ends at once, with a broken connection. One that is still open and
 // younger than the delay of the pod's status is probably running in the new container. An agent
-// that lists its calls needs no such care, because it also joins or supersedes them.
+// needs no such care, because it joins or supersedes calls.
 WorkerQueue::Incarnation WorkerQueue::next_incarnation(SteadyTime now) const {
   Incarnation next;
-  if (state_.traits.supersedes) return next;
+  if (state_.traits.has_agent) return next;
   for (const auto& [name, record] : state_.records) {
     if (!record.has_call() || now - record.since >= kPodStatusLag) continue;
     const Operation& call = *record.current;
@@ -113,7 +113,7 @@ bool WorkerQueue::cancel_load(const std::string& name) {
 }
 
 bool WorkerQueue::downloads_unlocked(const Operation& operation) const {
-  return operation.loads() && !has_agent_ && !state_.traits.reads_uids &&
+  return operation.loads() && !has_agent_ && !state_.traits.has_agent &&
          !operation.uri.view().starts_with("file:");
 }
 
@@ -123,7 +123,7 @@ std::optional<Operation> WorkerQueue::start_next(SteadyTime now) {
   while (first != state_.waiting.end()) {
     const auto found = state_.records.find(*first);
     const bool is_cancelled = found == state_.records.end() || !found->second.queued;
-    if (!is_cancelled && state_.traits.supersedes && found->second.is_overtaken())
+    if (!is_cancelled && state_.traits.has_agent && found->second.is_overtaken())
       apply(found->second, event::Superseded{}, now, kSupersededLimit);
     if (!is_cancelled && !found->second.has_call() && !state_.earlier_calls.contains(*first)) {
       if (!state_.downloads.contains(found->second.queued->uri)) break;
@@ -138,7 +138,7 @@ std::optional<Operation> WorkerQueue::start_next(SteadyTime now) {
   if (downloads_unlocked(*record.current))
     state_.downloads.emplace(record.current->uri, last_call_id_);
   // The content at a URI can change, so the weights count as unknown.
-  if (record.is_unloading() && !has_agent_ && !state_.traits.reads_uids)
+  if (record.is_unloading() && !has_agent_ && !state_.traits.has_agent)
     state_.prefix_cache.unloaded(record.current->name.str(), "");
   return *record.current;
 }
@@ -212,7 +212,7 @@ std::vector<std::string> WorkerQueue::reported(std::uint64_t epoch,
                                                const std::vector<worker::AdapterReport>& reports,
                                                SteadyTime now) {
   std::vector<std::string> changed;
-  const bool lists_calls = state_.traits.supersedes;
+  const bool lists_calls = state_.traits.has_agent;
   if (epoch != epoch_ || (reports.empty() && !has_agent_ && !lists_calls)) return changed;
   has_agent_ = !reports.empty();
   state_.reports_progress = std::ranges::any_of(reports, is_in_progress);
@@ -230,7 +230,7 @@ std::vector<std::string> WorkerQueue::reported(std::uint64_t epoch,
 bool WorkerQueue::described(std::uint64_t epoch, const worker::WorkerTraits& traits,
                             bool is_dynamo) {
   if (epoch != epoch_) return false;
-  if (traits.supersedes) inherited_until_ = std::min(inherited_until_, inherited_at_ + kCallTransit);
+  if (traits.has_agent) inherited_until_ = std::min(inherited_until_, inherited_at_ + kCallTransit);
   const WorkerContact before = contact();
   state_.traits = traits;
   state_.is_dynamo = is_dynamo;
@@ -240,7 +240,7 @@ bool WorkerQueue::described(std::uint64_t epoch, const worker::WorkerTraits& tra
 
 bool WorkerQueue::expects_gateway() const {
   const worker::WorkerTraits& traits = state_.traits;
-  const bool is_set_up = traits.holds_versions || (traits.loads_on_demand && state_.is_dynamo);
+  const bool is_set_up = traits.holds_versions || (traits.has_agent && state_.is_dynamo);
   return is_set_up && !traits.has_gateway && state_.lists < kListsAwaitingGateway;
 }
 

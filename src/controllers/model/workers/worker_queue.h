@@ -49,7 +49,7 @@ class WorkerQueue {
   std::optional<Operation> start_next(SteadyTime now);
   // Whether a later operation has made the agent cancel this call.
   [[nodiscard]] bool was_superseded(const Operation& started) {
-    return state_.traits.supersedes && find_call(started) == nullptr;
+    return state_.traits.has_agent && find_call(started) == nullptr;
   }
 
   // The unload of a reload has succeeded. Returns false if the operation was abandoned meanwhile;

@@ -9,6 +9,8 @@
 #include <vector>
 
 #include "http/handler.h"
+#include "protocol/lora/endpoint_reason.h"
+#include "protocol/lora/load_failure.h"
 #include "protocol/placement/capabilities.h"
 #include "protocol/placement/holdings.h"
 #include "protocol/placement/stage.h"
@@ -62,11 +64,11 @@ inline Reply refusal(int status, const std::string& word) {
           .pieces = {R"({"error":{"message":"agent says )" + word + "\"}}"}};
 }
 
-// An older agent tells clients not to retry, whatever the reason.
 inline Reply failed_load(const char* reason) {
   Reply reply = refusal(502, "failed");
   reply.headers.add("x-dynamod-reason", reason);
-  reply.headers.add("x-should-retry", "false");
+  if (!lora::may_pass(lora::parse_endpoint_reason(reason).value()))
+    reply.headers.add("x-should-retry", "false");
   return reply;
 }
 

@@ -12,7 +12,7 @@ Result<std::string> choose_target(const Targets& targets, Spelling spelling) {
   const bool is_local = spelling == Spelling::kMachine;
   const bool has_cluster = !is_local && (targets.is_in_pod || !targets.cluster.empty());
   if (!is_local && targets.has_kubeconfig_variable) return "";
-  if (spelling == Spelling::kReleased && (has_cluster || !targets.first_default.empty()))
+  if (spelling == Spelling::kPlugin && (has_cluster || !targets.first_default.empty()))
     return has_cluster ? "" : targets.first_default;
   if (!targets.data_dir_variable.empty()) return targets.data_dir_variable;
   if (is_local && runs(targets.default_directory)) return targets.default_directory;

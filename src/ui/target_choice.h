@@ -24,8 +24,8 @@ struct Targets {
 };
 
 enum class Spelling : std::uint8_t {
-  kNew,       // It refuses to guess.
-  kReleased,  // It keeps the target that it found in release 0.3.0.
+  kTopLevel,  // `dynamod COMMAND` refuses to guess.
+  kPlugin,    // `kubectl dynamo COMMAND` prefers a cluster, as kubectl does.
   kMachine,   // These are `down`, `status` and `logs`, which never mean a cluster.
 };
 

@@ -5,8 +5,8 @@
 namespace dynamod::ui {
 namespace {
 
-// The answers are for a new spelling, a released one and `down`, and "?" is a refusal.
-TEST(ChooseTarget, GuessesOnlyWhereAReleasedCommandDid) {
+// The answers are for a top-level command, the plugin and `down`, and "?" is a refusal.
+TEST(ChooseTarget, OnlyThePluginGuesses) {
   const std::pair<Targets, const char*> rows[] = {
       {{}, ",,,"},
       {{.running = {"a"}}, "a,a,a,implied"},
@@ -24,7 +24,7 @@ TEST(ChooseTarget, GuessesOnlyWhereAReleasedCommandDid) {
       {{.data_dir_variable = "b", .cluster = "c", .running = {"a"}}, "b,,b,"}};
   for (const auto& [targets, expected] : rows) {
     std::string found;
-    for (const Spelling spelling : {Spelling::kNew, Spelling::kReleased, Spelling::kMachine})
+    for (const Spelling spelling : {Spelling::kTopLevel, Spelling::kPlugin, Spelling::kMachine})
       found += choose_target(targets, spelling).value_or("?") + ",";
     EXPECT_EQ(found + (is_implied(targets, "a") ? "implied" : ""), expected);
   }

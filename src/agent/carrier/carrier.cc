@@ -69,7 +69,7 @@ std::expected<CarriedRequest, ApiError> read_wanted(
   return *std::move(wanted);
 }
 
-// Direct calls and gateways of older releases name no client.
+// Direct calls name no client.
 placement::ClientId read_client(const http::Request& request, std::string_view model,
                                 bool is_stream) {
   const auto named = parse_number<placement::ClientId>(

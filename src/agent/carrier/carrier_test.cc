@@ -561,7 +561,7 @@ TEST_F(CarrierTest, ReportsItsWaitsAndPassesItsSpanToTheEngine) {
   answers.push_back(http::json_response(200, "{}"));
   const telemetry::TraceContext gateway{{1, 2}, 3, true};
   http::Headers headers = gateway_headers();
-  headers.add("x-dynamod-report-stages", "1");
+  headers.add("x-dynamod-report-stages", "body");
   headers.add("traceparent", gateway.header());
   http::Response response = post(kPirate, std::move(headers));
   EXPECT_EQ(response.headers.get("x-dynamod-waits"), R"({"download":1000000,"load":3000000})");

@@ -20,10 +20,9 @@ constexpr std::uint64_t kLongBodyBytesMin = std::uint64_t{16} << 10;
 
 StageReporter::StageReporter(Clock& clock, const http::Request& request)
     : has_long_body_(request.body && request.body->size() >= kLongBodyBytesMin), timer_(clock) {
-  const auto wanted = request.headers.find(placement::kReportStagesHeader);
-  if (!wanted || request.responder == nullptr) return;
+  if (!request.headers.find(placement::kReportStagesHeader) || request.responder == nullptr) return;
   responder_ = request.responder;
-  can_stage_ = wanted == placement::kStagesInBody && responder_->can_begin();
+  can_stage_ = responder_->can_begin();
   timer_.arm(kUnreportedWaitMax, [this] { on_first_wait(); });
 }
 

@@ -13,8 +13,8 @@
 namespace dynamod::agent {
 
 // Reports during the upload are interim responses (102). Proxies may drop those, so later reports
-// use a staged answer if the gateway reads one: a 202 whose body has the stages, and then the real
-// response.
+// use a staged answer if the connection allows one: a 202 whose body has the stages, and then the
+// real response.
 class StageReporter {
  public:
   // The request is held from now on. `clock` and the request's responder outlive the object.

@@ -28,7 +28,6 @@ class StageReporterTest : public ::testing::Test, public http::Responder {
   void insert(std::string_view bytes) override { sent_ += bytes; }
 
   struct Course {
-    std::string wanted = "body";
     std::size_t body_bytes = 100;
     Duration upload = {};
     Duration load = {};
@@ -36,7 +35,7 @@ class StageReporterTest : public ::testing::Test, public http::Responder {
   };
 
   std::string reports_of(const Course& course) {
-    const http::Request request{.headers = {{"x-dynamod-report-stages", course.wanted}},
+    const http::Request request{.headers = {{"x-dynamod-report-stages", "body"}},
                                 .body = http::text_body(std::string(course.body_bytes, 'x')),
                                 .responder = this};
     StageReporter stages(loop_, request);
@@ -78,11 +77,9 @@ TEST_F(StageReporterTest, OnlyAStalledUploadGetsAnInterimResponseAndNoneGetsAHea
   EXPECT_EQ(reports_of({.upload = kLong}), "[102 held][202]held\nqueued\nengine\n" + real_head_);
 }
 
-TEST_F(StageReporterTest, AReleasedGatewayAndAnHttp10ProxyGetNoStagedAnswer) {
-  const std::string interims = "[102 held][102 queued][102 engine]";
-  EXPECT_EQ(reports_of({.wanted = "1", .load = kLong}), interims);
+TEST_F(StageReporterTest, AnHttp10ProxyGetsNoStagedAnswer) {
   can_begin_ = false;
-  EXPECT_EQ(reports_of({.load = kLong}), interims);
+  EXPECT_EQ(reports_of({.load = kLong}), "[102 held][102 queued][102 engine]");
 }
 
 }  // namespace

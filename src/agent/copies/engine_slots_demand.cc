@@ -113,7 +113,6 @@ Task<EngineSlots::PlaceResult> EngineSlots::place(Demand demand) {
     if (placed) co_return *std::move(placed);
   }
   if (step == Step::kReuse) co_return reuse(reusable(wanted));
-  // Operators up to 0.2.0 search for "host slots", and then skip the trial.
   if (step == Step::kRefuse) {
     co_return not_placed(placement::Refusal::Cause::kSlotsKept,
                          "kept copies take all its host slots, or the adapter's name");

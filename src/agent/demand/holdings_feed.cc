@@ -91,11 +91,8 @@ placement::HoldingsUpdate HoldingsFeed::summary() const {
           .is_closed = drain_.refuses_new_requests()};
 }
 
-// Older gateways end the requests of a worker that is unready for 30 s. So a paused or stopping
-// one is ready while it carries any, even if its stopping engine has closed its port.
 bool HoldingsFeed::is_ready() const {
-  if (adapters_.is_stalled()) return false;
-  if (drain_.is_shutting_down() || adapters_.is_paused()) return copies_.requests() > 0;
+  if (adapters_.is_stalled() || adapters_.is_paused() || drain_.is_shutting_down()) return false;
   return adapters_.readiness() != Readiness::kStarting;
 }
 

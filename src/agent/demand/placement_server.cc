@@ -118,9 +118,8 @@ Async<http::Response> PlacementServer::ensure(http::Request request) {
                                        : wanted.error().message;
     co_return inference::error_response(inference::Api::kOpenAi, {.message = message});
   }
-  // Operators up to 0.2.0 do not send the header.
-  wanted->is_trial =
-      request.headers.find(placement::kTrialHeader) || wanted->is_canary || wanted->is_check;
+  // A canary takes no busy slot either, because its request can use the stable version.
+  wanted->is_trial = request.headers.find(placement::kTrialHeader) || wanted->is_canary;
   // A caller that asks for stages has a client's request, and can wait for its turn.
   if (wanted->is_trial || !request.headers.find(placement::kReportStagesHeader))
     co_return co_await answer_ensure(*std::move(wanted));

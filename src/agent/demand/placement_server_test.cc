@@ -402,7 +402,7 @@ TEST_F(PlacementRoutesTest, AShutdownLetsRequestsFinish) {
   const Pending held = begin(model("b"));
   loop.at(loop.now() + 6min, [&] {
     EXPECT_EQ(word_of(held), "elsewhere");
-    EXPECT_TRUE(updates.back().is_ready);
+    EXPECT_FALSE(updates.back().is_ready);
     EXPECT_TRUE(updates.back().is_draining);
     running.reset();
   });

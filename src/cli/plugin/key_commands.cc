@@ -5,16 +5,10 @@
 #include <fmt/format.h>
 
 #include "base/text/hash.h"
-#include "base/with_timeout.h"
 #include "cli/plugin/commands.h"
 #include "cli/plugin/session.h"
-#include "kinds/gateway_pod.h"
-#include "kinds/names.h"
-#include "kube/pod.h"
-#include "protocol/telemetry/activity.h"
 #include "ui/keys/key_list.h"
 #include "ui/keys/keys_secret.h"
-#include "ui/view/poller.h"
 
 namespace dynamod::plugin {
 
@@ -31,8 +25,6 @@ class KeyCommand {
     const keys::NewKey added = requested_key(sha256(key));
     if (const auto tenant = keys::tenant_of(added); !tenant)
       co_return session_.wrong_usage(tenant.error().message);
-    if (!added.publish_from.empty() && !arguments_.has("--file"))
-      CO_CHECK(co_await check_gateways());
     const keys::KeysEdit edit = [&added](std::string_view text) { return add_key(text, added); };
     CO_CHECK(co_await change(edit));
     if (Session::print(key + "\n")) {
@@ -109,39 +101,6 @@ class KeyCommand {
         Session::note(fmt::format("Warning: clients call {} {:?}, and --model needs that name.",
                                   name, model->spec.model_name));
     }
-  }
-
-  // A gateway up to release 0.2 would reject the whole file. It also lacks the page of its
-  // activity.
-  Async<> check_gateways() {
-    constexpr Duration kPodLimit = std::chrono::seconds(10);
-    CO_CHECK(co_await session_.connect());
-    const client::ListQuery query{
-        .ns = session_.ns(),
-        .label_selector = fmt::format("{}={}", kinds::kComponentTypeLabel, kinds::kGatewayType),
-        .field_selector = "status.phase=Running"};
-    CO_TRY(const std::vector<kube::Pod> pods, co_await session_.client().list<kube::Pod>(query));
-    for (const kube::Pod& pod : pods) {
-      const Url peer{.scheme = "http",
-                     .host = pod.metadata.name,
-                     .port = view::metrics_port(pod),
-                     .target = "/"};
-      auto asking =
-          session_.pods(query.ns).send(peer, {.target = std::string(telemetry::kActivityPath)}, {});
-      const auto answer =
-          co_await with_timeout(session_.clock(), kPodLimit, "pod " + peer.host, std::move(asking));
-      if (!answer) {
-        Session::note(fmt::format("Warning: the release of the gateway {} is not known: {}",
-                                  peer.host, answer.error().message));
-      } else if (answer->status == 404) {
-        co_return fail(
-            Error::Kind::kInvalid,
-            fmt::format("the gateway {} is of release 0.2 or earlier, and would reject a "
-                        "keys file with `publish`. Upgrade all gateways first.",
-                        peer.host));
-      }
-    }
-    co_return Result<>();
   }
 
   Async<> open_store() {

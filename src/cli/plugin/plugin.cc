@@ -52,10 +52,7 @@ int run_command(const SessionCommand& command, const cli::CommandLine& line, con
   SessionOptions options =
       session_options(arguments, is_top_level ? cli::program_word(env) : program);
   options.is_top_level = is_top_level;
-  // Release 0.3.0 had only `ask` and `ui` at the top level.
-  const std::string& name = command.name;
-  if (is_top_level && name != "ask" && name != "ui") options.spelling = ui::Spelling::kNew;
-  options.names_target = command.changes && (is_top_level || name == "apply");
+  options.names_target = command.changes && (is_top_level || command.name == "apply");
   Session session(process, env, std::move(options));
   const Result<> ended = session.run(connect_and_run(session, command, std::move(arguments)));
   if (ended) return 0;

@@ -50,9 +50,10 @@ Result<> Session::choose_instance() {
     if (has_home && (!cluster.context.empty() || !options_.is_top_level)) return {};
     ui::Targets targets = cli::find_targets(env_);
     targets.has_kubeconfig_variable = !env_.get("KUBECONFIG").empty();
-    TRY(directory, ui::choose_target(targets, options_.spelling));
+    const auto spelling = options_.is_top_level ? ui::Spelling::kTopLevel : ui::Spelling::kPlugin;
+    TRY(directory, ui::choose_target(targets, spelling));
     const bool has_cluster = has_home || targets.has_kubeconfig_variable || targets.is_in_pod;
-    if (directory.empty() && (has_cluster || options_.spelling != ui::Spelling::kNew)) return {};
+    if (directory.empty() && (has_cluster || !options_.is_top_level)) return {};
     if (directory.empty()) return fail(Error::Kind::kNotFound, kNoTarget);
     if (!options_.is_top_level || targets.running.size() > 1)
       note(fmt::format("Using the kubeconfig of the running dynamod: {}/kubeconfig", directory));

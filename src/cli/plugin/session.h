@@ -28,7 +28,6 @@ struct SessionOptions {
   ui::OutputFormat format = ui::OutputFormat::kText;
   std::string plugin_name = "kubectl dynamo";
   std::string data_dir = {};  // This names an instance in place of a kubeconfig.
-  ui::Spelling spelling = ui::Spelling::kReleased;
   bool is_top_level = false;  // It runs as `dynamod COMMAND`.
   bool names_target = false;
 };

@@ -145,23 +145,6 @@ TEST_F(DayTwoTest, TheGatewayInheritsFromItsGraphAndCanBeScheduled) {
   }
 }
 
-TEST_F(DayTwoTest, AGatewayOfTheLastReleaseIsReplacedOnlyIfItMayLackATolerationToRun) {
-  std::vector<kube::Problem> problems;
-  const auto graph = kube::from_json<kinds::DynamoGraphDeployment>(get(graph_path("g")), problems);
-  const std::string former = gateway_source(*render_graph(graph, {}).gateway.value()).former_source;
-  for (const int ready : {1, 0}) {
-    stop();
-    rewrite_annotation(deployment_path("g-gateway"), kSource, former);
-    patch(deployment_path("g-gateway") + "/status",
-          encode_json(
-              json::object{{"status", json::object{{"replicas", 1}, {"readyReplicas", ready}}}}));
-    start({.agent_image = "dynamod:2"});
-    run();
-    EXPECT_EQ(of_gateway("spec.containers[0].image"),
-              ready == 1 ? R"("dynamod:1")" : R"("dynamod:2")");
-  }
-}
-
 TEST_F(DayTwoTest, PodsFromTheBackupOfAnotherNamespaceAreRenderedAgain) {
   stop();
   for (const char* name : {"g-a", "g-gateway"}) {

@@ -15,15 +15,7 @@ namespace dynamod::gateway {
 
 namespace {
 
-bool had_reached_engine(const AgentAnswer& answer, const placement::Refusal& refusal) {
-  if (refusal.fault != placement::Refusal::Fault::kNone) return true;
-  // An agent refuses at the end of the hold at the latest. After its engine has died, an older one
-  // tries again, and reports only that the engine is down.
-  return !answer.reports_faults &&
-         (answer.is_after_hold || refusal.cause == placement::Refusal::Cause::kEngineDown);
-}
-
-Reading reading_of(const AgentAnswer& answer, const placement::Refusal& refusal) {
+Reading reading_of(const placement::Refusal& refusal) {
   using Kind = placement::Refusal::Kind;
   if (refusal.kind == Kind::kRevoked) return {AttemptResult::kRevoked};
   if (refusal.kind == Kind::kLoading) return {AttemptResult::kStillLoading};
@@ -31,15 +23,15 @@ Reading reading_of(const AgentAnswer& answer, const placement::Refusal& refusal)
   if (refusal.kind != Kind::kElsewhere) return {AttemptResult::kDeclined};
   // Another group may load it. This one has already waited for its follower.
   if (refusal.cause == placement::Refusal::Cause::kFollower) return {AttemptResult::kLoadFailed};
-  return {had_reached_engine(answer, refusal) ? AttemptResult::kDied : AttemptResult::kRefused,
-          false};
+  const bool had_reached_engine = refusal.fault != placement::Refusal::Fault::kNone;
+  return {had_reached_engine ? AttemptResult::kDied : AttemptResult::kRefused, false};
 }
 
 }  // namespace
 
 Reading read_agent_answer(const AgentAnswer& answer) {
   if (const auto refusal = placement::read_refusal(answer.status, answer.headers, answer.body))
-    return reading_of(answer, *refusal);
+    return reading_of(*refusal);
   // A peer that succeeds without this header is not an agent, and has not checked the version.
   const bool is_from_engine = answer.headers.find(placement::kLoadHeader).has_value();
   if (answer.status < 300 && answer.is_for_adapter && !is_from_engine)
@@ -58,8 +50,6 @@ Reading read_agent_answer(const AgentAnswer& answer) {
     return {AttemptResult::kDied};
   }
   if (status == 429 || status == 503 || status == 529) return {AttemptResult::kBusy};
-  // An older agent lacks some routes.
-  if (status == 404 && !is_from_engine) return {AttemptResult::kDeclined};
   // The slow upload was the gateway's, not the client's.
   if (status == 408 && !is_from_engine) return {AttemptResult::kRefused, false};
   // After the agent's own timeout, another worker would take as long.

@@ -17,10 +17,6 @@ struct AgentAnswer {
   const http::Headers& headers;
   std::string_view body = {};  // Holds the part that has arrived so far.
   bool is_for_adapter = false;
-  bool reports_faults = true;  // false for an agent that never sets placement::kFaultHeader
-  // The error came well after the hold had ended. An agent refuses a held request by then, so this
-  // one must have reached the engine. It matters only without `reports_faults`.
-  bool is_after_hold = false;
   inference::Operation operation = inference::Operation::kChat;
 };
 
@@ -46,7 +42,7 @@ struct Reading {
 //   that its engine has aborted is kDied, and not for the client either.
 // - An error with placement::kFaultHeader, or with vLLM's message of a dead engine, is kDied.
 // - 429, 503 and 529 are kBusy.
-// - The agent's own 404 is kDeclined, and its own 408 is kRefused and not for the client.
+// - The agent's own 408 is kRefused and not for the client.
 // - Any other status below 500, a 501, and the agent's own 504 are kInconclusive.
 // - Any other 5xx is kBroken.
 [[nodiscard]] Reading read_agent_answer(const AgentAnswer& answer);
@@ -54,8 +50,7 @@ struct Reading {
 // Returns true if the refusal reports a load failure whose cause may be this worker's alone.
 [[nodiscard]] bool may_load_elsewhere(const placement::Refusal& refusal);
 
-// Returns true if the refusal reports a load failure that may be temporary. Older agents tell
-// clients not to retry even those, which the gateway corrects.
+// Returns true if the refusal reports a load failure that may be temporary.
 [[nodiscard]] bool is_passing_load_failure(const std::optional<placement::Refusal>& refusal);
 
 // Returns how long a refused request had waited in the agent's queue, or zero.

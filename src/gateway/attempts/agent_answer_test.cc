@@ -23,6 +23,9 @@ TEST(AgentAnswer, EachHasOneResult) {
   const http::Headers engine{{"x-dynamod-load", "hit"}};
   const http::Headers stream{{"x-dynamod-load", "hit"}, {"content-type", "text/event-stream"}};
   const auto refused = [](const char* word) { return http::Headers{{"x-dynamod-refusal", word}}; };
+  const auto failed = [](const char* reason) {
+    return http::Headers{{"x-dynamod-refusal", "failed"}, {"x-dynamod-reason", reason}};
+  };
   const std::vector<Row> rows = {
       {200, engine, R"({"error":{"code":500}})", {kAnswered}},
       {200, {}, "no agent", {kBroken, false}},
@@ -49,40 +52,19 @@ TEST(AgentAnswer, EachHasOneResult) {
       {503, refused("loading"), "", {kStillLoading}},
       {503, refused("a newer word"), "", {kDeclined}},
       {429, refused("busy"), "", {kDeclined}},
-      {404, {}, "", {kDeclined}},
+      {404, {}, "", {kInconclusive}},
       {200,
        stream,
        "data: {}\n\ndata: {\"type\":\"response.failed\",\"error\":null}\n\n",
        {kBroken}},
       {404, refused("revoked"), "", {kRevoked}},
-      {502, refused("failed"), R"({"error":{"code":"SourceUnavailable"}})", {kLoadFailed}},
-      {502, refused("failed"), R"({"error":{"code":"DigestMismatch"}})", {kDeclined}},
-      {502,
-       {{"x-dynamod-refusal", "failed"}, {"x-dynamod-reason", "InvalidAdapter"}},
-       "",
-       {kDeclined}}};
+      {502, failed("SourceUnavailable"), "", {kLoadFailed}},
+      {502, failed("DigestMismatch"), "", {kDeclined}},
+      {502, failed("InvalidAdapter"), "", {kDeclined}}};
   for (const Row& row : rows) {
     EXPECT_EQ(read_agent_answer({row.status, row.headers, row.body, true}), row.expected)
         << "row " << &row - rows.data();
   }
-}
-
-TEST(AgentAnswer, AnOlderAgentsMessageShowsWhetherItsEngineHadTheRequest) {
-  const http::Headers headers{{"x-dynamod-refusal", "elsewhere"}};
-  const std::string engine = "The worker's engine cannot answer: ";
-  const std::string adapter = "Model 'a' is not available on this worker: ";
-  const auto result_of = [&headers](const std::string& body) {
-    return read_agent_answer(
-               {.status = 503, .headers = headers, .body = body, .reports_faults = false})
-        .result;
-  };
-  EXPECT_EQ(result_of(engine + "the connection closed before an answer came"),
-            AttemptResult::kDied);
-  EXPECT_EQ(result_of(engine + "dial tcp 127.0.0.1:8000: connect: Connection refused"),
-            AttemptResult::kDied);
-  EXPECT_EQ(result_of(engine + "it no longer holds the adapter"), AttemptResult::kRefused);
-  EXPECT_EQ(result_of(adapter + "its engine is not ready for adapters"), AttemptResult::kDied);
-  EXPECT_EQ(result_of(adapter + "it is shutting down"), AttemptResult::kRefused);
 }
 
 TEST(RetryPolicy, EachKindOfFailureHasItsOwnBudget) {

@@ -76,8 +76,8 @@ Task<AttemptOrShortage> AgentDispatcher::attempt(WorkerQuery query, SteadyTime h
   }
   if (exchange_.keep_alive) exchange_.keep_alive->trust_stage();
   if (*answer && (*answer)->response.headers.find(placement::kLoadHeader)) assignment->confirm();
-  Attempt attempt = *answer ? interpret(**std::move(answer), hold_end_)
-                            : failed_call(assignment->worker(), answer->error());
+  Attempt attempt =
+      *answer ? interpret(**std::move(answer)) : failed_call(assignment->worker(), answer->error());
   const bool was_detour = assignment->detour_limit() && is_missed_load(attempt.result);
   excuse(attempt, was_detour, services_.clock.now() - began);
   if (attempt.result == AttemptResult::kAnswered) assignment->note_first_token();
@@ -290,20 +290,12 @@ http::Request AgentDispatcher::prepare(const Worker& worker, Duration hold) cons
   return request;
 }
 
-Attempt AgentDispatcher::interpret(Answer answer, SteadyTime hold_end) const {
-  http::Headers& headers = answer.response.headers;
-  const int status = answer.response.status;
-  const Reading reading = read_agent_answer(
-      {.status = status,
-       .headers = headers,
-       .body = answer.start,
-       .is_for_adapter = exchange_.target.model != nullptr,
-       .reports_faults = answer.worker->judges_progress,
-       .is_after_hold = status >= 400 && services_.clock.now() > hold_end + kHoldOverrun,
-       .operation = exchange_.route->operation});
-  if (status >= 400 &&
-      is_passing_load_failure(placement::read_refusal(status, headers, answer.start)))
-    headers.remove("x-should-retry");
+Attempt AgentDispatcher::interpret(Answer answer) const {
+  const Reading reading = read_agent_answer({.status = answer.response.status,
+                                             .headers = answer.response.headers,
+                                             .body = answer.start,
+                                             .is_for_adapter = exchange_.target.model != nullptr,
+                                             .operation = exchange_.route->operation});
   Attempt attempt{.result = reading.result, .worker = answer.worker};
 
   if (reading.is_for_client) attempt.answer.emplace(std::move(answer));

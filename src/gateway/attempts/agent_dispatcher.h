@@ -64,7 +64,7 @@ class AgentDispatcher final : public Dispatcher {
   // costs no hold.
   void excuse(Attempt& attempt, bool was_detour, Duration took);
   [[nodiscard]] http::Request prepare(const Worker& worker, Duration hold) const;
-  [[nodiscard]] Attempt interpret(Answer answer, SteadyTime hold_end) const;
+  [[nodiscard]] Attempt interpret(Answer answer) const;
 
   std::optional<Queued> queued_;
   std::vector<WorkerPtr> left_;    // The request has moved away from these workers.

@@ -368,16 +368,16 @@ TEST_F(SickWorkersTest, TheAnswerThatMadeAWorkerSuspectEndsThatBeforeItsAgentSay
   EXPECT_EQ(sick(), "- - - -");
 }
 
-TEST_F(SickWorkersTest, RequestsStayOnAPausedEngineAndOnAStoppingOlderAgent) {
-  ScriptedAgent& older = add_worker();
-  older.state.copies = {copy_of("cold")};
+TEST_F(SickWorkersTest, RequestsStayOnAPausedEngineAndOnAStoppingAgent) {
+  ScriptedAgent& leaving = add_worker();
+  leaving.state.copies = {copy_of("cold")};
   propagate();
   set_all({.delay = seconds(100)});
   ClientCall& paused = begin(chat("a"));
   ClientCall& stopping = begin(chat("cold"));
   agents_[0].state.progress = placement::EngineProgress::kPaused;
-  agents_[0].state.is_ready = older.state.is_ready = false;
-  older.state.is_draining = true;
+  agents_[0].state.is_ready = leaving.state.is_ready = false;
+  leaving.state.is_draining = true;
   EXPECT_EQ(finish(paused).worker(), "w0");
   EXPECT_EQ(finish(stopping).worker(), "w4");
   EXPECT_EQ(sick(), "- - - - -");

@@ -34,7 +34,7 @@ class AgentTurnsTest : public GatewayTest {
     reply.stages = {placement::Stage::kQueued};
     first_.replies = {reply};
     first_.state.requests = 9;
-    first_.state.work = {{.queue = {1, 1s}}};
+    first_.state.work = {.queue = {1, 1s}};
     return begin(chat("a"));
   }
 

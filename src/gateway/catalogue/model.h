@@ -37,7 +37,7 @@ struct Model {
   bool is_accepted = false;     // if not, it is known only to explain why it is not served
   bool is_on_demand = false;    // Agents may load the accepted version for a request.
   bool has_ready_endpoint = false;
-  bool has_interval = false;  // The operator accepts new files at its source by itself.
+  bool has_interval = false;       // The operator accepts new files at its source by itself.
   bool is_scaled_to_zero = false;  // see kinds::Availability
   Startup startup = Startup::kDone;
   std::uint32_t copies_max = UINT32_MAX;

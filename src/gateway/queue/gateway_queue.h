@@ -1,6 +1,6 @@
 // A fair queue in the gateway, for requests that no agent protects from overload. There is one for
 // each base model in front of Dynamo, where no agent sees the requests, and one for each worker
-// whose agent is of an older release or has no queue. A gateway's threads share it.
+// whose agent has no queue. A gateway's threads share it.
 #pragma once
 
 #include <array>

@@ -1,7 +1,6 @@
 // A worker that was removed needs no review: its queue drains as its running requests end.
 #include "gateway/queue/queue_upkeep.h"
 
-#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -19,9 +18,6 @@ using namespace std::chrono_literals;
 constexpr Duration kQueueReviewInterval = 250ms;
 // The least time between readings of an engine that has shown no queue.
 constexpr Duration kRoomyEnginePause = 1s;
-// An agent of 0.2.0 has its engine render each page, so readings take at most this part of the
-// time.
-constexpr Duration::rep kReadingTimeParts = 10;
 constexpr Duration kGaugesReadLimit = 5s;
 constexpr Duration kGaugesLifetime = 1s;
 
@@ -109,7 +105,7 @@ Async<> QueueUpkeep::read_gauges(WorkerPtr worker, std::shared_ptr<Watch> watch,
     watch->window.note_silence(now);
   }
   const Duration pause = watch->window.size() == SIZE_MAX ? kRoomyEnginePause : Duration::zero();
-  watch->next_read_at = began + std::max(pause, kReadingTimeParts * (now - began));
+  watch->next_read_at = began + pause;
   watch->is_reading = false;
   worker->queue->set_window(window_of(watch->window), now);
   co_return Result<>();

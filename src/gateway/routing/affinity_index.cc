@@ -24,13 +24,9 @@ void for_each_in(std::uint64_t mask, std::size_t group, std::span<Candidate> wor
 // cache and when it leaves, and not with each turn of a conversation.
 void AffinityIndex::apply(WorkerId id, const placement::HoldingsUpdate& update) {
   if (update.is_snapshot) reported_blocks_.clear(id);
-  if (!update.work) {
-    if (!update.is_ready) keep_last_sent(id, 0);  // its engine is probably restarting
-    return;
-  }
   // This update may have been on its way when the latest requests arrived.
   keep_last_sent(id, std::exchange(known(id).sent_since_update, 0));
-  const placement::WorkReport& work = *update.work;
+  const placement::WorkReport& work = update.work;
   for (const std::uint64_t key : work.blocks.removed) reported_blocks_.remove(id, key);
   for (const std::uint64_t key : work.blocks.added) {
     if (reported_blocks_.count(id) < placement::kCachedBlocksMax) reported_blocks_.add(id, key);

@@ -1,6 +1,6 @@
 // Records what makes a request cheaper on each worker: cached prefixes, files on its disk, and
 // sessions. Agents report all three, so every gateway knows the same. A gateway adds its own
-// requests until they are reported, which an older agent never does. It stores only hashes.
+// requests until they are reported. It stores only hashes.
 #pragma once
 
 #include <chrono>

@@ -72,14 +72,6 @@ TEST_F(AffinityIndexTest, ItsOwnRequestCountsUntilTheAgentHasHadTimeToReportIt) 
   EXPECT_EQ(cached(0), 1);
 }
 
-TEST_F(AffinityIndexTest, OnAnOlderAgentItCountsUntilTheEngineIsDown) {
-  index_.note_request(0, prompt_, version_);
-  for (int count = 0; count < 5; ++count) index_.apply(0, {.is_ready = true});
-  EXPECT_EQ(cached(0), 3);
-  index_.apply(0, {});
-  EXPECT_EQ(cached(0), 0);
-}
-
 TEST_F(AffinityIndexTest, FilesAreReportedOrFollowFromAnEviction) {
   const std::vector<std::uint64_t> files{placement::files_key(version_)};
   report(0, {.files = {files}});

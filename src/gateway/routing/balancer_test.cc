@@ -64,7 +64,7 @@ class BalancerTest : public ::testing::Test {
   SteadyTime now_{1h};
 };
 
-TEST_F(BalancerTest, AnOlderAgentGetsItsShare) {
+TEST_F(BalancerTest, AWorkerWithoutSamplesGetsItsShare) {
   report_work(0, {.speeds = {1'000'000}});
   report_work(1, {.speeds = {900'000}});
   EXPECT_EQ(shares(30), (std::vector{10, 10, 10}));

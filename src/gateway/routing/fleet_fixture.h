@@ -17,9 +17,8 @@ class FleetTest : public ::testing::Test {
  protected:
   WorkerId add(std::vector<placement::Copy> copies = {}) {
     const WorkerId id = fleet_.add_worker("pod-" + std::to_string(++pods_));
-    EXPECT_TRUE(report(id, {.is_snapshot = true,
-                            .capabilities = {"carry"},
-                            .copies = std::move(copies)}));
+    EXPECT_TRUE(
+        report(id, {.is_snapshot = true, .capabilities = {"carry"}, .copies = std::move(copies)}));
     return id;
   }
 

@@ -142,7 +142,7 @@ Result<> FleetView::apply(WorkerId id, const placement::HoldingsUpdate& update, 
   load.slots = update.slots;
   load.kept_adapters = update.kept_adapters;
   load.is_suspect = update.progress == EngineProgress::kSuspect;
-  const placement::QueueReport queue = update.work ? update.work->queue : placement::QueueReport();
+  const placement::QueueReport& queue = update.work.queue;
   load.started = worker.reports_queue ? others_of(update.requests, queue.waiting) : 0;
   load.waiting_since = queue.waiting > 0 ? now - queue.longest_wait : SteadyTime::max();
   update_availability(id);

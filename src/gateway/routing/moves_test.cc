@@ -128,7 +128,7 @@ class ReliefTest : public FleetTest {
   }
 
   void report_first(placement::EngineProgress progress) {
-    EXPECT_TRUE(report(0, {.requests = 48, .progress = progress, .work = {{.queue = {40, 10s}}}}));
+    EXPECT_TRUE(report(0, {.requests = 48, .progress = progress, .work = {.queue = {40, 10s}}}));
   }
 
   // Returns how many requests move.
@@ -169,7 +169,7 @@ TEST_F(ReliefTest, ASuspectWorkerLosesItsWholeQueue) {
 
 TEST_F(ReliefTest, AWorkerThatTakesNoMoreRequestsStillLosesItsWholeQueue) {
   fleet_.set_terminating(0);
-  EXPECT_TRUE(report(0, {.requests = 48, .work = {{.queue = {40, 10s}}}, .is_closed = true}));
+  EXPECT_TRUE(report(0, {.requests = 48, .work = {.queue = {40, 10s}}, .is_closed = true}));
   EXPECT_EQ(relieve_all(), 40);
 }
 

@@ -15,42 +15,36 @@ constexpr Duration kMedianInterval = std::chrono::milliseconds(50);
 
 void WorkEstimates::reset(WorkerId id) {
   reported_.resize(workers_.size());
-  queues_.resize(workers_.size());
+  unreported_ends_.resize(workers_.size());
   reported_[id] = {};
-  queues_[id] = {};
+  unreported_ends_[id] = {};
   workers_[id].load.speeds = median_;
   is_median_stale_ = true;
 }
 
-void WorkEstimates::apply(WorkerId id, const std::optional<placement::WorkReport>& report,
-                          SteadyTime now) {
-  const placement::Speeds speeds = report ? report->speeds : placement::Speeds{};
+void WorkEstimates::apply(WorkerId id, const placement::WorkReport& report, SteadyTime now) {
+  const placement::Speeds& speeds = report.speeds;
   if (std::exchange(reported_[id], speeds) != speeds) is_median_stale_ = true;
   if (is_median_stale_ && now >= next_median_at_) update_median(now);
   WorkerLoad& load = workers_[id].load;
   load.speeds = placement::effective_speeds(speeds, median_);
-  queues_[id].is_reported = report.has_value();
-  if (!report) return;
-  const Duration queued = placement::prefill_time(report->queued_bytes, load.speeds) +
-                          (report->queued_loads * load.speeds.load) + report->delay;
+  const Duration queued = placement::prefill_time(report.queued_bytes, load.speeds) +
+                          (report.queued_loads * load.speeds.load) + report.delay;
   // The report may have been on its way when the latest requests arrived.
-  load.queue_end = std::max(now + queued, std::exchange(queues_[id].unreported_end, {}));
+  load.queue_end = std::max(now + queued, std::exchange(unreported_ends_[id], {}));
 }
 
 QueuedWork WorkEstimates::add(WorkerId id, Duration work, SteadyTime now) {
   WorkerLoad& load = workers_[id].load;
-  SteadyTime& unreported_end = queues_[id].unreported_end;
+  SteadyTime& unreported_end = unreported_ends_[id];
   if (load.requests == 0) load.queue_end = unreported_end = now;
   load.queue_end = std::max(load.queue_end, now) + work;
   unreported_end = std::max(unreported_end, now) + work;
   return {work, load.queue_end};
 }
 
-// Without this, a huge prompt that an older agent has refused would keep its worker idle.
 void WorkEstimates::remove(WorkerId id, const QueuedWork& work, SteadyTime now) {
-  const Duration unused = std::clamp(work.end - now, Duration::zero(), work.duration);
-  if (!queues_[id].is_reported) workers_[id].load.queue_end -= unused;
-  queues_[id].unreported_end -= unused;
+  unreported_ends_[id] -= std::clamp(work.end - now, Duration::zero(), work.duration);
 }
 
 void WorkEstimates::update_median(SteadyTime now) {

@@ -2,7 +2,6 @@
 // the requests that this gateway has sent since.
 #pragma once
 
-#include <optional>
 #include <vector>
 
 #include "gateway/routing/candidate.h"
@@ -24,24 +23,19 @@ class WorkEstimates {
 
   // Resets the estimates of a worker that is new or removed.
   void reset(WorkerId id);
-  // An older agent has no report, and gets the fleet's median speeds.
-  void apply(WorkerId id, const std::optional<placement::WorkReport>& report, SteadyTime now);
+  // A speed that the report lacks is the fleet's median.
+  void apply(WorkerId id, const placement::WorkReport& report, SteadyTime now);
 
   // Call before the request is counted.
   [[nodiscard]] QueuedWork add(WorkerId id, Duration work, SteadyTime now);
   void remove(WorkerId id, const QueuedWork& work, SteadyTime now);
 
  private:
-  struct Queue {
-    bool is_reported = false;
-    SteadyTime unreported_end = {};  // It counts only the requests since the last report.
-  };
-
   void update_median(SteadyTime now);
 
   std::vector<Candidate>& workers_;
   std::vector<placement::Speeds> reported_;
-  std::vector<Queue> queues_;
+  std::vector<SteadyTime> unreported_ends_;  // They count only the requests since the last report.
   placement::Speeds median_ = placement::kDefaultSpeeds;  // it outlasts the reports
   bool is_median_stale_ = false;
   SteadyTime next_median_at_ = SteadyTime::min();

@@ -22,9 +22,9 @@ std::string response_tag_for(std::string_view pod_uid) {
 }  // namespace
 
 Wanted wanted_of(const Model* model, const WorkerQuery& query) {
-  Wanted wanted = model == nullptr ? Wanted::base_model()
-                                   : Wanted{model->version, model->name, model->demand(),
-                                            query.holders};
+  Wanted wanted = model == nullptr
+                      ? Wanted::base_model()
+                      : Wanted{model->version, model->name, model->demand(), query.holders};
   wanted.prompt = query.prompt;
   wanted.is_movable = query.is_movable;
   wanted.tenant = query.tenant;
@@ -51,7 +51,7 @@ std::shared_ptr<Worker> BaseWorkers::add(WorkerPod pod) {
   pool.workers.resize(pool.fleet.size());
   pool.workers[worker->id] = worker;
   ++size_;
-  // An agent of release 0.3.0 does not report the name, nor does one with etcd discovery.
+  // With etcd discovery, an agent does not report the name.
   if (!worker->pod.served_name.empty()) {
     engine_models_[worker.get()].served_names = {worker->pod.served_name};
     combine_engine_models();

@@ -17,8 +17,7 @@ namespace dynamod::gateway {
 // Whether `engine` keeps the caches of tenants apart on `route`.
 [[nodiscard]] bool isolates(const engines::ServingEngine& engine, const inference::Route& route);
 
-// Agents of release 0.2 report no engine. Theirs is `of_pod`, in the version that is assumed for
-// it.
+// An engine that this gateway does not know counts as `of_pod`, in the version assumed for that.
 [[nodiscard]] engines::ServingEngine reported_engine(const placement::HoldingsUpdate& update,
                                                      std::optional<engines::EngineKind> of_pod);
 

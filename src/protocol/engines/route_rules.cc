@@ -104,7 +104,7 @@ constexpr auto make_route_rules() {
 
 constexpr auto kRouteRules = make_route_rules();
 
-// A worker whose engine is unknown keeps every other path, as under gateways of release 0.2.
+// A worker whose engine is unknown keeps every other path.
 constexpr Paths kUnsaltedOnAnyEngine{"/api/chat", "/api/generate", "/v2/embed", "/cohere/v2/chat"};
 
 // SGLang keeps the attribution.

@@ -1,7 +1,6 @@
 #include "protocol/lora/adapter_summary.h"
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
 #include <utility>
 
@@ -13,25 +12,6 @@ namespace dynamod::lora {
 namespace {
 
 constexpr std::size_t kWarningReasonBytesMax = 64;
-
-// How the notes of releases up to 0.4.0 start. Their texts can no longer change.
-constexpr auto kReleasedNotes = std::to_array<std::pair<std::string_view, std::string_view>>({
-    {"vLLM ignores ", kIgnoredSetting},
-    {"SGLang ignores ", kIgnoredSetting},
-    {"vLLM skips ", kIgnoredWeights},
-    {"SGLang skips ", kIgnoredWeights},
-    {"the engine's --lora-target-modules leave out ", kIgnoredWeights},
-    {"it was trained on ", kOtherBaseModel},
-});
-
-void add_released_note(std::string_view note, AdapterSummary& summary) {
-  if (note.contains("_config: if it changes the computation") ||
-      note.contains(" in the encoder or projector"))
-    return;
-  for (const auto& [start, reason] : kReleasedNotes) {
-    if (note.starts_with(start)) summary.warn(reason, note);
-  }
-}
 
 }  // namespace
 
@@ -62,9 +42,6 @@ AdapterSummary read_summary(const json::object& object) {
     const std::string message = string_at(warning, "message");
     if (reason.empty()) continue;
     summary.warn(reason, message.empty() ? reason + ": `dynamod check` has the details" : message);
-  }
-  if (summary == AdapterSummary()) {
-    for (const std::string& note : texts_in(object, "notes")) add_released_note(note, summary);
   }
   return summary;
 }

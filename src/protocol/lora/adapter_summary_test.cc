@@ -1,9 +1,6 @@
 #include "protocol/lora/adapter_summary.h"
 
-#include <initializer_list>
 #include <string>
-#include <string_view>
-#include <utility>
 
 #include <gmock/gmock.h>
 
@@ -15,27 +12,6 @@ TEST(AdapterSummary, SurvivesTheWire) {
   json::object object;
   put_summary(summary, object);
   EXPECT_EQ(read_summary(object), summary);
-}
-
-TEST(AdapterSummary, RecognisesTheWarningsAmongTheNotesOfReleasedAgents) {
-  for (const auto& [note, reason] : std::initializer_list<std::pair<const char*, std::string_view>>{
-           {"vLLM ignores init_lora_weights: the adapter meets other base weights",
-            kIgnoredSetting},
-           {"SGLang ignores use_rslora: the scale is lora_alpha / r", kIgnoredSetting},
-           {"it was trained on a/b (base_model_name_or_path), and the base", kOtherBaseModel},
-           {"vLLM skips 4 of its 8 modules: none is named like x", kIgnoredWeights},
-           {"vLLM ignores new_config: if it changes the computation, the adapter", ""},
-           {"vLLM skips fc1 in the encoder or projector (2 of its 9 modules)", ""},
-           {"3 modules, such as x, were not fully compared with the base model", ""},
-           {"adapter_config.json says r=8, the largest module has 4", ""}}) {
-    const AdapterSummary summary = read_summary({{"notes", json::array{"harmless", note}}});
-    EXPECT_EQ(summary.warnings.empty() ? "" : summary.warnings.front().reason, reason) << note;
-  }
-}
-
-TEST(AdapterSummary, IgnoresTheNotesOfAnAgentThatReportsWarningsItself) {
-  const json::object object{{"rank", 8}, {"notes", json::array{"vLLM ignores nothing of note"}}};
-  EXPECT_EQ(read_summary(object), AdapterSummary{.rank = 8});
 }
 
 TEST(AdapterSummary, LimitsAndCleansWhatAnAgentSends) {

@@ -188,7 +188,7 @@ std::string encode_update(const HoldingsUpdate& update) {
   put_unless_default(object, "sequences", update.instance.sequences);
   if (update.progress != EngineProgress::kNormal) object["progress"] = to_string(update.progress);
   if (update.models) object["models"] = encode_models(*update.models);
-  if (update.work) object["work"] = encode_work(*update.work);
+  object["work"] = encode_work(update.work);
   for (const std::string& word : update.capabilities) {
     make_array(object, "capabilities").emplace_back(word);
   }
@@ -225,7 +225,7 @@ Result<HoldingsUpdate> parse_update(std::string_view line) {
   const std::string_view instance = text_in(*object, "instance");
   std::from_chars(instance.data(), instance.data() + instance.size(), update.instance.id);
   if (object->contains("models")) update.models = read_models(object_in(*object, "models"));
-  if (object->contains("work")) update.work = read_work(object_in(*object, "work"));
+  update.work = read_work(object_in(*object, "work"));
   for (const json::value& item : array_in(*object, "copies")) {
     const json::object* copy = item.if_object();
     if (copy == nullptr || text_in(*copy, "uid").empty()) {

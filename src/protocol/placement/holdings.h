@@ -107,14 +107,13 @@ struct HoldingsUpdate {
   EngineProgress progress = EngineProgress::kNormal;  // Every update has it.
   // Once the agent knows these, it sends them in each snapshot and after each change.
   std::optional<EngineModels> models = std::nullopt;
-  std::optional<WorkReport> work = std::nullopt;  // Every update has it, except from older agents.
+  WorkReport work = {};  // Every update has it.
   // Every update has the value of --engine and the engine's version, such as "0.36". The version is
-  // "" if it is unknown, and older agents send neither.
+  // "" if it is unknown.
   std::string engine = {};
   std::string engine_version = {};
   DynamoInstance instance = {};  // Every update has it.
   // The pod is terminating, and the agent refuses new requests while it finishes those that it has.
-  // It stays ready, because gateways before 0.3.0 end the requests of a worker that is not.
   bool is_closed = false;
 
   friend bool operator==(const HoldingsUpdate&, const HoldingsUpdate&) = default;

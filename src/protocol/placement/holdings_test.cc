@@ -58,7 +58,6 @@ TEST(Holdings, LimitsTheWorkReportAndSkipsMalformedKeys) {
       R"({"epoch":"e","work":{"loadUs":9e15,"delayUs":-1,"prefillRate":-1,"blocks":"?","files":"AA"}})");
   ASSERT_TRUE(update);
   EXPECT_EQ(update->work, (WorkReport{.speeds = {.load = std::chrono::minutes(10)}}));
-  EXPECT_FALSE(parse_update(R"({"epoch":"e"})")->work) << "an older agent";
 }
 
 TEST(Holdings, RefusesWhatIsNoUpdate) {

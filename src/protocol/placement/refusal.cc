@@ -10,7 +10,6 @@
 #include "base/document/json.h"
 #include "base/document/json_fields.h"
 #include "base/seconds.h"
-#include "protocol/placement/legacy_refusal.h"
 #include "protocol/placement/version.h"
 
 namespace dynamod::placement {
@@ -99,14 +98,11 @@ std::optional<Refusal> read_refusal(int status, const http::Headers& headers,
   const std::optional<std::string_view> word = headers.find(kRefusalHeader);
   if (!word) return std::nullopt;
   const json::value error = decode_json(body).value_or(nullptr);
-  const std::string code = string_at(error, "error.code");
   Refusal refusal{.kind = refusal_kind_of(*word, status),
                   .message = string_at(error, "error.message")};
-  const std::optional<std::string_view> cause = headers.find(kCauseHeader);
-  refusal.cause = cause ? enumerator_of(kCauseWords, *cause, Refusal::Cause::kOther)
-                        : legacy_cause(refusal.kind, code, body);
-  // The oldest agents have the reason only in the body.
-  refusal.reason = lora::parse_endpoint_reason(headers.find(kReasonHeader).value_or(code))
+  refusal.cause =
+      enumerator_of(kCauseWords, headers.find(kCauseHeader).value_or(""), Refusal::Cause::kOther);
+  refusal.reason = lora::parse_endpoint_reason(headers.find(kReasonHeader).value_or(""))
                        .value_or(refusal.reason);
   refusal.fault =
       enumerator_of(kFaultWords, headers.find(kFaultHeader).value_or(""), Refusal::Fault::kStalled);

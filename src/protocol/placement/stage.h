@@ -16,10 +16,9 @@
 
 namespace dynamod::placement {
 
-// A gateway sends this header to ask for the reports. Agents of 0.2.0 ignore it.
+// A gateway sends this header to ask for the reports.
 inline constexpr std::string_view kReportStagesHeader = "x-dynamod-report-stages";
-// Its value if the gateway reads staged answers. With any other value, and from agents of 0.3.0,
-// all reports are interim responses.
+// Its value. Agents of 0.5.0 give no staged answer for another one.
 inline constexpr std::string_view kStagesInBody = "body";
 
 // Limits one line of a staged answer, and its real head. It is twice the limit of an HTTP head.

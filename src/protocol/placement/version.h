@@ -97,7 +97,7 @@ inline constexpr std::string_view kRefusalRevoked = "revoked";  // 404: the mode
 // it gives those that it has waited elsewhere. Overload does not refuse such a request.
 inline constexpr std::string_view kQueuedHeader = "x-dynamod-queued-ms";
 
-// Carries the Refusal::Cause (refusal.h). Agents up to release 0.2.0 do not send it.
+// Carries the Refusal::Cause (refusal.h).
 inline constexpr std::string_view kCauseHeader = "x-dynamod-cause";
 // With kRefusalFailed, this carries the lora::EndpointReason, for which Anthropic's errors have no
 // member.

@@ -17,7 +17,7 @@
 
 namespace dynamod::telemetry {
 
-// A gateway serves this on its metrics port. Gateways of 0.2.0 answer 404.
+// A gateway serves this on its metrics port.
 inline constexpr std::string_view kActivityPath = "/activity";
 
 // How a request ended. It is the `result` label, and docs/reference/metrics.md explains each.

@@ -1,5 +1,4 @@
-// What an agent says in response headers about a request's waits, and about its engine. Agents of
-// 0.2.0 send neither.
+// What an agent says in response headers about a request's waits, and about its engine.
 #pragma once
 
 #include <array>
@@ -38,8 +37,7 @@ struct EngineReport {
   std::uint32_t without_batch_slot = 0;
   std::optional<std::uint32_t> kv_cache_percent = {};
   std::optional<std::uint32_t> running = {};  // absent if the engine does not say
-  // A stop would wait for these requests, and for these kept copies to move. Agents of 0.4.0 and
-  // before report neither.
+  // A stop would wait for these requests, and for these kept copies to move.
   std::optional<std::uint32_t> open_requests = {};
   std::uint32_t moving_copies = 0;
   // Absent without the base model's config or the size of the KV cache, and up to 0.4.0.

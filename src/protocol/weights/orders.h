@@ -64,10 +64,9 @@ struct Pin {
 inline constexpr int kNoOrigin = -1;
 inline constexpr int kFromSource = -2;
 
-// A worker fetches and hashes several files at a time, each on a core. Agents of 0.3.0 take the
-// minimum. Workers that all lack a model share that number for their reads from the source, but
-// each may read at least one file. Fewer files at a time end earlier, so peers can copy them while
-// the next ones arrive.
+// A worker fetches and hashes several files at a time, each on a core. Workers that all lack a
+// model share that number for their reads from the source, but each may read at least one file.
+// Fewer files at a time end earlier, so peers can copy them while the next ones arrive.
 inline constexpr std::size_t kFilesAtOnceMin = 4;
 inline constexpr std::size_t kFilesAtOnceMax = 32;
 
@@ -108,7 +107,6 @@ struct Order {
   // These few peers have all files. They can supply the list of files while the source is down.
   std::vector<std::string> holders = {};
   Origins origins = {};
-  // Agents of release 0.3.0 ignore the rest.
   Rule rule = Rule::kKnownFiles;  // It applies until there is a pin.
   Needs needs = {};
   std::string named_digest = {};  // Some workload names this digest, which may be of either rule.
@@ -151,7 +149,7 @@ struct Report {
   std::uint64_t done_bytes = 0;
   std::uint64_t source_bytes = 0;
   std::uint64_t peer_bytes = 0;
-  Rule rule = Rule::kKnownFiles;
+  Rule rule = Rule::kKnownFiles;  // The newest that the agent knows, for operators of 0.5.0.
   // These other pods hold files on its volume, and their agents show no sign of life.
   std::vector<std::string> silent_pods = {};
   std::string warning = {};

@@ -16,22 +16,27 @@ TEST(EnsureAnswer, SeparatesTheAdaptersFailuresFromTheWorkers) {
     return R"({"error":{"code":")" + code + R"(","message":")" + message + "\"}}";
   };
   const EnsureRequest request{.uri = "https://h/x?token=hunter2"};
-  const std::tuple<int, std::string, std::string, Ensured, lora::EndpointReason> cases[] = {
-      {200, "", R"({"status":"success"})", Ensured::kLoaded, kLoadFailed},
-      {503, "loading", error("model_loading", ""), Ensured::kLoading, kLoadFailed},
-      {502, "failed", error("RankTooHigh", request.uri), Ensured::kFailed, kRankTooHigh},
-      {502, "failed", "[", Ensured::kFailed, kLoadFailed},
-      {429, "busy", error("queue_full", ""), Ensured::kRefused, kCapacityExceeded},
-      {503, "elsewhere", error("", "kept copies take all its host slots"), Ensured::kRefused,
+  const auto refused = [](const char* word, const char* cause = "", const char* reason = "") {
+    return http::Headers{
+        {"x-dynamod-refusal", word}, {"x-dynamod-cause", cause}, {"x-dynamod-reason", reason}};
+  };
+  const std::tuple<int, http::Headers, std::string, Ensured, lora::EndpointReason> cases[] = {
+      {200, http::Headers(), R"({"status":"success"})", Ensured::kLoaded, kLoadFailed},
+      {503, refused("loading"), error("model_loading", ""), Ensured::kLoading, kLoadFailed},
+      {502, refused("failed", "", "RankTooHigh"), error("RankTooHigh", request.uri),
+       Ensured::kFailed, kRankTooHigh},
+      {502, refused("failed"), "[", Ensured::kFailed, kLoadFailed},
+      {429, refused("busy"), error("queue_full", ""), Ensured::kRefused, kCapacityExceeded},
+      {503, refused("elsewhere", "slots-kept"), error("", "no slot"), Ensured::kRefused,
        kCapacityExceeded},
-      {503, "elsewhere", error("", "it is terminating"), Ensured::kRefused, kUnreachable},
-      {503, "elsewhere", error("", "(FollowerFailed): f"), Ensured::kRefused, kFollowerFailed},
-      {403, "", R"({"status":"error","reason":"AgentDenied"})", Ensured::kRefused, kAgentDenied},
-      {200, "", "<html>", Ensured::kRefused, kUnreachable}};
-  for (const auto& [status, refusal, body, kind, reason] : cases) {
+      {503, refused("elsewhere"), error("", "it is terminating"), Ensured::kRefused, kUnreachable},
+      {503, refused("elsewhere", "follower"), error("", "f"), Ensured::kRefused, kFollowerFailed},
+      {403, http::Headers(), R"({"status":"error","reason":"AgentDenied"})", Ensured::kRefused,
+       kAgentDenied},
+      {200, http::Headers(), "<html>", Ensured::kRefused, kUnreachable}};
+  for (const auto& [status, headers, body, kind, reason] : cases) {
     Answer answer = read_answer(status, "application/json", body);
-    if (!refusal.empty())
-      answer.refusal = placement::read_refusal(status, {{"x-dynamod-refusal", refusal}}, body);
+    answer.refusal = placement::read_refusal(status, headers, body);
     const EnsureOutcome outcome = read_ensure_answer(request, answer);
     EXPECT_EQ(outcome.kind, kind) << body;
     EXPECT_EQ(outcome.reason, reason) << body;

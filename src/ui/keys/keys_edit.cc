@@ -90,18 +90,6 @@ Result<EditedKeys> add_tenant(std::string_view text, KeysFile file, const NewKey
                   [&](const KeyEntry& old) { return !seen.insert(old.digest).second; });
     file.form = KeysFile::Form::kYaml;
   }
-  if (converts && !text.empty()) {
-    edited.warnings.emplace_back(
-        "the file is now YAML, which gateways of release 0.1 cannot read: running ones keep their "
-        "old keys, and new ones do not start. Upgrade them. The earlier keys mean what they "
-        "meant.");
-  }
-  if (tenant.allows_shared_cache || tenant.publish) {
-    edited.warnings.push_back(
-        fmt::format("gateways of release 0.2 cannot read `{}`: running ones keep their old keys, "
-                    "and new ones do not start. Upgrade them.",
-                    tenant.publish ? "publish" : "allowSharedCache"));
-  }
   file.tenants.push_back(tenant);
   if (means(edited.text, file)) return edited;
   return add_by_hand(

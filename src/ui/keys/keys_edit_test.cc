@@ -86,7 +86,6 @@ TEST(AddKey, ConvertsTheReleasedForm) {
   EXPECT_EQ(outcome(edited), "version: 1\nkeys:\n# one\n  - 'it''s'\n\n  - 'null'\n  - '" +
                                  stored_form(sha256("sha256:0")) +
                                  "'\ntenants:\n  - name: a\n    keys:\n      - NEW\n");
-  EXPECT_THAT(edited.value().warnings, ElementsAre(HasSubstr("release 0.1")));
   EXPECT_THAT(outcome(add_key(std::string("\xFF\xFEk\0", 4), key_for("a"))), HasSubstr("- 'k'\n"));
 }
 
@@ -155,11 +154,10 @@ TEST(RevokeKeys, AnIdMustNameOneKey) {
     EXPECT_THAT(parse_key_id(bad).error().message, Not(HasSubstr("SECRET")));
 }
 
-TEST(AddKey, WritesAWaiverAndWarnsOfOlderGateways) {
+TEST(AddKey, WritesAWaiver) {
   const auto edited =
       add_key("", {.tenant = "a", .digest = sha256("l"), .allows_shared_cache = true});
   EXPECT_THAT(edited.value().text, HasSubstr("  allowSharedCache: true\n"));
-  EXPECT_THAT(edited->warnings, ::testing::ElementsAre(HasSubstr("gateways of release 0.2")));
   const gateway::KeysFile file = gateway::parse_keys_file(edited->text).value();
   EXPECT_EQ(key_table(file, false),
             R"(TENANT   KEY ID         MODELS   WEIGHT   LIMITS   SHARED CACHE

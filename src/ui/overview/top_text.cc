@@ -57,7 +57,6 @@ std::string totals_text(const view::Traffic& traffic) {
       quantiles_text(traffic.duration));
 }
 
-// "" for gateways of release 0.1.
 std::string tokens_text(const view::Traffic& traffic) {
   if (!traffic.tokens) return "";
   return fmt::format("Tokens: {}/s in, {}/s out   Cached: {}   Held requests: {:.0f}\n",

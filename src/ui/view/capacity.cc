@@ -14,7 +14,6 @@ using telemetry::Measure;
 // A shorter mean wait is that of a fleet which is merely well used.
 constexpr double kNoticedWaitSeconds = 0.25;
 constexpr std::uint64_t kThrashingLoadsMin = 10;
-constexpr std::uint64_t kBusyBatchMin = 8;
 
 bool lacks_host_slots(const telemetry::RecentRequests& recent, const WorkerPressure& workers,
                       bool is_slow) {
@@ -35,11 +34,9 @@ Shortage shortage_of(const telemetry::RecentRequests& recent, const WorkerPressu
   if (queued > held && (is_slow || workers.waiting_in_engines > load.running))
     return 2 * workers.without_batch_slot > queued ? Shortage::kBatchSlots : Shortage::kWorkers;
   if (lacks_host_slots(recent, workers, is_slow)) return Shortage::kHostSlots;
-  // Refusals keep a queue short. A gateway of 0.3.0 also refuses requests beside idle workers.
+  // Refusals keep a queue short.
   const bool sheds = 20 * recent.ended[telemetry::Outcome::kBusy] > recent.total();
-  const bool is_busy =
-      is_slow || load.waiting > 0 || load.running >= kBusyBatchMin * workers.workers;
-  return sheds && is_busy ? Shortage::kWorkers : Shortage::kNone;
+  return sheds ? Shortage::kWorkers : Shortage::kNone;
 }
 
 }  // namespace

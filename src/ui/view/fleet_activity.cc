@@ -1,14 +1,11 @@
-// Reports are summed over the gateways of a namespace. Those of 0.2.0 have none, and count with the
-// rates of their metrics.
+// Reports are summed over the gateways of a namespace.
 #include "ui/view/fleet_activity.h"
 
 #include <algorithm>
-#include <cmath>
 #include <map>
 #include <set>
 #include <utility>
 
-#include "base/seconds.h"
 #include "ui/view/model_health.h"
 #include "ui/view/past_traffic.h"
 
@@ -99,37 +96,16 @@ void add_report(const telemetry::Activity& activity, Gateway& gateway, Sums& sum
       fmt::format(" The most frequent unknown name is {:?}.", message_text(most.name));
 }
 
-RecentRequests recent_of(const ModelTraffic& traffic) {
-  const auto count = [](double per_second) {
-    return static_cast<std::uint64_t>(
-        std::round(std::min(per_second, 1e9) * to_seconds(kRateWindow)));
-  };
-  const Rates canary = traffic.canary.value_or(Rates());
-  RecentRequests recent;
-  recent.measures[Measure::kArrived] = count(traffic.all.requests_per_second);
-  recent.ended[telemetry::Outcome::kWorkerError] = count(traffic.all.errors_per_second);
-  recent.measures[Measure::kCanaryEnded] = count(canary.requests_per_second);
-  recent.measures[Measure::kCanaryFailed] = count(canary.errors_per_second);
-  return recent;
-}
-
 void add_gateways(const Readings& readings, View& view, Sums& sums) {
-  std::set<std::string_view> reporting;
   for (Gateway& gateway : view.gateways) {
     const auto& activity = reading_of(readings, {gateway.ns, gateway.name}).activity;
     if (activity) {
       add_report(*activity, gateway, sums);
-      reporting.insert(gateway.ns);
     } else if (gateway.is_ready) {
       sums.half_watched.insert(gateway.ns);
     }
   }
   if (!sums.half_watched.empty()) view.sees_requests = false;
-  if (!view.traffic) return;
-  for (const ModelTraffic& model : view.traffic->models) {
-    if (!reporting.contains(model.ns))
-      sums.models[{model.ns, model.model_name}][""].recent = recent_of(model);
-  }
 }
 
 void add_worker(const Worker& worker, const Reading& reading, BaseSums& sums) {

@@ -210,9 +210,7 @@ std::optional<ModelTraffic> model_traffic(const std::string& ns, const Text& mod
                   answers.empty() ? traffic.all.requests_per_second - traffic.all.errors_per_second
                                   : answers.rbegin()->second);
   traffic.in_flight = value_of(values, {model, Version::kAll, Kind::kInFlight}).value_or(0);
-  // An older gateway has no series by version.
-  traffic.stable =
-      versions ? rates_of(values, model, {Version::kStable}).value_or(Rates()) : traffic.all;
+  traffic.stable = rates_of(values, model, {Version::kStable}).value_or(Rates());
   traffic.canary = rates_of(values, model, {Version::kCanary});
   return traffic;
 }

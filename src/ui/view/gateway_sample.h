@@ -65,7 +65,7 @@ struct SampledGateway {
   std::string ns;
   const std::deque<GatewaySample>* samples;  // oldest first
   bool has_keys = false;                     // otherwise its tenants are models
-  // The report says on which base model it serves each name. A gateway of 0.2.0 has none.
+  // The report says on which base model it serves each name. It is null if it is not known.
   const telemetry::Activity* activity = nullptr;
 };
 

@@ -265,19 +265,6 @@ void count_adapters(View& view) {
   }
 }
 
-std::vector<std::string> older_gateway_notices(const Observation& observation,
-                                               const Readings& readings) {
-  for (const auto& pod : observation.gateways) {
-    const Reading& reading = reading_of(readings, pod->metadata.key());
-    if (reading.state != Reading::State::kAnswered || reading.activity) continue;
-    return {
-        fmt::format("Gateway {} is of an earlier release, so its waiting and abandoned requests "
-                    "and the last use of models are missing.",
-                    pod->metadata.name)};
-  }
-  return {};
-}
-
 std::vector<std::string> notices_of(const Observation& observation, const Readings& readings) {
   if (observation.connection.state != Connection::State::kConnected) return {};
   if (!observation.workers) {
@@ -287,7 +274,7 @@ std::vector<std::string> notices_of(const Observation& observation, const Readin
   }
   const auto forbidden = std::ranges::find_if(
       readings, [](const auto& entry) { return entry.second.state == Reading::State::kForbidden; });
-  if (forbidden == readings.end()) return older_gateway_notices(observation, readings);
+  if (forbidden == readings.end()) return {};
   return {fmt::format(
       "Port-forwarding is forbidden in namespace {}, so slots, download progress, copies loaded on "
       "demand and traffic are missing. The permissions to get and create pods/portforward are "

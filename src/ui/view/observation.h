@@ -36,7 +36,7 @@ struct Reading {
   std::string problem = {};
   std::optional<WorkerList> list = {};     // A worker that answered has one.
   std::deque<GatewaySample> samples = {};  // Only a gateway has these.
-  // Only a gateway has it, from release 0.3.0 on.
+  // Only a gateway has it.
   std::optional<telemetry::Activity> activity = {};
   // Only a worker has one, also in state kRejected.
   std::optional<telemetry::EngineReport> engine = {};

@@ -71,7 +71,6 @@ TEST(Capacity, NamesWhatIsShort) {
            {R"("arrived":100,"loaded":60)", {.workers = 1, .host_slots = 99}, kNone},
            {held, full, kHostSlots},
            {held, {.workers = 1, .host_slots = 4, .host_slots_taken = 4, .downloads = 1}, kNone},
-           {R"("running":1,"ended":{"cancelled":10,"busy":90})", full, kNone},
            {R"("running":50,"ended":{"ok":10,"busy":90})", full, kWorkers}}) {
     EXPECT_EQ(load_of(recent(one.requests), one.workers).shortage, one.shortage) << one.requests;
   }
@@ -160,13 +159,12 @@ TEST_F(ReportedFleet, NamesManyModelsInOneItem) {
 TEST_F(ReportedFleet, ClaimsNothingThatAGatewayCannotTell) {
   report("g0", later, {});
   EXPECT_TRUE(look().sees_requests);
-  report("released", later, {});
-  pods.answers.erase("released/activity");
+  report("silent", later, {});
+  pods.answers.erase("silent/activity");
   View view = look();
   EXPECT_FALSE(view.sees_requests);
   EXPECT_EQ(view.bases[0].unused_adapters, 0);
-  EXPECT_THAT(view.notices.at(0), HasSubstr("earlier release"));
-  pods.answer("released/metrics", "<html>");
+  pods.answer("silent/metrics", "<html>");
   pods.answers.erase("g0/metrics");
   view = look();
   ASSERT_EQ(view.attention.size(), 2);

@@ -72,8 +72,7 @@ json::value without_pull_secrets(json::object pod_template) {
 
 bool is_made_from(const Child& live, const PodSource& source) {
   if (live.metadata.annotation(kTemplate).empty()) return source.adopt;
-  const std::string_view made_from = live.metadata.annotation(kSource);
-  return made_from == source.source || (!made_from.empty() && made_from == source.former_source);
+  return live.metadata.annotation(kSource) == source.source;
 }
 
 PodUpkeep keep_pods(Wanted& deployment, const Child* live, const PodSource& source) {

@@ -19,7 +19,6 @@ struct PodSource {
   std::string source = {};  // hash of what the user wrote
   // The pods of a Deployment without our annotations (another operator made it) are of this source.
   bool adopt = false;
-  std::string former_source = {};     // the hash that an earlier release computed for the same spec
   std::string worker_namespace = {};  // If it is set, a frontend stays only if it sees this.
 };
 

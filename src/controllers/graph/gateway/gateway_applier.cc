@@ -3,7 +3,6 @@
 
 #include <vector>
 
-#include "base/document/json_fields.h"
 #include "controllers/graph/apply/ownership.h"
 #include "controllers/graph/apply/pod_upkeep.h"
 #include "controllers/graph/gateway/render_gateway.h"
@@ -46,12 +45,8 @@ std::optional<kube::ObjectKey> graph_of_gateway(const kube::ObjectKey& gateway) 
 }
 
 Async<GatewayState> GatewayApplier::ensure(GraphPtr graph, GatewayPlan plan, Tally* tally) {
-  PodSource source = gateway_source(plan);
+  const PodSource source = gateway_source(plan);
   const ChildPtr before = caches_.children.find(kDeployments, plan.key);
-  // One that has no pod to keep gets its tolerations at once.
-  if (before && !plan.tolerations.empty() &&
-      integer_in(fields_of(before->status), "readyReplicas") == 0)
-    source.former_source.clear();
   RenderOptions options = options_;
   if (!before || before->metadata.annotation(kSource) != source.source ||
       before->metadata.controller_owner() == nullptr)

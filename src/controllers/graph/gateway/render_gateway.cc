@@ -242,18 +242,13 @@ PodSource gateway_source(const GatewayPlan& plan) {
   if (!plan.secrets.empty()) source["secrets"] = kube::to_json(plan.secrets);
   if (!plan.scheduling.empty()) source["scheduling"] = plan.scheduling;
   if (!plan.trace_variables.empty()) source["traces"] = plan.trace_variables;
-  // A gateway of release 0.2.0 would go on sending the plain names.
   if (plan.has_versioned_names) source["versionedNames"] = true;
-  // One of release 0.3.0 would load an adapter on workers of different generations.
   if (plan.has_generations) source["generations"] = true;
-  // One of release 0.4.0 would neither report its requests nor wait for waking workers.
   if (plan.watches_idling) source["idling"] = true;
-  // Release 0.2.0 passed none of these on.
-  const std::string former = fingerprint(source);
   source["inherited"] =
       json::array{kube::to_json(plan.labels), kube::to_json(plan.annotations), plan.tolerations};
   if (!plan.variables.empty()) source["variables"] = kube::to_json(plan.variables);
-  return {.source = fingerprint(source), .former_source = former};
+  return {.source = fingerprint(source)};
 }
 
 }  // namespace dynamod::controllers::graph

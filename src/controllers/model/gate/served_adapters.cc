@@ -174,8 +174,7 @@ ServedAdapters::Finding ServedAdapters::inspect(const kinds::DynamoModel& model,
     const AdapterView& copy = endpoint.adapter(model.spec.model_name);
     adapter.missing[pod.metadata.name] =
         explain_missing_copy(model.status, pod.metadata.name, contact, copy);
-    if (copy.running && !contact.traits.has_agent)
-      finding.loading_unseen.insert(pod.metadata.name);
+    if (copy.running && !contact.traits.has_agent) finding.loading_unseen.insert(pod.metadata.name);
   }
   // If a worker with the same settings has accepted the files, they have been damaged since.
   for (const Worker& worker : workers) {
@@ -228,8 +227,7 @@ void ServedAdapters::rule_out(std::span<const Worker> workers, Finding& finding)
   }
   if (adapter.missing.empty()) return;
   for (const Worker& worker : workers) {
-    if (worker.contact.traits.has_agent &&
-        !adapter.missing.contains(worker.pod.metadata.name))
+    if (worker.contact.traits.has_agent && !adapter.missing.contains(worker.pod.metadata.name))
       adapter.holders.insert(worker.pod.metadata.name);
   }
 }

@@ -78,10 +78,10 @@ struct Occupancy {
 
 struct CopiesWanted {
   std::uint64_t model_key = 0;
-  std::size_t copies = 0;             // Each group should have this many.
-  std::size_t spares = 0;             // These are added where there is room.
-  std::vector<std::size_t> own = {};  // sorted indexes of workers with a copy or a slot
-  bool needs_agent = false;  // see ModelVersion
+  std::size_t copies = 0;                     // Each group should have this many.
+  std::size_t spares = 0;                     // These are added where there is room.
+  std::vector<std::size_t> own = {};          // sorted indexes of workers with a copy or a slot
+  bool needs_agent = false;                   // see ModelVersion
   std::set<Text> avoided = {};                // pods whose engines fail this model's requests
   std::set<Text> unable_to_store = {};        // These pods get substitutes if they are chosen.
   bool accepts_fewer = false;                 // A group with too few workers may have fewer copies.

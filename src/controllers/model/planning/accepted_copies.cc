@@ -11,7 +11,7 @@ bool is_routed_by_version(const WorkerView& worker) {
 }
 
 bool may_be_accepted(const DemandReport& spare, const kinds::AcceptedVersion& accepted) {
-  return !spare.failure && (spare.source.empty() || spare.source == accepted.source_hash) &&
+  return !spare.failure && spare.source == accepted.source_hash &&
          (accepted.revision.empty() || spare.revision == accepted.revision);
 }
 
@@ -22,7 +22,6 @@ bool serves_from_spare(const ModelWorld& world, const WorkerView& worker,
   return worker.is_usable() && is_routed_by_version(worker) &&
          std::ranges::any_of(world.demand, [&](const DemandReport& spare) {
            return spare.pod_uid == worker.pod_uid && may_be_accepted(spare, accepted) &&
-                  !(spare.source.empty() && accepted.revision.empty()) &&
                   (accepted.digest.empty() || spare.digest == accepted.digest);
          });
 }

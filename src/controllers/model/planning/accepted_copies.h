@@ -13,8 +13,7 @@ namespace dynamod::controllers::model {
                                      const kinds::AcceptedVersion& accepted);
 
 // Returns whether the endpoint may be able to answer for the accepted version, with its kept copy
-// or with a spare. A copy whose source is unknown counts. Agents before 0.4.0 list their spares
-// without a source, and they soon unload one that gets no requests.
+// or with a spare. A kept copy whose source is unknown counts.
 [[nodiscard]] bool may_answer(const ModelWorld& world, const EndpointPlan& endpoint,
                               const kinds::AcceptedVersion& accepted);
 

@@ -58,8 +58,8 @@ const FailedOperation* last_failure(const ModelWorld& world, const Versions& ver
   return is_outdated ? nullptr : &*adapter.failed;
 }
 
-// An amendment is sent once. An old agent reports no revision and would read the source again, so
-// the copy of an All model is not amended there.
+// An amendment is sent once. Without a revision the agent would read the source again, so such a
+// copy of an All model is not amended.
 bool has_other_terms(const ModelWorld& world, const Versions& versions, const CopyPlan& copy) {
   const auto& told = copy.adapter.told;
   if (!copy.worker.traits.has_agent || copy.adapter.running || !told ||

@@ -192,7 +192,6 @@ TEST(PlanLastGood, EachRoleKeepsTheAcceptedVersionWhileAnotherLacksTheNewOne) {
                {loading, {}, true},
                {failing, spare(source_hash("s3://b/older")), true},
                {failing, spare(source_hash(kGoodUri)), false},
-               {failing, spare(""), false},
                {waiting, {}, false},
                {updated, {}, false}};
 

@@ -21,7 +21,7 @@ namespace dynamod::controllers::model {
 // What an agent lists about a model beside its kept copy: a loaded copy, or a recent failure.
 struct DemandReport {
   Text pod_uid = {};
-  std::string source = {};  // Agents before 0.4.0 report it only for a failure.
+  std::string source = {};
   std::string revision = {};
   std::string digest = {};  // set for a loaded copy
   std::optional<lora::EndpointReason> failure = {};

@@ -74,16 +74,6 @@ std::optional<weights::Pin> found_pin(const WeightsWorld& world, const std::stri
   return std::nullopt;
 }
 
-// Returns the newest rule for choosing files that all reporting agents know, because each of them
-// must be able to find the pinned files.
-weights::Rule common_rule(const WeightsWorld& world) {
-  weights::Rule rule = weights::kNewestRule;
-  for (const WeightsWorkerView& worker : world.workers) {
-    if (worker.report) rule = std::min(rule, worker.report->rule);
-  }
-  return rule;
-}
-
 std::string named_digest(const WeightsWorld& world) {
   for (const WeightsWorkerView& worker : world.workers) {
     for (const weights::Reference& reference : worker.request.references) {
@@ -110,13 +100,14 @@ void complete_pin(const WeightsWorld& world, const std::string& source_hash, wei
 }
 
 // Keeps the stored pin, or adopts one that an agent has found. A new pin waits for the first call
-// to every agent, because an answer may show an older rule or weights that are already in use.
+// to every agent, because an answer may show weights that are already in use.
 void plan_pin(const WeightsWorld& world, const kinds::DynamoModelSpec& spec,
               const std::optional<kinds::PinRecord>& record, WeightsGoal& goal, WeightsPlan& plan) {
   const kinds::PinnedSpec pinned = kinds::pinned_spec(spec);
   const std::string& spec_digest = spec.source->digest;
   weights::Order& order = goal.order;
   plan.source_hash = pinned.hash();
+  order.rule = weights::kNewestRule;
   order.is_pinned = world.stored.is_pinned();
   if (world.stored.digest.empty()) order.named_digest = named_digest(world);
   if (order.is_pinned) {
@@ -127,11 +118,8 @@ void plan_pin(const WeightsWorld& world, const kinds::DynamoModelSpec& spec,
     if (record && record->spec == pinned &&
         (spec_digest.empty() || spec_digest == record->pin.digest))
       order.pin = record->pin;
-    order.rule = common_rule(world);
-    const auto suits_all = [&](const weights::Pin& found) {
-      return !order.pin.revision.empty() || found.selection.rule <= order.rule;
-    };
-    const auto found = found_pin(world, plan.source_hash, order.pin.revision, suits_all);
+    const auto any = [](const weights::Pin& /*found*/) { return true; };
+    const auto found = found_pin(world, plan.source_hash, order.pin.revision, any);
     order.is_pinned = found &&
                       std::ranges::none_of(world.workers, &WeightsWorkerView::is_awaited) &&
                       (spec_digest.empty() || found->digest == spec_digest);
@@ -142,7 +130,6 @@ void plan_pin(const WeightsWorld& world, const kinds::DynamoModelSpec& spec,
   plan.record = {pinned, order.pin};
   plan.status.source_hash = plan.source_hash;
   kinds::put_pin(order.pin, plan.status);
-  order.rule = weights::kNewestRule;  // From now on, the pin has the rule.
 }
 
 // After a restore without the pin, or with an older one, running workers may have other weights.
@@ -262,13 +249,6 @@ WeightsWorkerPlan plan_worker(const WeightsWorkerView& worker, const WeightsGoal
   if (goal.order.is_pinned && goal.order.pin.selection.rule == weights::Rule::kKnownFiles)
     plan.order.needs.tokenizer = false;
   if (worker.report) plan.state = {worker.report->reason, worker.report->message};
-  if (worker.report && worker.report->rule < goal.order.pin.selection.rule &&
-      (plan.state.reason == WeightsReason::kSourceChanged ||
-       plan.state.reason == WeightsReason::kInvalidModel)) {
-    plan.state = {WeightsReason::kAgentRequired,
-                  "its agent is of release 0.3.0, which chooses other files than the pinned ones: "
-                  "give it the operator's version"};
-  }
   const bool is_running = worker.report && !worker.report->held.empty();
   const std::optional<WeightsState> refusal =
       goal.refusal ? goal.refusal : find_mismatch(worker, plan.order);

@@ -130,15 +130,6 @@ WeightsWorld WeightsReconciler::observe(const kube::ObjectKey& key, const ModelP
   WeightsWorld world{key.name, model.get(),
                      model ? model->status.weights.value_or(entry.written) : entry.written,
                      &services_.policy.policy()};
-  // The CRD of release 0.3.0 drops the rule and the names from the status.
-  if (model && world.stored.rule == 0 && world.stored.is_pinned()) {
-    weights::Pin pin = kinds::pin_of(world.stored);
-    const auto record = kinds::decode_pin_record(model->metadata.annotation(kinds::kPinAnnotation));
-    if (record && record->pin.revision == pin.revision && record->pin.files == pin.files)
-      pin.selection = record->pin.selection;
-    kinds::put_pin(pin, world.stored);
-    if (world.stored.warning.empty()) world.stored.warning = entry.written.warning;
-  }
   std::map<std::string, std::string> model_names;  // Maps an object's name to its model name.
   for (const auto& [name, member] : entry.fleet->members()) {
     WeightsWorkerView& view = world.workers.emplace_back(member->view);

@@ -15,7 +15,7 @@ struct StatusMessage {
 
   [[nodiscard]] bool reports_download_speed() const;
   [[nodiscard]] bool blames_network() const;
-  // Releases up to 0.3.0 state no cause, and neither does a load on demand.
+  // A load on demand states no cause.
   [[nodiscard]] lora::Cause cause() const;
   [[nodiscard]] bool names_graph(const std::string& name) const;
   [[nodiscard]] bool names_pod(const std::string& name) const;

@@ -153,7 +153,7 @@ spec:
                     type: array
                     items:
                       type: string
-                    description: URI prefixes that the source, its redirects and its symbolic links must stay under, in addition to the source policy. Needs an agent of release 0.3.0 or later.
+                    description: URI prefixes that the source, its redirects and its symbolic links must stay under, in addition to the source policy. Needs the agent.
                 required:
                 - uri
                 description: Where the files are. Required for a lora; for a base model, used once a workload names it in dynamod.dev/weights.
@@ -238,7 +238,7 @@ spec:
                         type: array
                         items:
                           type: string
-                        description: URI prefixes that the source, its redirects and its symbolic links must stay under, in addition to the source policy. Needs an agent of release 0.3.0 or later.
+                        description: URI prefixes that the source, its redirects and its symbolic links must stay under, in addition to the source policy. Needs the agent.
                     required:
                     - uri
                     description: Where to get the canary version from.

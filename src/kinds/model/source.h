@@ -73,7 +73,7 @@ struct ModelSource {
           "files. Needs the agent.");
     field("within", &ModelSource::within, kube::kOptional,
           "URI prefixes that the source, its redirects and its symbolic links must stay under, "
-          "in addition to the source policy. Needs an agent of release 0.3.0 or later.");
+          "in addition to the source policy. Needs the agent.");
   }
 
   // Credentials and the interval are not content.

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from .paths import CACHE, REPOSITORY
 
-PREVIOUS = "3e5fac71"
+PREVIOUS = "8eefb9a6"
 # The last release without generations of workers, and whose pins do not name their files.
 BEFORE_GENERATIONS = "e9cfcf49"
 # The last release whose agents and gateways cannot publish adapters.

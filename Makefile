@@ -152,7 +152,7 @@ test-threads: release-for-tests ## Run the gateway on four threads and its agent
 	@cmake --build build/tsan --target dynamod-core
 	@tests/e2e/threads/run
 
-test-upgrade: release-for-tests ## Upgrade from the previous release under traffic, one part at a time (builds it and 0.2.0 once)
+test-upgrade: release-for-tests ## Upgrade from the previous release under traffic, one part at a time (builds it once)
 	@tools/bootstrap previous-release
 	@tests/e2e/upgrade/run
 

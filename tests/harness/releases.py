@@ -2,7 +2,6 @@
 
 import io
 import os
-import re
 import shutil
 import subprocess
 import tarfile
@@ -12,10 +11,6 @@ from pathlib import Path
 from .paths import CACHE, REPOSITORY
 
 PREVIOUS = "8eefb9a6"
-# The last release without generations of workers, and whose pins do not name their files.
-BEFORE_GENERATIONS = "e9cfcf49"
-# The last release whose agents and gateways cannot publish adapters.
-BEFORE_PUBLISHING = "0dfa4170"
 
 
 def program_of(commit: str) -> Path:
@@ -43,7 +38,6 @@ def ensure(commit: str) -> None:
     program.parent.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(dir=program.parent) as source:
         _extract(commit, source)
-        _adapt_to_debian_13(Path(source))
         options = ["-DDYNAMOD_DASHBOARD=OFF", "-DCMAKE_BUILD_TYPE=Debug", "-DDYNAMOD_LTO=OFF"]
         subprocess.run(["cmake", "--preset=release", "--log-level=WARNING", *options], cwd=source, check=True)
         build = ["cmake", "--build", "build/release", "--target", "dynamod", f"--parallel={os.cpu_count()}"]
@@ -66,12 +60,6 @@ def ensure_chart_and_image(commit: str) -> None:
         subprocess.run([REPOSITORY / "packaging/image-root", program_of(commit), f"{source}/root"], check=True)
         name = f"localhost/dynamod:{version}"
         subprocess.run(["packaging/image", "root", version, name, image_of(commit)], cwd=source, check=True)
-
-
-def _adapt_to_debian_13(source: Path) -> None:
-    """There, RE2 takes no std::string_view, which the releases up to 0.4.0 pass to it in `why` and in support bundles."""
-    for path in (source / "src/ui/diagnosis").rglob("*.cc"):
-        path.write_text(re.sub(r"(RE2::(?:Full|Partial)Match\()(\w+),", r"\1std::string(\2),", path.read_text()))
 
 
 def _extract(commit: str, directory: str) -> None:

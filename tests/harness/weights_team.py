@@ -27,12 +27,12 @@ class Team:
     def apply(self, *objects):
         self.kubectl("apply", "-f", "-", stdin="\n".join(map(json.dumps, objects)))
 
-    def graph(self, weights, replicas=1, program=DYNAMOD):
+    def graph(self, weights, replicas=1):
         probe = {"httpGet": {"path": "/health", "port": 9090}, "periodSeconds": 1, "failureThreshold": 600}
         main = {
             "name": "main",
             "image": "dynamod",
-            "command": [str(program)],
+            "command": [str(DYNAMOD)],
             "args": ["agent", "--engine=mock", f"--base-model={BASE}", "--cache-dir=adapters"],
             "env": [{"name": name, "value": value} for name, value in self.source.variables().items()],
             "readinessProbe": probe,

@@ -156,22 +156,6 @@ def test_only_the_oldest_dynamo_may_repeat_a_long_answer_of_a_stopping_worker(ve
     assert (not broken_rules("restart", fleet, requests=[seen], deletions={"worker": deleted})) == is_excused
 
 
-@pytest.mark.parametrize("entry", ["one-gateway", "previous-gateway", "previous-agents"])
-@pytest.mark.parametrize(
-    ("event", "seen"),
-    [
-        ("scale-to-zero", request(101, CUT, is_stream=True)),
-        ("scale-to-zero", request(101, Reply(End.REFUSED, 502, "worker_failed"))),
-        ("scale-up-under-backlog", request(101, Reply(End.REFUSED, 429, "queue_full"))),
-        ("more-adapters-than-slots", request(101, Reply(End.REFUSED, 503), 15)),
-        ("worker-hangs", request(101, Reply(End.ANSWERED, 200, text="new", queued_seconds=35), 40)),
-    ],
-)
-def test_only_parts_of_the_previous_release_are_excused_for_its_faults(entry, event, seen):
-    rules = broken_rules(event, f"vllm,{entry},own-download,no-frontend,aggregated", requests=[seen])
-    assert rules == ({Rule.REQUEST} if entry == "one-gateway" else set())
-
-
 @pytest.mark.parametrize(
     ("event", "model", "status", "rules"),
     [

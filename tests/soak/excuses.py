@@ -8,7 +8,7 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from folders import NEW_PREFIX
-from judge import LATE_SECONDS, NEW_WORKER_TAKES_BACKLOG, NO_FILES_OF_CUT_LOADS, Finding, Rule
+from judge import LATE_SECONDS, NO_FILES_OF_CUT_LOADS, Finding, Rule
 from manifests import hold_seconds
 from record import End
 from table import DYNAMO, PLAIN, Asked, Clients, Engine, Entry, Event, Roles, Router, SoakEvent
@@ -20,7 +20,6 @@ EDITS = Event.EDIT_ONE_ROLE, Event.EDIT_ALL_ROLES, Event.EDIT_THAT_CANNOT_SERVE,
 NEW_WORKERS = *EDITS, Event.SCALE_UP, Event.SCALE_DOWN, Event.SCALE_TO_ZERO, Event.KILL_ENGINE
 API_OUTAGES = Event.API_DOWN, Event.KILL_OPERATOR
 SICKNESS = Event.WORKER_FAILS, Event.WORKER_HANGS
-OLD_PARTS = Entry.OLD_GATEWAY, Entry.OLD_AGENTS
 # A busy machine may add this much to a time that the manual states.
 MARGIN = 8
 
@@ -50,14 +49,9 @@ def _is_first_request(it):
 
 
 def _waits_in_hung_engine(it):
-    """A suspect worker hands its queue back, unless its agent or the gateway is of the previous release."""
+    """A suspect worker hands its queue back."""
     is_early = it.has(Rule.REQUEST, PLAIN, End.ANSWERED) and it.is_during(Event.WORKER_HANGS, first=6.5 + MARGIN)
-    return is_early and (it.reply.queued_seconds < LATE_SECONDS or it.has(OLD_PARTS))
-
-
-def _is_refused_in_backlog(it):
-    """The 503 is for a long prompt that the gateway dropped while the request left a backlog."""
-    return it.has(429, "queue_full") or (it.has(503, "worker_failed") and it.seen.clients == Clients.LONG)
+    return is_early and it.reply.queued_seconds < LATE_SECONDS
 
 
 EXCUSES = [
@@ -172,57 +166,6 @@ EXCUSES = [
         lambda it: (
             it.has(Rule.REQUEST, DYNAMO, (Asked.ON_DEMAND, Asked.PUBLISHED), "model_not_ready")
             and it.is_during(*API_OUTAGES)
-        ),
-    ),
-    # These apply to a gateway or to agents of the previous release.
-    Excuse(
-        "guarantees.md",
-        "While a gateway or an agent of 0.4.0 remains, a request can fail when the last workers stop.",
-        lambda it: (
-            it.has(Rule.REQUEST, OLD_PARTS)
-            and it.is_during(Event.SCALE_TO_ZERO)
-            and (
-                (it.has(End.CUT, 200) and it.seen.is_stream)
-                or it.has(PLAIN, 502, "worker_failed")
-                or (it.has(Entry.OLD_GATEWAY, DYNAMO, 500) and it.meets_deletion)
-            )
-        ),
-    ),
-    Excuse(
-        "guarantees.md",
-        "While a gateway or an agent of 0.4.0 remains, queued requests stay with their worker, long prompts can get 429 "
-        "or 503, and a wait for a host slot can end with 503.",
-        lambda it: (
-            it.has(OLD_PARTS, PLAIN)
-            and (
-                it.has(Rule.UNMET, NEW_WORKER_TAKES_BACKLOG)
-                or (_is_refused_in_backlog(it) and it.is_during(Event.SCALE_UP_UNDER_BACKLOG))
-                or (it.has(503) and it.is_during(Event.MORE_ADAPTERS_THAN_SLOTS))
-            )
-        ),
-    ),
-    Excuse(
-        "guarantees.md",
-        "long prompts can get 429",
-        lambda it: it.has(Entry.OLD_GATEWAY, DYNAMO, 429, "queue_full") and it.is_during(Event.SCALE_UP_UNDER_BACKLOG),
-    ),
-    Excuse(
-        "guarantees.md",
-        "An agent of 0.4.0 cannot tell when a Dynamo worker's last answer has ended, so a stop can cut that worker's long "
-        "streams.",
-        lambda it: (
-            it.has(Entry.OLD_AGENTS, DYNAMO, End.CUT, 200, (*EDITS, Event.SCALE_DOWN))
-            and (it.seen.clients, it.seen.is_stream, it.meets_deletion) == (Clients.LONG, True, True)
-        ),
-    ),
-    Excuse(
-        "guarantees.md",
-        "An agent of 0.4.0 downloads an adapter to look it up in a folder, so a first request can get 502 if that agent's "
-        "disk is full or broken.",
-        lambda it: (
-            _is_first_request(it)
-            and it.has(Entry.OLD_AGENTS, 502, ("CapacityExceeded", "VolumeFailed"))
-            and it.is_during(Event.DISK_FULL, Event.DISK_FAILS)
         ),
     ),
     # These apply without a gateway.

@@ -127,9 +127,9 @@ IMPOSSIBLE = {
     "There is no gateway to call or to restart.": [
         *itertools.product([Entry.NO_GATEWAY], [Asked.PUBLISHED, Event.PUBLISH, Event.RESTART_GATEWAY])
     ],
-    "Folders and idling need a gateway of this release.": [
+    "Folders and idling need a gateway.": [
         *itertools.product(
-            [Entry.NO_GATEWAY, Entry.OLD_GATEWAY],
+            [Entry.NO_GATEWAY],
             [Asked.FOLDER, Event.OVERWRITE_FOLDER, Event.DELETE_FOLDER, Clients.WAKING],
         )
     ],

@@ -28,7 +28,7 @@ GRAPH, PLAIN = TEAMS = "graph", "plain"
 UNMANAGED = "unmanaged"
 WORKERS = 2
 PUBLISHED = "policy"
-LONG_ANSWER_SECONDS = 50  # The previous release's gateway waits 60 s for running answers when it stops.
+LONG_ANSWER_SECONDS = 50
 PINNED_FILES, LATER_FILES = (sharded_model(seed, shards=8, shard_bytes=100_000) for seed in (1, 2))
 OLD_IMAGE = f"localhost/dynamod:{releases.version_of(releases.PREVIOUS)}"
 GATEWAY_PODS = "nvidia.com/dynamo-component-type=gateway"

@@ -7,7 +7,7 @@ from contextlib import contextmanager
 import pytest
 
 from dynamo_graph import BASE, TINY, Clients, version
-from harness import canary, releases, tiny_model, workers
+from harness import canary, tiny_model, workers
 from harness.up import lora
 from real_graph import ROLES, RealGraph
 
@@ -77,28 +77,6 @@ def updating(graph):
 
 
 # Only one cluster can run at a time, so the tests with their own come before those that use the `graph` fixture.
-def test_an_upgrade_replaces_no_pod_until_an_incompatible_edit(tmp_path):
-    def pods():
-        return {pod["metadata"]["name"] for pod in graph.get("pods")["items"]}
-
-    with RealGraph(tmp_path, "kv", releases.program_of(releases.BEFORE_GENERATIONS)) as graph:
-        before = pods()
-        graph.upgrade()
-        graph.manifest["spec"]["components"][1]["replicas"] += 1
-        graph.apply(graph.manifest)
-        canary.wait_for(graph.has_settled, "the new operator's first change")
-        assert len(pods() - before) == 1
-        assert before < pods()
-
-        graph.edit(*ROLES)
-        canary.wait_for(lambda: not any("gateway" in name for name in before & pods()), "the old gateway's end")
-        [graph.url] = graph.urls("gateway")
-        with Clients(lambda _: graph.ask(), 1) as clients:
-            canary.wait_for(graph.has_settled, "the end of the update")
-        assert {reply.text for reply in clients.replies} == {ALPHA.answer}
-        assert {suffix[:4] for suffix in graph.workers().values()} == {"d0d1"}
-
-
 # With five workers, the default strategy replaces up to three at once.
 @pytest.mark.parametrize(
     ("roles", "models", "change"),

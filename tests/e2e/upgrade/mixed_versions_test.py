@@ -1,6 +1,5 @@
 """The operator, the gateway and the agents are upgraded in turn, during a canary and failed updates."""
 
-import http.client
 import os
 import re
 import subprocess
@@ -14,9 +13,8 @@ import pytest
 
 from harness import releases
 from harness.copying_fleet import BASE, CopyingFleet
-from harness.mock_fleet import WAIT_SECONDS, post
+from harness.mock_fleet import WAIT_SECONDS
 from harness.paths import DYNAMOD, REPOSITORY
-from harness.publishing_fleet import LOAD
 
 ROUNDS = 10
 
@@ -92,14 +90,11 @@ def traffic(fleet, expected):
 
 
 @pytest.fixture
-def fleet(request, tmp_path):
-    with Fleet(tmp_path, releases.program_of(request.param)) as made:
+def fleet(tmp_path):
+    with Fleet(tmp_path, releases.program_of(releases.PREVIOUS)) as made:
         yield made
 
 
-@pytest.mark.parametrize(
-    "fleet", [releases.PREVIOUS, releases.BEFORE_GENERATIONS], indirect=True, ids=["previous", "0.3.0"]
-)
 def test_each_part_is_upgraded_beside_the_old_others(fleet):
     old = fleet.link.resolve()
     policies = {"canaried": "All", "failed": "All", "rare": "OnDemand", "overwritten": "All"}
@@ -139,7 +134,7 @@ def test_each_part_is_upgraded_beside_the_old_others(fleet):
     with traffic(fleet, expected):
         fleet.replace_pod(fleet.pods("worker")[0])
     assert set(fleet.programs("agent").values()) == {old, DYNAMOD.resolve()}
-    # The old agent still gets its share, although the requests for one of 0.3.0 pass a queue in the gateway.
+    # The old agent still gets its share.
     shares = Counter(fleet.ask(BASE) for _ in range(40))
     assert len(shares) == fleet.workers
     assert min(shares.values()) >= shares.total() / 4
@@ -150,34 +145,3 @@ def test_each_part_is_upgraded_beside_the_old_others(fleet):
     with traffic(fleet, expected):
         for name in ("failed", "rare"):
             fleet.plugin("rollout", "undo", name)
-
-
-@pytest.mark.parametrize("fleet", [releases.BEFORE_PUBLISHING], indirect=True, ids=["0.2.0"])
-def test_publishing_waits_for_new_gateways_and_uses_only_new_agents(fleet):
-    def publish():
-        connection = http.client.HTTPConnection(fleet.addresses("gateway")[0], 8000, timeout=WAIT_SECONDS)
-        return post(connection, {"lora_name": "policy", "lora_path": "s3://b/policy"}, LOAD)
-
-    key = "kubectl", "key", "create", "acme", "--secret=keys", "--publish-model=acme/*", "--publish-from=s3://b"
-    refused = fleet.dynamod(*key)
-    assert (refused.returncode, "Upgrade all gateways first" in refused.stderr) == (1, True), refused.stderr
-    digest = fleet.upload("policy")
-    fleet.process.kill()
-    fleet.link.unlink()
-    fleet.link.symlink_to(DYNAMOD)
-    fleet.start(fleet.image_map)
-    fleet.wait_printed("Ctrl-C stops everything")
-    fleet.kubectl("annotate", "dgd/fleet", "dynamod.dev/gateway-args=--publish-from=s3://b --drain-delay=0s")
-    fleet.wait("only a new gateway", lambda: list(fleet.programs("gateway").values()) == [DYNAMOD.resolve()])
-    fleet.wait("its pod", lambda: len(fleet.addresses("gateway")) == 1)
-    fleet.kubectl("rollout", "status", "deployment/fleet-gateway")
-    assert fleet.dynamod(*key).returncode == 0
-    assert publish().status == 501
-
-    old = fleet.pods("worker")
-    fleet.replace_pod(old[0])
-    [new] = set(fleet.pods("worker")) - set(old)
-    fleet.wait("the new agent", lambda: publish().status == 200)
-    [fleet.gateway] = fleet.addresses("gateway")
-    assert fleet.answer("policy") == digest
-    assert fleet.burst("policy") == {new.removeprefix("pod/")}

@@ -197,7 +197,8 @@ TEST(TrafficOf, CountsNoFailedRequestAsAHit) {
 
 TEST(TrafficOf, SplitsAModelByVersionAndListsTheBusiestFirst) {
   const auto samples = sampled({"", R"(
-      @adapter_requests_total{model="old"} 2
+      @adapter_requests_total{model="plain"} 2
+      @version_requests_total{model="plain",version="stable"} 2
       @adapter_requests_total{model="x"} 20 @adapter_misses_total{model="x"} 4
       @version_requests_total{model="x",version="stable"} 16
       @version_first_token_seconds_bucket{model="x",version="stable",le="2"} 14

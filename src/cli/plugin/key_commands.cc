@@ -7,6 +7,7 @@
 #include "base/text/hash.h"
 #include "cli/plugin/commands.h"
 #include "cli/plugin/session.h"
+#include "kube/selector.h"
 #include "ui/keys/key_list.h"
 #include "ui/keys/keys_secret.h"
 

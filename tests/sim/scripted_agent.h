@@ -20,7 +20,7 @@ struct AgentScript {
   Duration resolve_time = std::chrono::milliseconds(50);
   std::set<std::string> missing_uris = {};
   std::string revision = "r1";
-  // The rest applies to agents that enforce terms. Every source has the same content.
+  // With this flag, loads are checked against the rest. Every source has the same content.
   bool enforces_terms = false;
   std::string digest = "sha256:" + std::string(64, '1');
   bool is_signed = true;

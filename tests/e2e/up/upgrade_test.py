@@ -29,12 +29,12 @@ from harness.workers import call
 from listing_engine import listing_engine
 from stored_state import ADAPTER, FIXTURES, SOURCE, Programs, auth_flags, http, kubectl, listed_adapters
 
-RELEASES = ["f94cd18", "c286421", "0dfa4170", "7345901e", "3e5fac71", "522072c1"]
+RELEASES = ["f94cd18", "c286421", "0dfa4170", "7345901e", "3e5fac71", "8eefb9a6"]
 since_c286421 = pytest.mark.parametrize("state", RELEASES[1:], indirect=True)
 since_0dfa4170 = pytest.mark.parametrize("state", RELEASES[2:], indirect=True)
 since_7345901e = pytest.mark.parametrize("state", RELEASES[3:], indirect=True)
 since_3e5fac71 = pytest.mark.parametrize("state", RELEASES[4:], indirect=True)
-since_522072c1 = pytest.mark.parametrize("state", RELEASES[5:], indirect=True)
+since_8eefb9a6 = pytest.mark.parametrize("state", RELEASES[5:], indirect=True)
 LOAD = "POST /v1/load_lora_adapter"
 
 
@@ -440,7 +440,7 @@ def test_a_command_finds_a_recorded_instance(programs, state):
     assert str(state / "up") in subprocess.check_output([DYNAMOD, "status"], env=environment, text=True)
 
 
-@since_522072c1
+@since_8eefb9a6
 def test_agent_keeps_an_adapters_rank_and_warnings(programs, state, expected, engine):
     [files] = (state / "warned" / "adapters").iterdir()
     engine.adapters = {"pissa": str(files)}
@@ -450,7 +450,7 @@ def test_agent_keeps_an_adapters_rank_and_warnings(programs, state, expected, en
     assert engine.changes == []
 
 
-@since_522072c1
+@since_8eefb9a6
 def test_an_interrupted_download_fetches_only_its_missing_parts(state):
     cache, files = state / "download", stored_download.files()
     # Parts are trusted only until the machine restarts.
@@ -463,7 +463,7 @@ def test_an_interrupted_download_fetches_only_its_missing_parts(state):
     assert sum(store.sent) <= store.size - stored_download.STALL_OFFSET
 
 
-@since_522072c1
+@since_8eefb9a6
 def test_apply_removes_only_the_fields_that_it_has_applied_before(programs, state):
     data = state / "idle"
     programs.apiserver(data)
@@ -475,7 +475,7 @@ def test_apply_removes_only_the_fields_that_it_has_applied_before(programs, stat
     assert stored_idle.models(data)["kept"][0]["spec"] == before
 
 
-@since_522072c1
+@since_8eefb9a6
 def test_a_graph_that_awaits_generations_gets_one_with_dynamos_own_worker(programs, state):
     data = state / "generations"
     programs.apiserver(data)
@@ -502,7 +502,7 @@ def date_the_last_uses(data):
         kubectl(data, "annotate", "--overwrite", "dynamomodel", metadata["name"], f"{stored_idle.USED_AT}={time}")
 
 
-@since_522072c1
+@since_8eefb9a6
 def test_an_idle_graph_stays_idle_until_a_request_and_keeps_its_folder(programs, state, expected, store):
     data, statuses = state / "idle", expected["idle"]["statuses"]
     digests = {path: store.put(path, files) for path, files in stored_idle.adapters().items()}
@@ -535,7 +535,7 @@ def test_an_idle_graph_stays_idle_until_a_request_and_keeps_its_folder(programs,
     eventually(lambda: used not in json.dumps(stored_idle.models(data)), "its replacement by a declared model")
 
 
-@since_522072c1
+@since_8eefb9a6
 def test_a_paused_update_keeps_its_old_worker_until_the_model_is_suspended(programs, state, expected, store):
     data, recorded, may_start = state / "paused", expected["pause"], state / "may-start"
     store.put(stored_pause.MODEL, adapter_files(0))

@@ -62,6 +62,7 @@ nav:
           - Daily commands: kubectl.md
           - Canaries and rollback: rollouts.md
           - Retrain into the same directory: retraining.md
+          - Which weights answer: versions.md
           - QLoRA and chat templates: qlora.md
           - Follow a trainer: publishing.md
           - Serve a folder of adapters: folders.md

@@ -51,7 +51,7 @@ std::unique_ptr<http::Body> HoldingsFeed::follow() {
   snapshot.models = published_models_ = adapters_.models();
   snapshot.copies = copies_.snapshot();
   snapshot.work = adapters_.work().meter().snapshot(clock_.now());
-  snapshot.work->queue = adapters_.work().waiting().report(clock_.now());
+  snapshot.work.queue = adapters_.work().waiting().report(clock_.now());
   auto reader = std::make_shared<Reader>();
   reader->unread = placement::encode_update(snapshot);
   readers_.push_back(reader);

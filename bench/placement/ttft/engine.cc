@@ -269,12 +269,11 @@ void Engine::report() {
                                    .requests = requests_,
                                    .work = meter_.take_report(events_.time())};
   if (const std::vector<const Request*> queue = queued(); !queue.empty()) {
-    update.work->queue = {static_cast<std::uint32_t>(queue.size()),
-                          to_duration(events_.now() - queue.front()->admitted_at)};
+    update.work.queue = {static_cast<std::uint32_t>(queue.size()),
+                         to_duration(events_.now() - queue.front()->admitted_at)};
   }
   if (sequence_++ == 0) {
-    update.capabilities = {std::string(placement::kCanCarry), std::string(placement::kCanRecall),
-                           std::string(placement::kCanLoadOnDemand)};
+    update.capabilities = {std::string(placement::kCanCarry), std::string(placement::kCanRecall)};
   }
   for (const Adapter adapter : std::exchange(changed_, {})) {
     const CopyState otherwise = is_loading(adapter) ? CopyState::kLoading : CopyState::kGone;

@@ -170,7 +170,7 @@ TEST_F(WorkerQueueTest, LocalFilesAndAgentsTakeLoadsOfOneUriAtOnce) {
     local.uri = "file:///local";
     EXPECT_TRUE(start(local));
   }
-  queue_.described(queue_.epoch(), {.reads_uids = true});
+  queue_.described(queue_.epoch(), {.has_agent = true});
   for (const char* name : {"c", "d"}) EXPECT_TRUE(start(order(Operation::Kind::kLoad, name)));
 }
 

@@ -8,6 +8,7 @@
 #include "base/document/json_fields.h"
 #include "base/text/ascii.h"
 #include "kinds/model/assessment.h"
+#include "kinds/model/proposal.h"
 #include "kinds/model/warnings.h"
 #include "kinds/weights_pod.h"
 #include "kube/decode.h"
@@ -126,6 +127,7 @@ ObjectState of_model(const json::object& object) {
   const auto model = kube::from_json<kinds::DynamoModel>(json::value(object), problems);
   const kinds::Assessment found = kinds::assess(model);
   const kinds::DynamoModelStatus& status = model.status;
+  if (kinds::is_parked(model.metadata)) return {.text = "kept, not served"};
   if (found.condition == kinds::kStalledCondition)
     return {.progress = Progress::kFailed, .text = std::string(found.message)};
   if (found.reason == kinds::Reason::kCheckpointRefused)

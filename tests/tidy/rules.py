@@ -173,7 +173,6 @@ MESSAGE_READERS = {
     "protocol/placement/legacy_refusal.cc": (1, "the refusals of released agents"),
     "protocol/lora/adapter_summary.cc": (1, "the notes of released agents"),
     "ui/diagnosis/why/status_message.cc": (4, "a stored status that has no cause, as those of older releases"),
-    "ui/rollout/edits.cc": (1, "the reason that begins a stored message"),
     "controllers/model/status/degraded.cc": (1, "the reason that begins a stored message"),
     "controllers/model/status/endpoint_status.cc": (1, "a warning that an earlier operator stored"),
     "agent/journal.cc": (2, "the journal's first format"),

@@ -4,17 +4,20 @@
 
 #include <fmt/format.h>
 
+#include "base/document/json_fields.h"
 #include "cli/plugin/commands.h"
 #include "cli/plugin/model_follower.h"
 #include "cli/plugin/source_argument.h"
-#include "cli/plugin/source_snapshot.h"
 #include "kinds/model/dynamo_model_validation.h"
+#include "kinds/model/proposal.h"
 #include "kinds/model/reasons.h"
 #include "kinds/weights_pod.h"
 #include "protocol/lora/source_uri.h"
 #include "ui/plugin/base_models.h"
 #include "ui/plugin/model_lookup.h"
 #include "ui/plugin/new_model.h"
+#include "ui/rollout/edits.h"
+#include "ui/rollout/model_client.h"
 #include "ui/terminal_text.h"
 
 namespace dynamod::plugin {
@@ -43,7 +46,8 @@ Result<> report_added(const Session& session, const view::Model& model) {
                                       model.name, ui::terminal_line(model.weights->digest)));
   }
   note_answer_warnings(model);
-  return Session::print(fmt::format("dynamomodel/{} is ready. Try it:\n  {}\n", model.name,
+  return Session::print(fmt::format("dynamomodel/{} {}. Try it:\n  {}\n", model.name,
+                                    overview::ready_text(model),
                                     session.commands().plugin({"ask", model.name, "Hello"})));
 }
 
@@ -140,10 +144,33 @@ Async<std::string> infer_base(Session& session) {
   co_return base;
 }
 
+bool can_revive(const DynamoModel& existing, const kinds::DynamoModelSpec& wanted) {
+  return kinds::is_parked(existing.metadata) && !existing.metadata.deleting() &&
+         existing.spec.model_name == wanted.model_name &&
+         existing.spec.base_model_name == wanted.base_model_name &&
+         existing.spec.model_type == wanted.model_type;
+}
+
+// A model that `serve` has kept takes the added files as its next version, and keeps its history.
+Async<json::value> revive_model(Session& session, DynamoModel kept, kinds::DynamoModelSpec spec) {
+  std::optional<kinds::Proposal> files;
+  if (spec.source->digest.empty()) files = kinds::Proposal{.kind = kinds::Proposal::Kind::kFiles};
+  json::object annotations = rollout::edit_annotations(kept, files, session.clock().wall());
+  const kube::ObjectKey key = kept.metadata.key();
+  rollout::ModelClient models(session.client(), session.clock());
+  CO_CHECK(co_await models.change_spec(std::move(kept), std::move(spec), std::move(annotations)));
+  co_return co_await session.client().get(DynamoModel::kType, key);
+}
+
 Async<json::value> create_model(Session& session, ui::NewModel model, std::string dry_run) {
   json::object manifest = ui::model_manifest(model);
-  if (dry_run != "client" && dry_run != "server") co_await pin_snapshot(session, model, &manifest);
   if (dry_run == "client") co_return manifest;
+  std::vector<kube::Problem> ignored;
+  const auto wanted = kube::from_json<DynamoModel>(json::value(manifest), ignored);
+  if (dry_run != "server" && model.type == kinds::ModelType::kLora) {
+    make_object(manifest, "metadata")["annotations"] =
+        ui::added_annotations(wanted, session.clock().wall());
+  }
   Result<json::value> created;
   if (dry_run == "server") {
     const client::RawCall call{"POST", DynamoModel::kType.collection_path(model.ns) + "?dryRun=All",
@@ -160,6 +187,10 @@ Async<json::value> create_model(Session& session, ui::NewModel model, std::strin
   const kube::ObjectKey key{model.ns, ui::object_name_for(model.name)};
   const auto existing = co_await session.client().get<DynamoModel>(key);
   if (!existing) co_return created;
+  if (can_revive(*existing, wanted.spec)) {
+    if (dry_run == "server") co_return manifest;
+    co_return co_await revive_model(session, *existing, wanted.spec);
+  }
   co_return fail(error.kind, ui::name_taken_text(model, *existing, session.commands()));
 }
 

@@ -7,24 +7,36 @@
 #include <fmt/format.h>
 
 #include "base/document/json_fields.h"
+#include "base/text/timestamp.h"
 #include "cli/plugin/commands.h"
 #include "cli/plugin/demo_advice.h"
 #include "cli/plugin/model_follower.h"
 #include "cli/plugin/namespace_workers.h"
+#include "kinds/model/assessment.h"
 #include "kinds/model/dynamo_model_validation.h"
+#include "kinds/model/proposal.h"
 #include "kinds/model/reasons.h"
 #include "kube/client/apply_plan.h"
 #include "kube/client/manifest_apply.h"
 #include "kube/documents.h"
 #include "local/up/manifest_input.h"
+#include "ui/plugin/new_model.h"
 #include "ui/view_text.h"
 
 namespace dynamod::plugin {
 namespace {
 
 using overview::AwaitedModel;
-using AppliedModels = std::map<std::string, std::vector<AwaitedModel>>;  // The key is a namespace.
 
+struct AppliedModels {
+  std::map<std::string, std::vector<AwaitedModel>> awaited = {};  // The key is a namespace.
+  std::vector<kube::ObjectKey> unchecked = {};                    // No worker would load these.
+  std::vector<kube::ObjectKey> parked = {};
+};
+
+// A check downloads and loads the adapter. More models than this are checked at their first
+// request.
+constexpr std::size_t kCheckedAtOnceMax = 16;
 // Most applies change little, and end before their progress would be worth reading.
 constexpr Duration kQuietApply = std::chrono::seconds(2);
 // A namespace whose turn comes after --timeout gets this long to be read.
@@ -74,8 +86,28 @@ void await_if_adapter(const client::AppliedManifest& applied, AppliedModels& mod
   if (kind != kinds::DynamoModel::kType.kind) return;
   std::vector<kube::Problem> ignored;
   const auto model = kube::from_json<kinds::DynamoModel>(applied.stored, ignored);
-  if (model.spec.model_type == kinds::ModelType::kLora && !model.spec.suspend)
-    models[key.ns].push_back({.name = key.name, .uid = model.metadata.uid});
+  if (model.spec.model_type != kinds::ModelType::kLora || model.spec.suspend) return;
+  models.awaited[key.ns].push_back({.name = key.name, .uid = model.metadata.uid});
+  if (kinds::is_parked(model.metadata)) {
+    models.parked.push_back(key);
+  } else if (ui::awaits_first_load(model) && kinds::assess(model).health != kinds::Health::kIdle) {
+    // A manifest that has not changed wakes no workers.
+    models.unchecked.push_back(key);
+  }
+}
+
+// The annotations are no part of the manifests, so that a later apply does not remove them.
+Async<> request_loads(Session& session, std::vector<kube::ObjectKey> keys) {
+  json::object annotations;
+  annotations[kinds::kRetryAnnotation] = format_micro_time(session.clock().wall());
+  annotations[kinds::kParkedAnnotation] = nullptr;
+  json::object patch;
+  make_object(patch, "metadata")["annotations"] = std::move(annotations);
+  const json::value body = std::move(patch);
+  const client::PatchOptions options;
+  for (const kube::ObjectKey& key : keys)
+    CO_CHECK(co_await session.client().merge_patch<kinds::DynamoModel>(key, body, options));
+  co_return Result<>();
 }
 
 // Goes on after a refused object, and fails at the end.
@@ -125,7 +157,7 @@ Async<AppliedModels> apply_all(Session& session, std::vector<local::Manifest> ma
 Result<> report_applied(const Session& session, const std::string& ns, const AwaitedModel& model) {
   const std::string object = cli::object_name({"DynamoModel", {ns, model.name}}, session.ns());
   if (model.state == AwaitedModel::State::kReady) {
-    CHECK_OK(Session::print(object + " is ready\n"));
+    CHECK_OK(Session::print(fmt::format("{} {}\n", object, overview::ready_text(model.last))));
     note_answer_warnings(model.last);
   } else if (model.state == AwaitedModel::State::kDeleted) {
     Session::note(object + " was deleted");
@@ -169,13 +201,17 @@ Async<> run_apply(std::shared_ptr<local::Manifests> manifests, Session& session,
   const client::DryRun dry_run = dry_run_of(arguments);
   CO_TRY(AppliedModels applied,
          co_await apply_all(session, std::move(manifests->objects), dry_run));
-  if (dry_run != client::DryRun::kNone || !arguments.is_on("--wait")) co_return Result<>();
+  if (dry_run != client::DryRun::kNone) co_return Result<>();
+  CO_CHECK(co_await request_loads(session, applied.parked));
+  if (applied.unchecked.size() <= kCheckedAtOnceMax)
+    CO_CHECK(co_await request_loads(session, applied.unchecked));
+  if (!arguments.is_on("--wait")) co_return Result<>();
   session.on_interrupt(
       fail(Error::Kind::kCancelled, "interrupted; everything is applied, and stays"));
   const Duration timeout = arguments.duration("--timeout");
   const SteadyTime end = session.clock().now() + timeout;
   bool is_success = true;
-  for (auto& [ns, models] : applied) {
+  for (auto& [ns, models] : applied.awaited) {
     const FollowRequest request{
         .ns = ns,
         .models = std::move(models),

@@ -2,10 +2,11 @@
 #include <algorithm>
 #include <limits>
 
+#include "adapter/sources/file_source.h"
 #include "cli/plugin/commands.h"
 #include "cli/plugin/observe.h"
 #include "cli/plugin/quit_key.h"
-#include "cli/plugin/source_snapshot.h"
+#include "cli/plugin/source_argument.h"
 #include "cli/plugin/status_extras.h"
 #include "local/up/operator_mirror.h"
 #include "ui/model_routes.h"
@@ -14,6 +15,7 @@
 #include "ui/overview/overview_document.h"
 #include "ui/overview/status_text.h"
 #include "ui/overview/top_text.h"
+#include "ui/plugin/newer_files.h"
 #include "ui/up_view.h"
 
 namespace dynamod::plugin {
@@ -77,6 +79,18 @@ Async<> print_instance(Session& session, Arguments /*arguments*/) {
   if (!are_there(view->bases) || !are_there(view->models) || !are_there(view->gateways))
     options.ns.clear();
   co_return co_await print_status(session, view.get(), std::move(options));
+}
+
+// Only on one machine are the workers' directories those of this program.
+Task<std::set<std::string>> find_newer_files(Session& session) {
+  const Result<bool> is_local = co_await is_one_machine(session);
+  if (!is_local.value_or(false)) co_return std::set<std::string>();
+  const client::ListQuery query{.ns = session.scope()};
+  auto models = co_await session.client().list<kinds::DynamoModel>(query);
+  if (!models) co_return std::set<std::string>();
+  adapter::FileSource directories(session.offload());
+  std::vector<kinds::DynamoModel> listed = *std::move(models);
+  co_return co_await ui::find_newer_files(&directories, std::move(listed), ui::kHashedBytesMax);
 }
 
 Async<> print_list(Session& session, Arguments /*arguments*/) {

@@ -4,28 +4,25 @@
 #include <fmt/format.h>
 
 #include "base/document/json_fields.h"
-#include "base/text/timestamp.h"
 #include "cli/plugin/commands.h"
 #include "cli/plugin/demo_advice.h"
 #include "cli/plugin/model_follower.h"
 #include "cli/plugin/observe.h"
 #include "cli/plugin/session.h"
 #include "cli/plugin/source_argument.h"
-#include "cli/plugin/source_snapshot.h"
 #include "kinds/model/assessment.h"
 #include "kinds/model/folder_model.h"
+#include "kinds/model/proposal.h"
 #include "kinds/model/weights_pin.h"
 #include "protocol/lora/source_uri.h"
 #include "ui/rollout/edits.h"
 #include "ui/rollout/history.h"
 #include "ui/rollout/model_client.h"
-#include "ui/rollout/snapshot_pins.h"
+#include "ui/terminal_text.h"
 
 namespace dynamod::plugin {
 
 namespace {
-
-constexpr Duration kSourceCheckWait = std::chrono::seconds(3);
 
 using kinds::DynamoModel;
 using rollout::Stage;
@@ -67,33 +64,15 @@ class RolloutCommand {
            rollout::plan_undo(model_, revisions, number, session_.commands()));
     is_undoing_ = true;
     const kinds::PastSource& past = undo.past.data;
-    const std::string done = fmt::format("rolled back to revision {}, {}", undo.past.revision,
-                                         lora::source_text(past.source.uri));
-    const std::string pinned = fmt::format(
-        "That URI does not give the files of revision {} now, so spec.source.digest pins them: "
-        "{}. Agents load them from their caches and from each other. Remove the pin with the next "
-        "update.",
-        undo.past.revision, past.digest);
     kinds::DynamoModelSpec spec = model_.spec;
     spec.source = undo.source;
     if (undo.source.secret_ref != past.source.secret_ref)
       Session::note("spec.source.secretRef stays as it is, although that revision had another.");
-    if (undo.source.digest != past.source.digest) Session::note(pinned);
-    json::object annotations;
-    if (!undo.expectation.empty()) annotations[kinds::kExpectedDigestAnnotation] = undo.expectation;
-    const Result<> changed = co_await change(spec, done, rollout::source_progress, annotations);
-    if (changed && model_.spec == spec && !undo.expectation.empty() &&
-        !arguments_.is_on("--wait")) {
-      // Only the operator's check of the source shows whether a pin is needed.
-      const rollout::Wait check{.progress_of = rollout::source_progress, .limit = kSourceCheckWait};
-      CO_TRY(rollout::Waited waited, co_await client_.wait(model_, check));
-      model_ = std::move(waited.model);
-    }
-    if (model_.spec != spec || arguments_.is_on("--dry-run") || !rollout::needs_pin(model_, past))
-      co_return changed;
-    Session::note(pinned);
-    spec.source->digest = past.digest;
-    co_return co_await change(std::move(spec), "pinned", rollout::source_progress);
+    const std::string done = undo.past.revision == 0
+                                 ? "keeps its version, which the last update has not replaced"
+                                 : fmt::format("rolled back to revision {}, {}", undo.past.revision,
+                                               lora::source_text(past.source.uri));
+    co_return co_await change(std::move(spec), done, rollout::source_progress, undo.proposal);
   }
 
   Async<> set() {
@@ -108,9 +87,6 @@ class RolloutCommand {
     if (wanted.uri) {
       CO_TRY(wanted.uri, co_await source_uri_of(session_, *wanted.uri));
     }
-    rollout::SnapshotPins pins = co_await plan_pins(wanted.uri, wanted.digest);
-    const bool is_snapshot = pins.digest != wanted.digest;
-    wanted.digest = pins.digest;
     CO_TRY(auto spec, rollout::set_model(model_, wanted));
     if ((wanted.uri || wanted.digest) && spec.canary && spec.canary->weight > 0) {
       Session::note(
@@ -120,26 +96,27 @@ class RolloutCommand {
     }
     const bool scales_to_zero = spec.placement && spec.placement->kept_copies() == 0 &&
                                 spec.placement->policy == kinds::PlacementPolicy::kReplicas;
-    const ProgressOf progress =
-        scales_to_zero ? rollout::observed_progress : rollout::source_progress;
-    // The files at the same URI may have been overwritten, or may now be able to load.
-    const bool retries = is_snapshot && !kinds::assess(model_).is_ready();
-    if (!wanted.uri || !spec.source->has_content_of(*model_.spec.source) ||
-        (!spec.source->digest.empty() && !retries))
-      co_return co_await change(std::move(spec), "changed", progress, std::move(pins.annotations));
+    std::optional<kinds::Proposal> files;
+    if (wanted.uri && spec.source->digest.empty())
+      files = kinds::Proposal{.kind = kinds::Proposal::Kind::kFiles};
+    ProgressOf progress = files ? rollout::reread_progress : rollout::source_progress;
+    if (scales_to_zero) progress = rollout::observed_progress;
+    const bool rereads = files && spec.source->has_content_of(*model_.spec.source);
     const auto is_stock = [](const kinds::ModelEndpoint& one) {
       return one.ready && one.digest.empty();
     };
-    if (std::ranges::any_of(model_.status.endpoints, is_stock))
+    if (rereads && std::ranges::any_of(model_.status.endpoints, is_stock))
       Session::note(
           "Warning: workers without the agent keep the files that they have. Give new files a new "
           "URI.");
-    json::object request = std::move(pins.annotations);
-    request[kinds::kReconcileAnnotation] = format_micro_time(session_.clock().wall());
-    const std::string done = spec == model_.spec ? "reads its source again" : "changed";
-    co_return co_await change(std::move(spec), done,
-                              scales_to_zero ? progress : rollout::reread_progress,
-                              std::move(request));
+    const std::string done = files && spec == model_.spec ? "reads its source again" : "changed";
+    const std::string before = rollout::accepted_digest(model_);
+    CO_CHECK(co_await change(std::move(spec), done, progress, files));
+    if (rereads && waits() && rollout::source_progress(model_).stage == Stage::kDone &&
+        !kinds::has_pending_request(model_) && !before.empty() &&
+        before == rollout::accepted_digest(model_))
+      co_return say(": its weights are unchanged, because the source has the same files");
+    co_return Result<>();
   }
 
   // The deletion would wait for ever, and cannot be taken back. A workload of a graph that has just
@@ -178,10 +155,14 @@ class RolloutCommand {
     if (arguments_.is_on("--wait") && model_.metadata.has_finalizer(kinds::kWeightsFinalizer))
       CO_CHECK(co_await refuse_if_used());
     if (arguments_.is_on("--dry-run")) co_return say(" deleted (dry run)");
-    const Result<> removed =
+    const auto removed =
         co_await client_.remove(model_, arguments_.is_on("--wait") ? timeout() : Duration::zero());
-    if (removed) co_return say(" deleted");
-    if (removed.error().kind != Error::Kind::kTimeout) co_return removed;
+    if (removed) {
+      for (const std::string& warning : *removed)
+        Session::note("Warning: " + ui::terminal_line(warning));
+      co_return say(" deleted");
+    }
+    if (removed.error().kind != Error::Kind::kTimeout) co_return std::unexpected(removed.error());
     co_return fail(Error::Kind::kTimeout, fmt::format("{}\nTo find the cause:\n  {}",
                                                       removed.error().message, command({"why"})));
   }
@@ -195,38 +176,29 @@ class RolloutCommand {
     }
     if (!wanted.uri && !wanted.weight && !wanted.digest && !wanted.secret)
       co_return session_.wrong_usage("canary set needs a URI, or a flag such as --weight");
-    if (wanted.uri && !wanted.digest) CO_CHECK(co_await await_first_load(*wanted.uri));
-    rollout::SnapshotPins pins = co_await plan_pins(wanted.uri, wanted.digest);
-    const bool is_snapshot = pins.digest != wanted.digest && !pins.digest->empty();
-    const auto& canary = model_.spec.canary;
-    if (is_snapshot && canary && canary->source.digest != *pins.digest && !wanted.weight)
-      wanted.weight = 0;
-    wanted.digest = pins.digest;
     CO_TRY(auto spec, rollout::set_canary(model_, wanted, session_.commands()));
-    // A new worker would otherwise load the canary's files as the stable version.
-    if (is_snapshot && spec.source->digest.empty() && spec.source->uri == *wanted.uri)
-      spec.source->digest = rollout::current_source(model_).digest;
-    if (is_snapshot && spec.source->uri == *wanted.uri &&
-        (spec.source->digest.empty() || spec.source->digest == *pins.digest)) {
-      co_return fail(
-          Error::Kind::kInvalid,
-          fmt::format("{} gets no canary, because {}", rollout::object_name(model_),
-                      spec.source->digest.empty()
-                          ? "it has no snapshot of the directory's earlier files. To serve the "
-                            "present ones:\n  " +
-                                session_.commands().plugin(
-                                    {"set", model_.metadata.name, arguments_.text("URI")})
-                          : "the directory's present files are already its stable version"));
-    }
-    co_return co_await change(std::move(spec), "canary set", rollout::canary_progress,
-                              std::move(pins.annotations));
+    const std::optional<kinds::Proposal> files = rollout::canary_proposal(model_, wanted, spec);
+    const std::optional<kinds::Canary> before = model_.spec.canary;
+    const std::string tested = rollout::canary_digest(model_);
+    const Result<> changed =
+        co_await change(std::move(spec), "canary set", rollout::canary_progress, files);
+    if (!files || !waits()) co_return changed;
+    const kube::Condition* ready =
+        kube::find_condition(model_.status.conditions, kinds::kCanaryReadyCondition);
+    if (!changed && ready != nullptr && ready->reason == kinds::Reason::kSameSource)
+      co_return co_await withdraw_canary();
+    if (!changed || !before || tested.empty() || tested != rollout::canary_digest(model_))
+      co_return changed;
+    const std::int32_t weight = wanted.weight.value_or(before->weight);
+    co_return co_await keep_canary(weight);
   }
 
   Async<> promote() {
     const auto unready =
         arguments_.is_on("--force") ? rollout::Unready::kPromote : rollout::Unready::kRefuse;
     CO_TRY(auto spec, rollout::promote_canary(model_, unready, session_.commands()));
-    co_return co_await change(std::move(spec), "canary promoted", rollout::source_progress);
+    co_return co_await change(std::move(spec), "canary promoted", rollout::source_progress,
+                              rollout::promotion_proposal(model_));
   }
 
   Async<> abort() {
@@ -243,36 +215,40 @@ class RolloutCommand {
   }
 
  private:
-  // `serve` notes a first load a moment after it. Nothing shows that there was none.
-  Async<> await_first_load(std::string uri) {
-    constexpr int kTries = 30;
-    const auto lacks_snapshot = [&] {
-      const auto snapshots = kinds::snapshots_of(model_);
-      const auto& source = model_.spec.source;
-      return snapshots && source && source->uri == uri && kinds::takes_snapshots(*source) &&
-             snapshots->digest_of(*source).empty();
-    };
-    for (int tries = 0; tries < kTries && lacks_snapshot(); ++tries) {
-      co_await session_.clock().sleep_for(std::chrono::milliseconds(100));
-      CO_TRY(model_, co_await session_.client().get<DynamoModel>(model_.metadata.key()));
-    }
-    co_return Result<>();
+  // Only the operator's read can show that a reused URI has no second version.
+  Async<> withdraw_canary() {
+    kinds::DynamoModelSpec spec = model_.spec;
+    spec.canary.reset();
+    CO_TRY(model_, co_await client_.change_spec(model_, std::move(spec)));
+    const std::string cause =
+        rollout::accepted_digest(model_).empty()
+            ? "its stable version was never loaded, so the earlier files are not kept. To serve "
+              "the present ones:\n  " +
+                  session_.commands().plugin({"set", model_.metadata.name, arguments_.text("URI")})
+            : "the source's present files are already its stable version";
+    co_return fail(Error::Kind::kInvalid, fmt::format("{} gets no canary, because {}",
+                                                      rollout::object_name(model_), cause));
   }
 
-  Task<rollout::SnapshotPins> plan_pins(std::optional<std::string> uri,
-                                        std::optional<std::string> digest) {
-    std::optional<kinds::Snapshot> snapshot;
-    if (uri && !digest && model_.spec.source && model_.spec.model_type == kinds::ModelType::kLora) {
-      const kinds::ModelSource source{.uri = *uri, .interval = model_.spec.source->interval};
-      snapshot = co_await read_snapshot(session_, source, model_.spec.base_model_name);
+  // The source has given no new canary, so the one that serves gets its share back.
+  Async<> keep_canary(std::int32_t weight) {
+    const rollout::Progress reread = rollout::canary_reread_progress(model_);
+    kinds::DynamoModelSpec spec = model_.spec;
+    spec.canary->weight = weight;
+    if (spec != model_.spec) {
+      CO_CHECK(co_await change(std::move(spec), "has the same canary as before",
+                               rollout::canary_progress));
     }
-    co_return rollout::plan_snapshot_pins(model_, uri, digest, snapshot);
+    if (reread.stage != Stage::kFailed) co_return Result<>();
+    co_return fail(Error::Kind::kInvalid,
+                   fmt::format("{} keeps its canary, because the new files are refused: {}",
+                               rollout::object_name(model_), reread.text));
   }
 
   Async<> change(kinds::DynamoModelSpec spec, std::string done, ProgressOf progress_of,
-                 json::object annotations = {}) {
-    if (spec == model_.spec && !annotations.contains(kinds::kReconcileAnnotation))
-      done = "unchanged";
+                 std::optional<kinds::Proposal> proposal = std::nullopt) {
+    json::object annotations = rollout::edit_annotations(model_, proposal, session_.clock().wall());
+    if (spec == model_.spec && annotations.empty()) done = "unchanged";
     if (spec != model_.spec && kinds::is_folder_model(model_.metadata)) {
       Session::note(
           "Warning: a gateway has created this model for --adapters-from, and may delete it with "
@@ -282,6 +258,8 @@ class RolloutCommand {
       CO_CHECK(rollout::validate_change(model_, spec));
       co_return say(fmt::format(" {} (dry run)", done));
     }
+    if (proposal && rollout::displaces_proposal(model_, *proposal))
+      CO_CHECK(co_await wait(rollout::request_progress, timeout()));
     CO_TRY(model_, co_await client_.change_spec(model_, std::move(spec), std::move(annotations)));
     CO_CHECK(say(" " + done));
     if (!arguments_.is_on("--wait")) co_return Result<>();
@@ -317,7 +295,7 @@ class RolloutCommand {
     } else if (way == rollout::WayBack::kAbort) {
       message += "\nTo remove the canary:\n  " + command({"canary", "abort"});
     } else if (way == rollout::WayBack::kUndo) {
-      message += "\nTo go back to the previous source:\n  " + command({"rollout", "undo"});
+      message += "\nTo go back to the previous version:\n  " + command({"rollout", "undo"});
     }
     co_return fail(has_failed ? Error::Kind::kInvalid : Error::Kind::kTimeout, std::move(message));
   }
@@ -344,6 +322,10 @@ class RolloutCommand {
   [[nodiscard]] std::optional<std::int32_t> given_count(const std::string& name) const {
     if (!arguments_.has(name)) return std::nullopt;
     return static_cast<std::int32_t>(arguments_.integer(name));
+  }
+
+  [[nodiscard]] bool waits() const {
+    return arguments_.is_on("--wait") && !arguments_.is_on("--dry-run");
   }
 
   [[nodiscard]] Duration timeout() const { return arguments_.duration("--timeout"); }
@@ -393,8 +375,8 @@ SessionCommand set_command() {
       .help = "change a model's source or placement",
       .arguments = change_arguments(
           {{.name = "URI",
-            .help = "the new source, or the same one to read it again; leave it out to keep the "
-                    "model's",
+            .help = "the new source, or the same one to release its present files; leave it out "
+                    "to keep the model's",
             .completes = Completes::kFiles},
            {.name = "--digest", .help = "the only content that may be loaded; '' removes the pin"},
            {.name = "--secret",
@@ -418,7 +400,7 @@ SessionCommand set_command() {
 
 SessionCommand delete_command() {
   return {.name = "delete",
-          .help = "delete a model, and wait until the workers have unloaded it",
+          .help = "delete a model, and the workers' copies of its weights",
           .arguments = change_arguments({}),
           .changes = true,
           .run = running(&RolloutCommand::remove)};
@@ -433,7 +415,7 @@ std::vector<SessionCommand> rollout_commands() {
                      timeout_argument()},
        .run = running(&RolloutCommand::status)},
       {.name = "rollout history",
-       .help = "list a model's earlier sources",
+       .help = "list a model's earlier versions",
        .arguments = {model_argument()},
        .outputs = {"json", "yaml", "wide"},
        .run = running(&RolloutCommand::history)},
@@ -456,7 +438,7 @@ std::vector<SessionCommand> canary_commands() {
        .arguments = change_arguments(
            {{.name = "URI", .help = "the new version's source; leave it out to keep the canary's"},
             {.name = "--weight",
-             .help = "its percentage of the requests; a new URI starts at 0",
+             .help = "its percentage of the requests; new files start at 0",
              .type = ValueType::kInteger,
              .maximum = kinds::kCanaryWeightMax},
             {.name = "--digest", .help = "the only content that may be loaded"},

@@ -83,11 +83,15 @@ Async<> Session::connect() {
   co_return Result<>();
 }
 
+Offload& Session::offload() {
+  if (!offload_) offload_ = make_thread_offload(process_.executor, kConnectThreads);
+  return *offload_;
+}
+
 http::Transport& Session::pods(const std::string& ns) {
   if (!connector_) {
-    offload_ = make_thread_offload(process_.executor, kConnectThreads);
     connector_ =
-        http::make_curl_connector(process_.executor, *offload_, client::curl_options(access()));
+        http::make_curl_connector(process_.executor, offload(), client::curl_options(access()));
   }
   std::unique_ptr<http::Transport>& forward = forwards_[ns];
   if (!forward) {

@@ -82,6 +82,9 @@ class Session {
 
   [[nodiscard]] Files& files() { return *process_.files; }
 
+  // Its threads start at the first call.
+  [[nodiscard]] Offload& offload();
+
   [[nodiscard]] const Env& env() const { return env_; }
 
   // Keeps `service` until the command has ended, even by cancellation, and then awaits its stop().

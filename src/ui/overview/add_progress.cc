@@ -113,6 +113,10 @@ int interest_rank(const view::Copy* copy) {
 }  // namespace
 
 AddOutcome AddJudge::judge(const view::View& view, const view::Model& model, SteadyTime now) {
+  // Until the operator has answered a request, these describe the time before it.
+  if (model.has_pending_request && !model.is_kept &&
+      (model.is_ready_or_idle() || model.reason == kinds::Reason::kKept))
+    return AddOutcome::kWaiting;
   if (model.health == view::Health::kIdle) return AddOutcome::kReady;
   // The engines' start is not the model's, and other workers of its base model may be ready.
   if (model.weights && model.weights->reason.empty()) return AddOutcome::kWaiting;
@@ -125,6 +129,11 @@ AddOutcome AddJudge::judge(const view::View& view, const view::Model& model, Ste
                           model.health == view::Health::kSuspended ||
                           wait_.gives_up(model.reason, patience_in(view, model), now);
   return has_failed ? AddOutcome::kFailed : AddOutcome::kWaiting;
+}
+
+std::string_view ready_text(const view::Model& model) {
+  return model.is_unchecked() ? "is ready, but its weights are not checked before its first request"
+                              : "is ready";
 }
 
 std::string progress_bars(const view::Model& model, std::size_t rows) {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <string_view>
 
 #include "kinds/model/wait.h"
 #include "ui/view/view.h"
@@ -21,6 +22,9 @@ class AddJudge {
  private:
   kinds::ModelWait wait_;
 };
+
+// Completes a sentence about a model whose outcome is kReady, such as "is ready".
+[[nodiscard]] std::string_view ready_text(const view::Model& model);
 
 // A headline and a bar for each worker, in at most `rows` lines. If they do not fit, the workers
 // that need attention come first and the others are counted.

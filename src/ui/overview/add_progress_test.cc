@@ -53,6 +53,18 @@ TEST(AddJudge, AcceptsAnIdleModelAndWaitsForOneThatWakesItsWorkers) {
   EXPECT_EQ(judge.judge({}, unchanged, SteadyTime()), AddOutcome::kReady);
 }
 
+TEST(AddJudge, WaitsForTheCheckOfAModelOnDemand) {
+  AddJudge judge;
+  view::Model model{
+      .policy = "OnDemand", .health = view::Health::kReady, .has_pending_request = true};
+  EXPECT_EQ(judge.judge({}, model, SteadyTime()), AddOutcome::kWaiting);
+  model.has_pending_request = false;
+  EXPECT_EQ(judge.judge({}, model, SteadyTime()), AddOutcome::kReady);
+  EXPECT_THAT(std::string(ready_text(model)), ::testing::HasSubstr("not checked"));
+  model.digest = "sha256:ab";
+  EXPECT_EQ(ready_text(model), "is ready");
+}
+
 TEST(AddJudge, FailsWhenTheRetryFailsToo) {
   AddJudge judge;
   const view::Model failed{.health = view::Health::kFailed, .reason = "LoadFailed"};

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <cstddef>
 #include <map>
+#include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -85,6 +87,30 @@ std::string newer_files_text(const std::vector<ListedBase>& bases, const TextOpt
                      options.commands.plugin({"set", model.name, path}));
 }
 
+std::string kept_adapters_text(const std::vector<ListedBase>& bases, const TextOptions& options) {
+  for (const ListedBase& listed : bases) {
+    for (const ListedAdapter& adapter : listed.adapters) {
+      if (!adapter.model->is_kept) continue;
+      return fmt::format(
+          "\nA kept adapter serves again when `dynamod serve` or `add` names it. To erase one:\n"
+          "  {}\n",
+          options.commands.plugin({"delete", adapter.model->name}));
+    }
+  }
+  return "";
+}
+
+// A folder's model lingers for a moment after a declared one has taken its name.
+void drop_replaced(std::vector<const view::Model*>& models) {
+  std::set<std::string_view> declared;
+  for (const view::Model* model : models) {
+    if (!model->is_from_folder && !model->is_kept) declared.insert(model->model_name);
+  }
+  std::erase_if(models, [&declared](const view::Model* model) {
+    return model->is_from_folder && !model->is_kept && declared.contains(model->model_name);
+  });
+}
+
 // The warnings about answers are left out, because they have just been printed in full.
 std::string other_attention_text(const view::View& view, const TextOptions& options) {
   if (view.attention.empty()) return "";
@@ -144,6 +170,7 @@ std::vector<ListedBase> list_models(const view::View& view,
   for (const view::Model& model : view.models) {
     if (model.is_lora) adapters[{model.ns, model.base}].push_back(&model);
   }
+  for (auto& [base, models] : adapters) drop_replaced(models);
   std::vector<ListedBase> bases;
   for (std::size_t i = 0; i < view.bases.size(); ++i) {
     const view::Base& base = view.bases[i];
@@ -163,8 +190,8 @@ std::string list_text(const view::View& view, const std::vector<ListedBase>& bas
   std::string text;
   for (const ListedBase& listed : bases)
     text += (text.empty() ? "" : "\n") + listed_base_text(listed, options);
-  return text + newer_files_text(bases, options) + listed_warnings_text(bases, options) +
-         other_attention_text(view, options);
+  return text + newer_files_text(bases, options) + kept_adapters_text(bases, options) +
+         listed_warnings_text(bases, options) + other_attention_text(view, options);
 }
 
 json::object list_document(const std::vector<ListedBase>& bases) {

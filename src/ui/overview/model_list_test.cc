@@ -67,6 +67,29 @@ To serve the newer files:
   EXPECT_THAT(newer, ::testing::ElementsAre(false, false, true));
 }
 
+TEST(ListModels, ShowKeptAndUncheckedAdaptersAndNoReplacedOne) {
+  view::View view = view_to_list();
+  view.models.front().warnings.clear();
+  view.models.resize(4, view.models.front());
+  view.models[1].is_from_folder = true;
+  view.models[2].name = view.models[2].model_name = "old";
+  view.models[2].is_kept = true;
+  view.models[3].model_name = "rare";
+  view.models[3].policy = "OnDemand";
+  view.models[3].digest = "";
+  EXPECT_EQ(list_text(view, list_models(view, {{"http://e/v1", "chat"}}), {.ns = "n"}),
+            R"(NAME      TYPE      STATUS
+chat      base      Ready
+support   adapter   Ready
+old       adapter   Kept, not served
+rare      adapter   Ready, unchecked
+URL: http://e/v1
+
+A kept adapter serves again when `dynamod serve` or `add` names it. To erase one:
+  kubectl dynamo delete old
+)");
+}
+
 TEST(ListModels, AnIdleBaseModelAndItsAdaptersServe) {
   view::View view = view_to_list();
   view.bases.front() = {.ns = "n",

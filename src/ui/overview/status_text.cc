@@ -401,6 +401,7 @@ std::string nothing_text(const TextOptions& options) {
 }  // namespace
 
 std::string state_cell(const view::Model& model) {
+  if (model.is_kept) return "Kept, not served";
   const std::string health(to_string(model.health));
   if (model.health == view::Health::kIdle) return model.reason;  // It is Idle or Waking.
   return model.reason == health ? health : health + ": " + model.reason;
@@ -408,7 +409,7 @@ std::string state_cell(const view::Model& model) {
 
 std::string state_with_warnings(const view::Model& model) {
   const std::size_t count = model.warnings.size();
-  return state_cell(model) +
+  return state_cell(model) + (model.is_unchecked() ? ", unchecked" : "") +
          (count == 0 ? "" : fmt::format(", {} warning{}", count, count == 1 ? "" : "s"));
 }
 

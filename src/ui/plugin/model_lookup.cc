@@ -1,12 +1,15 @@
 #include "ui/plugin/model_lookup.h"
 
 #include <algorithm>
+#include <map>
 #include <span>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include "base/text/edit_distance.h"
+#include "kinds/model/folder_model.h"
+#include "kinds/model/proposal.h"
 #include "kube/selector.h"
 #include "kube/validation.h"
 
@@ -17,6 +20,12 @@ namespace {
 constexpr std::size_t kNameTyposMax = 2;
 constexpr std::size_t kComparedBytesMax = 128;  // a comparison costs the square of the length
 constexpr std::size_t kNamesakesShownMax = 5;
+
+// A model gives up its name to one of a lower rank.
+int claim_rank(const kinds::DynamoModel& model) {
+  if (kinds::is_parked(model.metadata)) return 2;
+  return kinds::is_folder_model(model.metadata) ? 1 : 0;
+}
 
 std::string missing_model_hint(std::string_view name, const std::vector<kinds::DynamoModel>& models,
                                const ShellCommands& commands) {
@@ -66,11 +75,19 @@ Result<const kinds::DynamoModel*> pick_model(const std::string& word,
                                              const std::vector<kinds::DynamoModel>& models,
                                              const std::string& ns, const ShellCommands& commands) {
   const std::string_view name = without_model_resource(word);
-  const kinds::DynamoModel* found = nullptr;
-  std::vector<std::string_view> namesakes;
+  std::map<std::string_view, int> best_ranks;  // The key is a base model.
   for (const kinds::DynamoModel& model : models) {
     if (model.metadata.name == name) return &model;
     if (model.spec.model_name != word) continue;
+    int& best = best_ranks.try_emplace(model.spec.base_model_name, claim_rank(model)).first->second;
+    best = std::min(best, claim_rank(model));
+  }
+  const kinds::DynamoModel* found = nullptr;
+  std::vector<std::string_view> namesakes;
+  for (const kinds::DynamoModel& model : models) {
+    if (model.spec.model_name != word ||
+        claim_rank(model) > best_ranks.at(model.spec.base_model_name))
+      continue;
     found = &model;
     namesakes.emplace_back(model.metadata.name);
   }

@@ -24,7 +24,9 @@ namespace dynamod::ui {
                                              const std::vector<kinds::DynamoModel>& models);
 
 // `word` is an object name, dynamomodel/NAME or a spec.modelName, in this order. `models` are those
-// of `ns`. Error kNotFound names a near match, and kInvalid the objects that share a modelName.
+// of `ns`. On one base model, a modelName means the declared model before a folder's, and either
+// before one that is only kept. Error kNotFound names a near match, and kInvalid the objects that
+// still share a modelName.
 [[nodiscard]] Result<const kinds::DynamoModel*> pick_model(
     const std::string& word, const std::vector<kinds::DynamoModel>& models, const std::string& ns,
     const ShellCommands& commands);

@@ -28,6 +28,18 @@ TEST(PickModel, PrefersTheObjectsNameToAModelName) {
   EXPECT_EQ(picked("dm/strange"), "odd");
 }
 
+TEST(PickModel, PrefersTheModelThatAnswersToTheName) {
+  std::vector<kinds::DynamoModel> models = {
+      {.metadata = {.name = "folders"}, .spec = {.model_name = "acme/a"}},
+      {.metadata = {.name = "declared"}, .spec = {.model_name = "acme/a"}}};
+  models[0].metadata.labels["dynamod.dev/from-folder"] = "true";
+  EXPECT_EQ(pick_model("acme/a", models, "team", {}).value()->metadata.name, "declared");
+  models[1].metadata.annotations["dynamod.dev/parked"] = "then";
+  EXPECT_EQ(pick_model("acme/a", models, "team", {}).value()->metadata.name, "folders");
+  models[1].spec.base_model_name = "other";
+  EXPECT_FALSE(pick_model("acme/a", models, "team", {}));
+}
+
 TEST(PickModel, SaysWhatToTypeInstead) {
   EXPECT_EQ(picked("pirat"), R"(namespace team has no model "pirat". Did you mean "pirate"?)");
   EXPECT_THAT(picked("acme/pirates"), ::testing::EndsWith(R"(Did you mean "acme/pirate"?)"));

@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "kinds/model/snapshots.h"
+#include "base/text/timestamp.h"
 #include "kube/encode.h"
 #include "kube/selector.h"
 #include "kube/validation.h"
@@ -87,6 +87,19 @@ json::object model_manifest(const NewModel& model) {
           {"spec", std::move(spec)}};
 }
 
+bool awaits_first_load(const kinds::DynamoModel& model) {
+  const auto& accepted = model.status.accepted;
+  return model.spec.policy() == kinds::PlacementPolicy::kOnDemand &&
+         model.spec.placement->kept_copies() == 0 && (!accepted || accepted->digest.empty());
+}
+
+json::object added_annotations(const kinds::DynamoModel& model, WallTime now) {
+  json::object annotations;
+  annotations[kinds::kIfLostAnnotation] = kinds::kIfLostFails;
+  if (awaits_first_load(model)) annotations[kinds::kRetryAnnotation] = format_micro_time(now);
+  return annotations;
+}
+
 Result<std::string> only_base(const std::vector<std::string>& bases, const std::string& ns) {
   if (bases.size() == 1) return bases.front();
   if (bases.empty()) {
@@ -121,20 +134,23 @@ std::string name_taken_text(const NewModel& wanted, const kinds::DynamoModel& ex
         "in the workload's dynamod.dev/weights.",
         taken);
   }
-  if (*spec.source == wanted.source) {
+  const bool is_fixed = spec.model_type != kinds::ModelType::kLora || !spec.source->digest.empty();
+  if (*spec.source == wanted.source && is_fixed) {
     return fmt::format("{}, with this source. To change other fields:\n  {}", taken,
                        commands.kubectl({"edit", "dynamomodel", name}));
   }
   kinds::ModelSource source = wanted.source;
   if (lora::redact_uri(source.uri) != source.uri) source.uri = "URI";
   // The user's old pin would refuse the new content, and must not be dropped unasked.
-  const auto snapshots = kinds::snapshots_of(existing);
-  const bool is_snapshot = snapshots && snapshots->has_pinned(*spec.source);
-  if (source.digest.empty() && !spec.source->digest.empty() && !is_snapshot)
-    source.digest = "DIGEST";
+  if (source.digest.empty() && !spec.source->digest.empty()) source.digest = "DIGEST";
   std::vector<std::string> set{"set", name, source.uri};
   if (!source.digest.empty()) set.insert(set.end(), {"--digest", source.digest});
   if (source.secret_ref) set.insert(set.end(), {"--secret", source.secret_ref->name});
+  if (*spec.source == wanted.source) {
+    return fmt::format(
+        "{}, with this source. To serve its present files:\n  {}\nTo change other fields:\n  {}",
+        taken, commands.plugin(set), commands.kubectl({"edit", "dynamomodel", name}));
+  }
   std::vector<std::string> canary = set;
   canary.insert(canary.begin() + 3, {"--weight", "10"});
   canary.insert(canary.begin(), "canary");

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/document/json.h"
+#include "base/system/clock.h"
 #include "kinds/model/dynamo_model.h"
 #include "ui/shell_command.h"
 
@@ -37,6 +38,13 @@ void complete_base_model(NewModel& model);
 
 // The manifest, with only the fields that were given. It is not validated.
 [[nodiscard]] json::object model_manifest(const NewModel& model);
+
+// Whether only a request would load the model, and no agent has read its weights yet.
+[[nodiscard]] bool awaits_first_load(const kinds::DynamoModel& model);
+
+// Returns the annotations of an adapter that `add` creates. It never gives way to other files by
+// itself, and its weights are checked at once, even if it is loaded on demand.
+[[nodiscard]] json::object added_annotations(const kinds::DynamoModel& model, WallTime now);
 
 // The only one of `bases`. Otherwise error kInvalid, which asks for --base and lists them.
 [[nodiscard]] Result<std::string> only_base(const std::vector<std::string>& bases,

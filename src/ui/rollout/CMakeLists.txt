@@ -1,5 +1,5 @@
 dynamod_layer(ui/rollout
   USES base kinds kube kube/client protocol/lora ui
-  SOURCES edits.cc history.cc model_client.cc progress.cc snapshot_pins.cc
-  TESTS edits_test.cc history_test.cc model_client_test.cc progress_test.cc snapshot_pins_test.cc
+  SOURCES edits.cc history.cc model_client.cc progress.cc
+  TESTS edits_test.cc history_test.cc model_client_test.cc progress_test.cc
   TEST_USES kube/runtime testing)

@@ -1,12 +1,9 @@
 // Each function checks what the user would regret, and returns the whole new spec.
 #include "ui/rollout/edits.h"
 
-#include <algorithm>
-
 #include <fmt/format.h>
 
-#include "kinds/model/assessment.h"
-#include "kinds/model/reasons.h"
+#include "base/text/timestamp.h"
 #include "protocol/lora/source_prefix.h"
 #include "protocol/lora/source_uri.h"
 #include "ui/rollout/history.h"
@@ -16,6 +13,8 @@ namespace dynamod::rollout {
 
 namespace {
 
+using ProposalKind = kinds::Proposal::Kind;
+
 std::unexpected<Error> refuse(const kinds::DynamoModel& model, std::string_view text) {
   return fail(Error::Kind::kInvalid, fmt::format("{} {}", object_name(model), text));
 }
@@ -24,6 +23,14 @@ Result<> check_is_lora(const kinds::DynamoModel& model) {
   if (model.metadata.deleting()) return refuse(model, "is being deleted");
   if (model.spec.model_type == kinds::ModelType::kLora && model.spec.source) return {};
   return refuse(model, "is not a lora with a source, so it has no versions");
+}
+
+// Only `set` and `add` end the parking of a model.
+Result<> check_is_served(const kinds::DynamoModel& model, const ui::ShellCommands& commands) {
+  CHECK_OK(check_is_lora(model));
+  if (!kinds::is_parked(model.metadata)) return {};
+  return refuse(model, "is kept, but not served. Name it again for `dynamod serve`, or run:\n  " +
+                           commands.plugin({"set", model.metadata.name, "URI"}));
 }
 
 Result<> check_has_canary(const kinds::DynamoModel& model, const ui::ShellCommands& commands) {
@@ -39,24 +46,21 @@ bool has_same_store(const std::string& uri, const std::string& other_uri) {
 }
 
 kinds::ModelSource restored_source(const kinds::SourceRevision& past,
-                                   const kinds::PastSource& current,
-                                   std::span<const kinds::SourceRevision> history) {
+                                   const kinds::PastSource& current) {
   kinds::ModelSource source = past.data.source;
   source.interval = current.source.interval;
   // The recorded Secret may have been rotated away. A failed edit may have left the Secret out.
   if (has_same_store(source.uri, current.source.uri) &&
       (current.served || current.source.secret_ref))
     source.secret_ref = current.source.secret_ref;
-  const auto has_other_files = [&](const kinds::PastSource& later) {
-    const std::string& digest = later.digest.empty() ? later.source.digest : later.digest;
-    return later.source.uri == source.uri && !digest.empty() && digest != past.data.digest;
-  };
-  const bool has_moved_on =
-      has_other_files(current) || std::ranges::any_of(history, [&](const auto& other) {
-        return other.revision > past.revision && has_other_files(other.data);
-      });
-  if (has_moved_on && source.digest.empty()) source.digest = past.data.digest;
   return source;
+}
+
+Undo undo_to(const kinds::SourceRevision& past, const kinds::PastSource& current) {
+  Undo undo{.past = past, .source = restored_source(past, current)};
+  if (undo.source.digest.empty() && !past.data.digest.empty())
+    undo.proposal = kinds::Proposal{.kind = ProposalKind::kVersion, .digest = past.data.digest};
+  return undo;
 }
 
 kinds::Placement changed_placement(kinds::Placement placement, const ModelChange& change) {
@@ -115,7 +119,7 @@ Result<kinds::DynamoModelSpec> set_model(const kinds::DynamoModel& model,
 Result<kinds::DynamoModelSpec> set_canary(const kinds::DynamoModel& model,
                                           const CanaryChange& change,
                                           const ui::ShellCommands& commands) {
-  CHECK_OK(check_is_lora(model));
+  CHECK_OK(check_is_served(model, commands));
   if (!change.uri) CHECK_OK(check_has_canary(model, commands));
   kinds::DynamoModelSpec spec = model.spec;
   const kinds::ModelSource& stable = *spec.source;
@@ -129,15 +133,25 @@ Result<kinds::DynamoModelSpec> set_canary(const kinds::DynamoModel& model,
     move_source(spec.canary->source, *change.uri);
   }
   kinds::Canary& canary = *spec.canary;
-  canary.weight = change.weight.value_or(canary.weight);
   canary.source.digest = change.digest.value_or(canary.source.digest);
+  if (change.uri && canary.source.digest.empty()) canary.weight = 0;
+  canary.weight = change.weight.value_or(canary.weight);
   set_secret(canary.source, change.secret);
   return spec;
 }
 
+std::optional<kinds::Proposal> canary_proposal(const kinds::DynamoModel& model,
+                                               const CanaryChange& change,
+                                               const kinds::DynamoModelSpec& spec) {
+  const bool is_reused = change.uri == model.spec.source->uri ||
+                         (model.spec.canary && change.uri == model.spec.canary->source.uri);
+  if (!is_reused || !spec.canary->source.digest.empty()) return std::nullopt;
+  return kinds::Proposal{.kind = ProposalKind::kCanaryFiles};
+}
+
 Result<kinds::DynamoModelSpec> promote_canary(const kinds::DynamoModel& model, Unready unready,
                                               const ui::ShellCommands& commands) {
-  CHECK_OK(check_is_lora(model));
+  CHECK_OK(check_is_served(model, commands));
   CHECK_OK(check_has_canary(model, commands));
   const Progress progress = canary_progress(model);
   if (unready == Unready::kRefuse && progress.stage != Stage::kDone) {
@@ -151,10 +165,17 @@ Result<kinds::DynamoModelSpec> promote_canary(const kinds::DynamoModel& model, U
   return spec;
 }
 
+std::optional<kinds::Proposal> promotion_proposal(const kinds::DynamoModel& model) {
+  if (!model.spec.canary || !model.spec.canary->source.digest.empty()) return std::nullopt;
+  const std::string digest = canary_digest(model);
+  return kinds::Proposal{.kind = digest.empty() ? ProposalKind::kFiles : ProposalKind::kVersion,
+                         .digest = digest};
+}
+
 Result<Undo> plan_undo(const kinds::DynamoModel& model,
                        std::span<const kinds::SourceRevision> history, std::int64_t number,
                        const ui::ShellCommands& commands) {
-  CHECK_OK(check_is_lora(model));
+  CHECK_OK(check_is_served(model, commands));
   const std::string& name = model.metadata.name;
   if (model.spec.canary && number == 0) {
     return refuse(model,
@@ -163,6 +184,10 @@ Result<Undo> plan_undo(const kinds::DynamoModel& model,
                       commands.plugin({"canary", "abort", name}));
   }
   const kinds::PastSource current = current_source(model);
+  const bool is_unanswered = kinds::has_pending_proposal(model) &&
+                             kinds::proposal_of(model).kind != ProposalKind::kCanaryFiles;
+  if (number == 0 && (is_unanswered || has_refused_files(model)) && !current.digest.empty())
+    return undo_to({.data = current}, current);
   const kinds::SourceRevision* found = nullptr;
   for (const kinds::SourceRevision& past : history) {
     const bool is_current = is_same_version(past.data, current) ||
@@ -170,30 +195,32 @@ Result<Undo> plan_undo(const kinds::DynamoModel& model,
     const bool matches = number != 0 ? past.revision == number : past.data.served && !is_current;
     if (matches && (found == nullptr || past.revision > found->revision)) found = &past;
   }
-  if (found != nullptr) {
-    Undo undo{*found, restored_source(*found, current, history)};
-    if (undo.source.digest.empty() && !found->data.digest.empty() && undo.source != current.source)
-      undo.expectation = fmt::format("{} {}", model.metadata.generation + 1, found->data.digest);
-    return undo;
-  }
+  if (found != nullptr) return undo_to(*found, current);
   if (history.empty())
-    return refuse(model, "has no earlier source: one is recorded when spec.source changes");
+    return refuse(model, "has no earlier source: one is recorded when an update replaces it");
   const std::string cause = number != 0 ? fmt::format("has no revision {}", number)
                                         : "has no other content that has served";
   return refuse(model, fmt::format("{}. Choose one for --to-revision from:\n  {}", cause,
                                    commands.plugin({"rollout", "history", name})));
 }
 
-bool needs_pin(const kinds::DynamoModel& model, const kinds::PastSource& past) {
-  const kinds::PastSource current = current_source(model);
-  if (past.digest.empty() || !current.source.digest.empty()) return false;
-  if (current.served) return !current.digest.empty() && current.digest != past.digest;
-  const kinds::Assessment found = kinds::assess(model);
-  const kinds::ReasonTraits& cause = kinds::find_reason(found.reason);
-  // No cache serves a model whose credentials are refused.
-  return cause.is_failure() && cause.link >= kinds::Link::kSource &&
-         cause.word != kinds::Reason::kSourceDenied &&
-         !found.message.starts_with(word_of(kinds::Reason::kSourceDenied));
+json::object edit_annotations(const kinds::DynamoModel& model,
+                              const std::optional<kinds::Proposal>& proposal, WallTime now) {
+  const std::string token = format_micro_time(now);
+  json::object annotations;
+  if (proposal) annotations[kinds::kReconcileAnnotation] = kinds::encode_proposal(*proposal, token);
+  if (kinds::is_parked(model.metadata)) {
+    annotations[kinds::kParkedAnnotation] = nullptr;
+    // The generation stays the same, so only the answer to a request shows a current status.
+    if (!proposal) annotations[kinds::kRetryAnnotation] = token;
+  }
+  return annotations;
+}
+
+bool displaces_proposal(const kinds::DynamoModel& model, const kinds::Proposal& proposal) {
+  return kinds::has_pending_proposal(model) &&
+         (kinds::proposal_of(model).kind == ProposalKind::kCanaryFiles) !=
+             (proposal.kind == ProposalKind::kCanaryFiles);
 }
 
 }  // namespace dynamod::rollout

@@ -1,5 +1,6 @@
-// The specs that `set`, `canary` and `rollout undo` write. Pure. Errors are kInvalid and name the
-// next step.
+// The specs and proposals that `set`, `canary` and `rollout undo` write. Pure. Errors are kInvalid
+// and name the next step. A proposal (kinds/model/proposal.h) tells the operator which content is
+// meant where the spec does not, as when a directory is reused for the next version.
 #pragma once
 
 #include <cstdint>
@@ -7,8 +8,11 @@
 #include <span>
 #include <string>
 
+#include "base/document/json.h"
 #include "base/result.h"
+#include "base/system/clock.h"
 #include "kinds/model/dynamo_model.h"
+#include "kinds/model/proposal.h"
 #include "kinds/model/source_history.h"
 #include "ui/shell_command.h"
 
@@ -23,10 +27,17 @@ struct CanaryChange {
 };
 
 // A new URI starts with weight 0 and with the stable source's Secret and signers, so that a
-// promotion never drops a signature check. It must be pinned if the stable source is.
+// promotion never drops a signature check. It must be pinned if the stable source is. The same URI
+// without a pin starts with weight 0 too, because its files may be new.
 [[nodiscard]] Result<kinds::DynamoModelSpec> set_canary(const kinds::DynamoModel& model,
                                                         const CanaryChange& change,
                                                         const ui::ShellCommands& commands);
+
+// Returns the proposal for `spec`, which set_canary() has returned. It is needed for a URI that the
+// model already has.
+[[nodiscard]] std::optional<kinds::Proposal> canary_proposal(const kinds::DynamoModel& model,
+                                                             const CanaryChange& change,
+                                                             const kinds::DynamoModelSpec& spec);
 
 // Absent values stay as they are.
 struct ModelChange {
@@ -51,23 +62,32 @@ enum class Unready : std::uint8_t { kRefuse, kPromote };
                                                             Unready unready,
                                                             const ui::ShellCommands& commands);
 
+// Returns the proposal that makes the promotion of the model's canary one of the tested content.
+[[nodiscard]] std::optional<kinds::Proposal> promotion_proposal(const kinds::DynamoModel& model);
+
 struct Undo {
-  kinds::SourceRevision past = {};
-  kinds::ModelSource source = {};  // the new spec.source
-  // The same patch sets kinds::kExpectedDigestAnnotation to this. It is "" if the content is pinned
-  // or unknown.
-  std::string expectation = {};
+  kinds::SourceRevision past = {};  // Its number is 0 if only a proposal is withdrawn.
+  kinds::ModelSource source = {};   // the new spec.source
+  // It is absent if the user has pinned the content, or no agent has read it.
+  std::optional<kinds::Proposal> proposal = {};
 };
 
 // Goes to the revision with this number; for 0, to the latest one that served other content than
-// the spec. The interval stays, and so does the Secret if it is for the same host or bucket. The
-// digest is pinned if the history shows that the URI has had other files since.
+// the spec. After a proposal that was refused or is not handled yet, 0 keeps the version that
+// serves, so that `set || rollout undo` never goes back too far. The interval stays, and so does
+// the Secret if it is for the same host or bucket.
 [[nodiscard]] Result<Undo> plan_undo(const kinds::DynamoModel& model,
                                      std::span<const kinds::SourceRevision> history,
                                      std::int64_t number, const ui::ShellCommands& commands);
 
-// Whether `model`, after an undo to `past`, shows that the URI does not give the recorded content,
-// which a pin lets workers load from their caches.
-[[nodiscard]] bool needs_pin(const kinds::DynamoModel& model, const kinds::PastSource& past);
+// Returns the annotations for the merge patch of an edit: the proposal, and the end of parking.
+[[nodiscard]] json::object edit_annotations(const kinds::DynamoModel& model,
+                                            const std::optional<kinds::Proposal>& proposal,
+                                            WallTime now);
+
+// Whether `proposal` would replace one for the other of stable version and canary, which the
+// operator has yet to handle.
+[[nodiscard]] bool displaces_proposal(const kinds::DynamoModel& model,
+                                      const kinds::Proposal& proposal);
 
 }  // namespace dynamod::rollout

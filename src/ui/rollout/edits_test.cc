@@ -9,6 +9,7 @@ namespace dynamod::rollout {
 namespace {
 
 using ::testing::HasSubstr;
+using Proposed = kinds::Proposal::Kind;
 
 TEST(SetCanary, KeepsTheStableSourcesCredentialsAndSigners) {
   kinds::DynamoModel model = ready_model();
@@ -22,12 +23,28 @@ TEST(SetCanary, KeepsTheStableSourcesCredentialsAndSigners) {
   EXPECT_EQ(own->source, model.spec.source);
 }
 
-TEST(SetCanary, AnotherUriDoesNotInheritTheWeight) {
+TEST(SetCanary, FilesThatMayBeNewDoNotInheritTheWeight) {
   const kinds::DynamoModel model = model_with_canary();
   EXPECT_EQ(set_canary(model, {.uri = "s3://loras/v4"}, {})->canary->weight, 0);
-  EXPECT_EQ(*set_canary(model, {.uri = "s3://loras/v3"}, {}), model.spec);
+  EXPECT_EQ(set_canary(model, {.uri = "s3://loras/v3"}, {})->canary->weight, 0);
+  EXPECT_EQ(
+      set_canary(model, {.uri = "s3://loras/v3", .digest = "sha256:3333"}, {})->canary->weight, 10);
   EXPECT_EQ(set_canary(model, {.weight = 50}, {})->canary,
             (kinds::Canary{model.spec.canary->source, 50}));
+}
+
+TEST(SetCanary, ProposesTheFilesOfAUriThatTheModelAlreadyHas) {
+  const kinds::DynamoModel model = model_with_canary();
+  for (const auto& [change, proposes] : std::vector<std::pair<CanaryChange, bool>>{
+           {{.uri = "s3://loras/v2"}, true},
+           {{.uri = "s3://loras/v3"}, true},
+           {{.uri = "s3://loras/v4"}, false},
+           {{.uri = "s3://loras/v2", .digest = "sha256:4444"}, false},
+           {{.weight = 50}, false}}) {
+    const auto proposal = canary_proposal(model, change, set_canary(model, change, {}).value());
+    EXPECT_EQ(proposal == kinds::Proposal{.kind = Proposed::kCanaryFiles}, proposes)
+        << change.uri.value_or("");
+  }
 }
 
 TEST(SetCanary, DoesNotDropAPinSilently) {
@@ -62,6 +79,16 @@ TEST(PromoteCanary, MovesTheWholeSourceOfAReadyCanary) {
   EXPECT_FALSE(promote_canary(ready_model(), Unready::kPromote, {}));
 }
 
+TEST(PromoteCanary, ProposesTheContentThatWasTested) {
+  kinds::DynamoModel model = model_with_canary();
+  EXPECT_EQ(promotion_proposal(model), (kinds::Proposal{Proposed::kVersion, "sha256:3333"}));
+  // The status still describes the canary before this one.
+  model.spec.canary->source.uri = "s3://loras/v2";
+  EXPECT_EQ(promotion_proposal(model), kinds::Proposal{.kind = Proposed::kFiles});
+  model.spec.canary->source.digest = "sha256:4444";
+  EXPECT_FALSE(promotion_proposal(model));
+}
+
 TEST(PlanUndo, IsTheLatestOtherSourceThatServed) {
   const std::vector history = {past(1, "s3://loras/v0", true), past(2, "s3://loras/v1", true),
                                past(3, "s3://loras/v2", true), past(4, "s3://loras/typo", false)};
@@ -87,6 +114,7 @@ TEST(PlanUndo, SkipsRevisionsWithTheContentThatServes) {
   kinds::DynamoModel model = ready_model();
   EXPECT_EQ(plan_undo(model, history, 0, {})->past.revision, 1);
   // The same files at another URI are the way back from a move that has failed.
+  model.status.accepted->source_hash = sha256_hex("s3://mirror/v2");
   set_condition(model, "Ready", false, "SourceNotFound");
   EXPECT_EQ(plan_undo(model, history, 0, {})->past.revision, 4);
 }
@@ -111,14 +139,54 @@ TEST(PlanUndo, RestoresTheSignersAndKeepsTodaysSecretForTheSameStore) {
   EXPECT_EQ(restored("s3://loras/v1").secret_ref.value().name, "old");
 }
 
-TEST(PlanUndo, PinsTheDigestIfTheUriHasHadOtherFilesSince) {
+TEST(PlanUndo, ProposesTheDigestAndWritesOnlyTheUsersPin) {
   std::vector history = {past(1, "s3://loras/v1", true), past(2, "s3://loras/v1", true),
                          past(3, "s3://loras/v2", true)};
-  for (kinds::SourceRevision& one : history)
-    one.data.digest = "sha256:" + std::to_string(one.revision);
-  EXPECT_EQ(plan_undo(ready_model(), history, 0, {})->source.digest, "sha256:3");
-  EXPECT_EQ(plan_undo(ready_model(), history, 1, {})->source.digest, "sha256:1");
-  EXPECT_EQ(plan_undo(ready_model(), history, 2, {})->source.digest, "");
+  history[1].data.source.digest = history[1].data.digest = "sha256:2";
+  history[2].data.digest = "sha256:3";
+  const Undo reused = plan_undo(ready_model(), history, 0, {}).value();
+  EXPECT_EQ(reused.source, ready_model().spec.source);
+  EXPECT_EQ(reused.proposal, (kinds::Proposal{Proposed::kVersion, "sha256:3"}));
+  const Undo pinned = plan_undo(ready_model(), history, 2, {}).value();
+  EXPECT_EQ(pinned.source.digest, "sha256:2");
+  EXPECT_FALSE(pinned.proposal);
+  EXPECT_FALSE(plan_undo(ready_model(), history, 1, {})->proposal);
+}
+
+TEST(PlanUndo, OnlyWithdrawsAProposalThatHasReplacedNothing) {
+  const std::vector history = {past(1, "s3://loras/v1", true)};
+  const kinds::Proposal serving{.kind = Proposed::kVersion, .digest = "sha256:2222"};
+  kinds::DynamoModel model = ready_model();
+  propose(model, Proposed::kFiles);
+  EXPECT_EQ(plan_undo(model, history, 0, {})->proposal, serving);
+  refuse_proposal(model, Proposed::kFiles);
+  EXPECT_EQ(plan_undo(model, history, 0, {})->proposal, serving);
+  EXPECT_EQ(plan_undo(model, history, 1, {})->past.revision, 1);
+  refuse_proposal(model, Proposed::kCanaryFiles);
+  EXPECT_EQ(plan_undo(model, history, 0, {})->past.revision, 1);
+}
+
+TEST(Edits, OnlySetServesAKeptModelAgain) {
+  kinds::DynamoModel model = model_with_canary();
+  EXPECT_TRUE(edit_annotations(model, std::nullopt, WallTime()).empty());
+  model.metadata.annotations[std::string(kinds::kParkedAnnotation)] = "then";
+  EXPECT_THAT(set_canary(model, {.weight = 5}, {}).error().message, HasSubstr("is kept"));
+  EXPECT_THAT(plan_undo(model, {}, 1, {}).error().message, HasSubstr("set support URI"));
+  EXPECT_TRUE(set_model(model, {.replicas = 1}));
+  const json::object annotations = edit_annotations(model, std::nullopt, WallTime());
+  EXPECT_TRUE(annotations.at(kinds::kParkedAnnotation).is_null());
+  EXPECT_TRUE(annotations.contains(kinds::kRetryAnnotation));
+  EXPECT_FALSE(annotations.contains(kinds::kReconcileAnnotation));
+}
+
+TEST(Edits, AProposalDoesNotReplaceAPendingOneForTheOtherVersion) {
+  kinds::DynamoModel model = ready_model();
+  EXPECT_FALSE(displaces_proposal(model, {.kind = Proposed::kCanaryFiles}));
+  propose(model, Proposed::kFiles);
+  EXPECT_TRUE(displaces_proposal(model, {.kind = Proposed::kCanaryFiles}));
+  EXPECT_FALSE(displaces_proposal(model, {.kind = Proposed::kVersion}));
+  refuse_proposal(model, Proposed::kFiles);
+  EXPECT_FALSE(displaces_proposal(model, {.kind = Proposed::kCanaryFiles}));
 }
 
 TEST(SetModel, DropsTheCountsThatTheNewPolicyLacks) {
@@ -149,25 +217,6 @@ TEST(SetModel, DropsNoPinUnasked) {
   EXPECT_FALSE(set_model(model, {.uri = "s3://loras/v3"}));
   EXPECT_EQ(set_model(model, {.secret = "s"})->source->digest, "sha256:1");
   EXPECT_EQ(set_model(model, {.uri = "s3://loras/v3", .digest = ""})->source->digest, "");
-}
-
-TEST(NeedsPin, IfTheUriGaveOtherFilesOrNone) {
-  kinds::DynamoModel model = ready_model();
-  const kinds::PastSource other{.digest = "sha256:1111"};
-  EXPECT_TRUE(needs_pin(model, other));
-  EXPECT_FALSE(needs_pin(model, {.digest = "sha256:2222"}));
-  EXPECT_FALSE(needs_pin(model, {}));
-  for (const auto& [reason, helps] : {std::pair("SourceUnavailable", true),
-                                      {"InvalidAdapter", true},
-                                      {"SourceDenied", false},
-                                      {"NoGateway", false},
-                                      {"Loading", false}}) {
-    set_condition(model, "Ready", false, reason);
-    EXPECT_EQ(needs_pin(model, other), helps) << reason;
-  }
-  set_condition(model, "Ready", false, "DigestMismatch");
-  model.spec.source->digest = other.digest;
-  EXPECT_FALSE(needs_pin(model, other));
 }
 
 }  // namespace

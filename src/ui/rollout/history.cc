@@ -5,7 +5,7 @@
 #include <ranges>
 
 #include "base/text/timestamp.h"
-#include "kinds/model/snapshots.h"
+#include "kinds/model/proposal.h"
 #include "protocol/lora/source_uri.h"
 #include "ui/rollout/progress.h"
 
@@ -39,10 +39,9 @@ std::vector<Entry> entries_of(const kinds::DynamoModel& model,
                        .digest = current.digest});
   }
   if (model.spec.canary) {
-    const bool serves = canary_progress(model).stage == Stage::kDone;
     entries.push_back({.state = "Canary",
                        .source = lora::source_text(model.spec.canary->source.uri),
-                       .digest = serves ? model.status.canary->digest : ""});
+                       .digest = canary_digest(model)});
   }
   return entries;
 }
@@ -63,25 +62,15 @@ std::vector<kinds::SourceRevision> distinct_revisions(
 }
 
 kinds::PastSource current_source(const kinds::DynamoModel& model) {
-  const bool serves = source_progress(model).stage == Stage::kDone;
-  return {model.spec.source.value_or(kinds::ModelSource()), serves ? served_digest(model) : "",
-          serves};
+  return {.source = model.spec.source.value_or(kinds::ModelSource()),
+          .digest = kinds::is_update_pending(model) ? "" : accepted_digest(model),
+          .served = source_progress(model).stage == Stage::kDone};
 }
 
-bool is_same_version(const kinds::PastSource& one, const kinds::PastSource& other) {
-  return one.source.has_content_of(other.source) &&
-         (one.digest.empty() || other.digest.empty() || one.digest == other.digest);
-}
-
-std::string served_digest(const kinds::DynamoModel& model) {
-  std::string digest = model.status.accepted ? model.status.accepted->digest : "";
-  for (const kinds::ModelEndpoint& endpoint : model.status.endpoints) {
-    if (!endpoint.ready || endpoint.digest.empty()) continue;
-    if (!digest.empty() && digest != endpoint.digest.str()) return "";
-    digest = endpoint.digest.str();
-  }
-  if (!digest.empty() || !model.spec.source || !model.spec.source->digest.empty()) return digest;
-  return kinds::snapshots_of(model).value_or(kinds::Snapshots()).digest_of(*model.spec.source);
+bool is_same_version(const kinds::PastSource& earlier, const kinds::PastSource& later) {
+  return earlier.source.has_content_of(later.source) &&
+         (earlier.digest.empty() || earlier.digest == later.digest ||
+          (later.digest.empty() && later.served));
 }
 
 std::string history_table(const kinds::DynamoModel& model,

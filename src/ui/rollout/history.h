@@ -24,13 +24,12 @@ namespace dynamod::rollout {
 [[nodiscard]] json::value history_document(const kinds::DynamoModel& model,
                                            std::span<const kinds::SourceRevision> history);
 
-// spec.source as a revision would record it now.
+// spec.source as a revision would record it now. It has no digest while an update is pending.
 [[nodiscard]] kinds::PastSource current_source(const kinds::DynamoModel& model);
 
-// Whether they have the same URI, pin and signers, and are not known to have served other files.
-[[nodiscard]] bool is_same_version(const kinds::PastSource& one, const kinds::PastSource& other);
-
-// The content that the ready workers serve; "" if no agent has reported it, or they differ.
-[[nodiscard]] std::string served_digest(const kinds::DynamoModel& model);
+// Whether they have the same URI, pin and signers, and `later` is not known or meant to have other
+// files.
+[[nodiscard]] bool is_same_version(const kinds::PastSource& earlier,
+                                   const kinds::PastSource& later);
 
 }  // namespace dynamod::rollout

@@ -44,12 +44,15 @@ TEST(History, ShowsNoCredentials) {
   EXPECT_THAT(text, ::testing::Not(::testing::HasSubstr("hunter2")));
 }
 
-TEST(History, HasNoDigestWhileWorkersDiffer) {
-  kinds::DynamoModel model = ready_model();
-  model.status.endpoints.push_back({.ready = false, .digest = "sha256:1111"});
-  EXPECT_EQ(served_digest(model), "sha256:2222");
-  model.status.endpoints.back().ready = true;
-  EXPECT_EQ(served_digest(model), "");
+TEST(History, TellsTheVersionsOfOneUriApart) {
+  const kinds::ModelSource source{.uri = "s3://loras/v2"};
+  const kinds::PastSource served{.source = source, .digest = "sha256:1", .served = true};
+  EXPECT_TRUE(is_same_version(served, served));
+  EXPECT_FALSE(is_same_version(served, {.source = source, .digest = "sha256:2", .served = true}));
+  // An update that has not been accepted has no digest yet.
+  EXPECT_FALSE(is_same_version(served, {.source = source}));
+  // A version that was never loaded is no way back.
+  EXPECT_TRUE(is_same_version({.source = source, .served = true}, served));
 }
 
 }  // namespace

@@ -4,11 +4,12 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "kinds/model/dynamo_model_validation.h"
 #include "kinds/names.h"
+#include "kube/event.h"
 #include "kube/wire/merge_difference.h"
-#include "ui/rollout/snapshot_pins.h"
 
 namespace dynamod::rollout {
 
@@ -18,6 +19,22 @@ namespace {
 constexpr int kPatchAttemptsMax = 10;
 constexpr Duration kFirstPoll = std::chrono::milliseconds(50);
 constexpr Duration kPollIntervalMax = std::chrono::seconds(1);
+// The operator records its warnings just after the object has gone. They are likely if it has
+// waited for a worker, so they then get longer to arrive.
+constexpr Duration kEventDelay = std::chrono::milliseconds(100);
+constexpr Duration kSlowDeletion = std::chrono::seconds(1);
+constexpr std::size_t kPodsNamedMax = 5;
+
+std::string unfinished_deletion_text(const kinds::DynamoModel& model) {
+  if (model.metadata.has_finalizer(kinds::kWeightsFinalizer))
+    return " is kept while a workload names it in dynamod.dev/weights";
+  std::vector<std::string> pods;
+  for (const kinds::ModelEndpoint& endpoint : model.status.endpoints) {
+    if (pods.size() < kPodsNamedMax) pods.push_back(endpoint.pod_name.str());
+  }
+  return fmt::format(" is still being unloaded{}{}", pods.empty() ? "" : " from ",
+                     fmt::join(pods, ", "));
+}
 
 bool is_temporary(const Error& error) {
   using enum Error::Kind;
@@ -42,31 +59,45 @@ Async<std::vector<kinds::SourceRevision>> ModelClient::history(kinds::DynamoMode
       .label_selector = fmt::format("{}={}", kinds::kModelUidLabel, model.metadata.uid)};
   CO_TRY(auto revisions, co_await client_.list<kinds::SourceRevision>(query));
   std::ranges::sort(revisions, {}, &kinds::SourceRevision::revision);
-  co_return with_snapshots(model, std::move(revisions));
+  co_return revisions;
 }
 
-Async<> ModelClient::remove(kinds::DynamoModel model, Duration limit) {
+Async<std::vector<std::string>> ModelClient::remove(kinds::DynamoModel model, Duration limit) {
   const kube::ObjectKey key = model.metadata.key();
   client::RemoveOptions options;
   options.uid = model.metadata.uid;
   CO_CHECK(co_await client_.remove<kinds::DynamoModel>(key, options));
-  if (limit == Duration::zero()) co_return Result<>();
-  const SteadyTime end = clock_.now() + limit;
+  if (limit == Duration::zero()) co_return std::vector<std::string>();
+  const SteadyTime start = clock_.now();
   for (Duration pause = kFirstPoll;; pause = std::min(2 * pause, kPollIntervalMax)) {
     const auto stored = co_await client_.get<kinds::DynamoModel>(key);
     if (stored ? stored->metadata.uid != model.metadata.uid
                : stored.error().kind == Error::Kind::kNotFound)
-      co_return Result<>();
+      break;
     if (!stored && !is_temporary(stored.error())) co_return std::unexpected(stored.error());
-    if (clock_.now() >= end) {
-      const bool is_in_use = stored && stored->metadata.has_finalizer(kinds::kWeightsFinalizer);
+    if (clock_.now() >= start + limit) {
       co_return fail(Error::Kind::kTimeout,
-                     object_name(model) +
-                         (is_in_use ? " is kept while a workload names it in dynamod.dev/weights"
-                                    : " is still being unloaded"));
+                     object_name(model) + unfinished_deletion_text(stored.value_or(model)));
     }
     co_await clock_.sleep_for(pause);
   }
+  const Duration took = clock_.now() - start;
+  co_return co_await deletion_warnings(model.metadata, took);
+}
+
+Task<std::vector<std::string>> ModelClient::deletion_warnings(kube::ObjectMeta deleted,
+                                                              Duration took) {
+  const Duration delay = took < kSlowDeletion ? kEventDelay : kSlowDeletion;
+  co_await clock_.sleep_for(delay);
+  const client::ListQuery query{.ns = deleted.ns, .field_selector = "regarding.uid=" + deleted.uid};
+  auto events = co_await client_.list<kube::Event>(query);
+  std::vector<std::string> warnings;
+  if (!events) co_return warnings;
+  for (kube::Event& event : *events) {
+    if (event.reason == "LoRAUnloadFailed" || event.reason == "CopiesNotErased")
+      warnings.push_back(std::move(event.note));
+  }
+  co_return warnings;
 }
 
 Async<kinds::DynamoModel> ModelClient::change_spec(kinds::DynamoModel model,

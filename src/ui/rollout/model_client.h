@@ -47,10 +47,13 @@ class ModelClient {
   [[nodiscard]] Async<Waited> wait(kinds::DynamoModel model, Wait wait);
 
   // Deletes this very object, and waits up to `limit` until it is gone: error kTimeout. Zero does
-  // not wait.
-  [[nodiscard]] Async<> remove(kinds::DynamoModel model, Duration limit);
+  // not wait. Returns the operator's warnings about workers that it could not reach, as far as the
+  // caller may list events.
+  [[nodiscard]] Async<std::vector<std::string>> remove(kinds::DynamoModel model, Duration limit);
 
  private:
+  Task<std::vector<std::string>> deletion_warnings(kube::ObjectMeta deleted, Duration took);
+
   // Error kConflict if it is another object or generation by now.
   Async<kinds::DynamoModel> read_again(kube::ObjectMeta known);
 

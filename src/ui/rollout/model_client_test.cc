@@ -3,6 +3,7 @@
 
 #include <gmock/gmock.h>
 
+#include "kube/event.h"
 #include "kube/runtime/runtime_fixture.h"
 #include "ui/rollout/model_fixture.h"
 
@@ -66,6 +67,22 @@ TEST_F(ModelClientTest, SendsNoInvalidSpec) {
   EXPECT_THAT(loop.await(client.change_spec(model, spec)).error().message,
               ::testing::HasSubstr("spec.canary.source.uri"));
   EXPECT_EQ(api.count("patch dynamomodels"), 0);
+}
+
+TEST_F(ModelClientTest, ADeletionNamesTheWorkersThatWereNotReached) {
+  api.serve({.group = "events.k8s.io", .version = "v1", .plural = "events", .kind = "Event"});
+  for (const auto& [name, reason] : {std::pair("a", "CopiesNotErased"), {"b", "LoRAUnloaded"}}) {
+    const kube::Event event{.metadata = {.name = name, .ns = "team"},
+                            .reason = reason,
+                            .regarding = {.uid = model.metadata.uid},
+                            .note = std::string("about w-") + name};
+    ASSERT_TRUE(loop.await(peer.client.create(event)));
+  }
+  EXPECT_THAT(loop.await(client.remove(model, 1min)).value(), ::testing::ElementsAre("about w-a"));
+}
+
+TEST_F(ModelClientTest, ADeletionNeedsNoEvents) {
+  EXPECT_THAT(loop.await(client.remove(model, 1min)).value(), ::testing::IsEmpty());
 }
 
 TEST_F(ModelClientTest, WaitsThroughAnOutage) {

@@ -5,6 +5,7 @@
 
 #include "base/text/hash.h"
 #include "kinds/model/dynamo_model.h"
+#include "kinds/model/proposal.h"
 #include "kinds/model/source_history.h"
 
 namespace dynamod::rollout {
@@ -32,7 +33,8 @@ inline kinds::DynamoModel ready_model() {
                  .ready_endpoints = 1,
                  .total_endpoints = 1,
                  .observed_generation = 2,
-                 .accepted = kinds::AcceptedVersion{.source_hash = sha256_hex("s3://loras/v2")}}};
+                 .accepted = kinds::AcceptedVersion{.source_hash = sha256_hex("s3://loras/v2"),
+                                                    .digest = "sha256:2222"}}};
   set_condition(model, "Ready", true, "EndpointsDiscovered");
   return model;
 }
@@ -42,11 +44,24 @@ inline kinds::DynamoModel model_with_canary() {
   kinds::DynamoModel model = ready_model();
   model.spec.canary = kinds::Canary{.source = {.uri = "s3://loras/v3"}, .weight = 10};
   model.status.canary = kinds::CanaryStatus{
-      .accepted = kinds::AcceptedVersion{.source_hash = sha256_hex("s3://loras/v3")},
+      .accepted = kinds::AcceptedVersion{.source_hash = sha256_hex("s3://loras/v3"),
+                                         .digest = "sha256:3333"},
       .weight = 10,
       .digest = "sha256:3333"};
   set_condition(model, "CanaryReady", true, "Loaded");
   return model;
+}
+
+inline void propose(kinds::DynamoModel& model, kinds::Proposal::Kind kind) {
+  model.metadata.annotations[std::string(kinds::kReconcileAnnotation)] =
+      kinds::encode_proposal({.kind = kind}, "now");
+}
+
+// The operator has read the proposed files, and refused them.
+inline void refuse_proposal(kinds::DynamoModel& model, kinds::Proposal::Kind kind) {
+  propose(model, kind);
+  model.status.last_handled_reconcile_at = model.metadata.annotation(kinds::kReconcileAnnotation);
+  set_condition(model, "FetchFailed", true, "InvalidAdapter");
 }
 
 inline kinds::SourceRevision past(std::int64_t number, std::string uri, bool served) {

@@ -4,7 +4,8 @@
 #include <fmt/format.h>
 
 #include "kinds/model/assessment.h"
-#include "kinds/model/snapshots.h"
+#include "kinds/model/proposal.h"
+#include "kinds/model/serving.h"
 #include "kinds/model/wait.h"
 #include "protocol/lora/plain_message.h"
 #include "protocol/lora/source_uri.h"
@@ -35,11 +36,14 @@ Progress unready_progress(const kinds::DynamoModel& model, const kinds::Assessme
 }
 
 // The versions of a reused directory have one URI.
-std::string version_text(const kinds::DynamoModel& model, const kinds::ModelSource& source) {
-  const auto snapshots = kinds::snapshots_of(model);
+std::string version_text(const kinds::ModelSource& source, const std::string& digest) {
   const std::string uri = lora::source_text(source.uri);
-  if (!snapshots || !snapshots->has_pinned(source)) return uri;
-  return fmt::format("{} ({})", uri, ui::short_digest(source.digest));
+  return digest.empty() ? uri : fmt::format("{} ({})", uri, ui::short_digest(digest));
+}
+
+const kube::Condition* fetch_failure(const kinds::DynamoModel& model) {
+  const auto* found = kube::find_condition(model.status.conditions, kinds::kFetchFailedCondition);
+  return found != nullptr && found->status == kube::ConditionStatus::kTrue ? found : nullptr;
 }
 
 bool reports_zero_replicas(const kinds::DynamoModel& model) {
@@ -62,42 +66,51 @@ Progress observed_progress(const kinds::DynamoModel& model) {
   return {Stage::kDone, "the operator has seen the change"};
 }
 
+Progress request_progress(const kinds::DynamoModel& model) {
+  Progress observed = observed_progress(model);
+  if (observed.stage != Stage::kDone) return observed;
+  if (kinds::is_parked(model.metadata)) return {Stage::kFailed, "it is kept, but not served"};
+  if (!kinds::has_pending_request(model) || reports_zero_replicas(model) ||
+      kube::is_condition_true(model.status.conditions, kinds::kStalledCondition))
+    return observed;
+  if (model.spec.suspend) return {Stage::kFailed, "the model is suspended by spec.suspend"};
+  const kinds::Assessment found = kinds::assess(model);
+  const bool lacks_pods = found.ready != nullptr && found.outlook() == kinds::Outlook::kAwaitsPods;
+  return {Stage::kWaiting, lacks_pods ? text_of(*found.ready) : "the files are being read"};
+}
+
 Progress source_progress(const kinds::DynamoModel& model) {
-  if (Progress observed = observed_progress(model); observed.stage != Stage::kDone) return observed;
+  if (Progress request = request_progress(model); request.stage != Stage::kDone) return request;
   const kinds::Assessment found = kinds::assess(model);
   if (found.ready == nullptr) return {Stage::kWaiting, "the status has no Ready condition"};
   if (reports_zero_replicas(model)) return {Stage::kDone, found.ready->message};
   if (!found.is_ready()) return unready_progress(model, found);
   if (found.reason == kinds::Reason::kUpdateFailed) return failed_progress(found);
   // Gateways switch to a new source some time after the first worker has loaded it.
-  if (kinds::accepts_other_source(model, model.status))
-    return {Stage::kWaiting, "gateways still serve the previous source"};
+  if (kinds::is_update_pending(model))
+    return {Stage::kWaiting, "gateways still serve the previous version"};
   if (!model.spec.source) return {Stage::kDone, "ready"};
-  const std::string source = version_text(model, *model.spec.source);
+  const std::string digest = accepted_digest(model);
+  const std::string source = version_text(*model.spec.source, digest);
   if (kinds::is_idle_or_waking(found.ready->reason))
     return {Stage::kDone, source + " is served once its idle workers have woken"};
-  if (model.status.total_endpoints == 0) return {Stage::kDone, source + " is served on demand"};
+  if (model.status.total_endpoints == 0) {
+    return {Stage::kDone, source + " is served on demand" +
+                              (digest.empty() ? "; its weights are not checked yet" : "")};
+  }
   return {Stage::kDone, fmt::format("{} is served by {} of {} workers", source,
                                     model.status.ready_endpoints, model.status.total_endpoints)};
 }
 
 Progress reread_progress(const kinds::DynamoModel& model) {
-  const kinds::DynamoModelStatus& status = model.status;
-  if (model.spec.suspend) return {Stage::kFailed, "the model is suspended"};
-  if (status.last_handled_reconcile_at != model.metadata.annotation(kinds::kReconcileAnnotation) &&
-      !model.metadata.deleting() && !reports_zero_replicas(model)) {
-    const bool is_stalled = kube::is_condition_true(status.conditions, kinds::kStalledCondition);
-    return is_stalled ? source_progress(model)
-                      : Progress{Stage::kWaiting, "the source is being read again"};
-  }
-  if (kube::is_condition_true(status.conditions, kinds::kFetchFailedCondition))
-    return {Stage::kFailed,
-            text_of(*kube::find_condition(status.conditions, kinds::kFetchFailedCondition))};
-  return source_progress(model);
+  if (Progress request = request_progress(model); request.stage != Stage::kDone) return request;
+  const kube::Condition* failure = fetch_failure(model);
+  return failure != nullptr ? Progress{Stage::kFailed, text_of(*failure)} : source_progress(model);
 }
 
 Progress canary_progress(const kinds::DynamoModel& model) {
-  if (Progress observed = observed_progress(model); observed.stage != Stage::kDone) return observed;
+  Progress seen = model.spec.canary ? request_progress(model) : observed_progress(model);
+  if (seen.stage != Stage::kDone) return seen;
   const auto& canary = model.status.canary;
   if (!model.spec.canary) {
     if (canary && canary->accepted) return {Stage::kWaiting, "the canary still gets requests"};
@@ -117,12 +130,21 @@ Progress canary_progress(const kinds::DynamoModel& model) {
     if (model.spec.suspend) return {Stage::kFailed, "the model is suspended"};
     return {Stage::kWaiting, "the canary has its previous weight"};
   }
-  return {Stage::kDone, fmt::format("the canary {} gets {} % of the requests",
-                                    version_text(model, model.spec.canary->source), weight)};
+  return {Stage::kDone,
+          fmt::format("the canary {} gets {} % of the requests",
+                      version_text(model.spec.canary->source, canary_digest(model)), weight)};
+}
+
+Progress canary_reread_progress(const kinds::DynamoModel& model) {
+  const Progress canary = canary_progress(model);
+  const kube::Condition* failure = fetch_failure(model);
+  return canary.stage == Stage::kDone && failure != nullptr
+             ? Progress{Stage::kFailed, text_of(*failure)}
+             : canary;
 }
 
 Progress rollout_progress(const kinds::DynamoModel& model) {
-  Progress source = source_progress(model);
+  Progress source = has_refused_files(model) ? reread_progress(model) : source_progress(model);
   if (source.stage != Stage::kDone || !model.spec.canary || reports_zero_replicas(model))
     return source;
   Progress canary = canary_progress(model);
@@ -130,13 +152,33 @@ Progress rollout_progress(const kinds::DynamoModel& model) {
   return canary;
 }
 
+bool has_refused_files(const kinds::DynamoModel& model) {
+  using enum kinds::Proposal::Kind;
+  const kinds::Proposal::Kind kind = kinds::proposal_of(model).kind;
+  return fetch_failure(model) != nullptr && model.spec.source &&
+         model.spec.source->interval.empty() &&
+         !model.metadata.annotation(kinds::kReconcileAnnotation).empty() &&
+         (kind == kFiles || kind == kAllFiles);
+}
+
+std::string accepted_digest(const kinds::DynamoModel& model) {
+  return model.status.accepted ? model.status.accepted->digest : "";
+}
+
+std::string canary_digest(const kinds::DynamoModel& model) {
+  const auto& canary = model.status.canary;
+  if (!model.spec.canary || !canary || !canary->accepted ||
+      !kinds::is_source_of(model.spec.canary->source, *canary->accepted))
+    return "";
+  return canary->accepted->digest;
+}
+
 WayBack way_back(const kinds::DynamoModel& model) {
   if (model.metadata.deleting() || model.spec.suspend) return WayBack::kNone;
   if (model.spec.canary)
     return canary_progress(model).stage == Stage::kFailed ? WayBack::kAbort : WayBack::kNone;
   // An undo changes the content, so it does not reverse a change of the Secret or the placement.
-  const bool is_update =
-      model.status.outdated_endpoints > 0 || kinds::accepts_other_source(model, model.status);
+  const bool is_update = model.status.outdated_endpoints > 0 || kinds::is_update_pending(model);
   return is_update && source_progress(model).stage == Stage::kFailed ? WayBack::kUndo
                                                                      : WayBack::kNone;
 }

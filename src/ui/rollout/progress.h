@@ -20,14 +20,28 @@ struct Progress {
 
 // Done when the status describes the current spec.
 [[nodiscard]] Progress observed_progress(const kinds::DynamoModel& model);
-// Done when spec.source is ready on all its workers and is what gateways serve.
+// Done when the operator has also handled the last proposal and retry, or has a reason not to.
+[[nodiscard]] Progress request_progress(const kinds::DynamoModel& model);
+// Done when spec.source, or the proposed content, is ready on all its workers and is what gateways
+// serve.
 [[nodiscard]] Progress source_progress(const kinds::DynamoModel& model);
-// The same, once the operator has read the source again for the annotation dynamod.dev/reconcile.
+// The same for a proposal of the source's present files, which fails if they cannot be read.
 [[nodiscard]] Progress reread_progress(const kinds::DynamoModel& model);
 // Done when gateways are told to do what spec.canary says, also if that is absent.
 [[nodiscard]] Progress canary_progress(const kinds::DynamoModel& model);
+// The same, but it fails if the canary serves only because its new files were refused.
+[[nodiscard]] Progress canary_reread_progress(const kinds::DynamoModel& model);
 // The source, and then the canary if there is one.
 [[nodiscard]] Progress rollout_progress(const kinds::DynamoModel& model);
+
+// Whether the last proposal was of the stable source's present files, and they were refused. For a
+// model with an interval, the status does not tell that from a later failure of its source.
+[[nodiscard]] bool has_refused_files(const kinds::DynamoModel& model);
+
+// The content that gateways serve as the stable version, and as spec.canary. It is "" until an
+// agent has read it.
+[[nodiscard]] std::string accepted_digest(const kinds::DynamoModel& model);
+[[nodiscard]] std::string canary_digest(const kinds::DynamoModel& model);
 
 enum class WayBack : std::uint8_t { kNone, kAbort, kUndo };
 

@@ -36,8 +36,15 @@ TEST(SourceProgress, IsDoneOnlyWhenTheCurrentSpecIsServed) {
   using enum Stage;
   check_progress(
       ready_model(), source_progress,
-      {{[](auto&) {}, kDone, "s3://loras/v2 is served by 1 of 1 workers"},
+      {{[](auto&) {}, kDone, "s3://loras/v2 (sha256:2222) is served by 1 of 1 workers"},
        {[](auto& m) { m.status.total_endpoints = 0; }, kDone, "served on demand"},
+       {[](auto& m) {
+          m.status.total_endpoints = 0;
+          m.status.accepted->digest = "";
+        },
+        kDone, "its weights are not checked yet"},
+       {[](auto& m) { m.metadata.annotations["dynamod.dev/retry"] = "1"; }, kWaiting, "being read"},
+       {[](auto& m) { m.metadata.annotations["dynamod.dev/parked"] = "then"; }, kFailed, "kept"},
        {[](auto& m) { set_condition(m, "Ready", true, "Idle"); }, kDone, "idle workers have woken"},
        {[](auto& m) {
           set_condition(m, "Ready", false, "Waking");
@@ -62,6 +69,36 @@ TEST(SourceProgress, IsDoneOnlyWhenTheCurrentSpecIsServed) {
        {[](auto& m) { m.metadata.deletion_timestamp = WallTime(); }, kFailed, "deleted"}});
 }
 
+TEST(RereadProgress, WaitsForTheOutcomeOfAProposal) {
+  using enum Stage;
+  kinds::DynamoModel proposed = ready_model();
+  propose(proposed, kinds::Proposal::Kind::kFiles);
+  for (const auto judge : {reread_progress, rollout_progress}) {
+    check_progress(
+        proposed, judge,
+        {{[](auto&) {}, kWaiting, "being read"},
+         // This failure is the one that the new files are meant to end.
+         {[](auto& m) { make_unready(m, "InvalidAdapter"); }, kWaiting, "being read"},
+         {[](auto& m) { set_condition(m, "Ready", false, "NoEndpoints"); }, kWaiting,
+          "NoEndpoints"},
+         {[](auto& m) { m.spec.suspend = true; }, kFailed, "spec.suspend"},
+         {[](auto& m) { set_condition(m, "Ready", false, "ScaledToZero"); }, kDone, "message"},
+         {[](auto& m) { m.status.last_handled_reconcile_at = "files now"; }, kDone, "served by"},
+         {[](auto& m) { refuse_proposal(m, kinds::Proposal::Kind::kFiles); }, kFailed,
+          "InvalidAdapter"}});
+  }
+}
+
+TEST(CanaryProgress, TellsRefusedFilesFromTheSameOnes) {
+  kinds::DynamoModel model = model_with_canary();
+  EXPECT_EQ(canary_reread_progress(model).stage, Stage::kDone);
+  propose(model, kinds::Proposal::Kind::kCanaryFiles);
+  EXPECT_EQ(canary_progress(model).stage, Stage::kWaiting);
+  refuse_proposal(model, kinds::Proposal::Kind::kCanaryFiles);
+  EXPECT_EQ(canary_progress(model).stage, Stage::kDone);
+  EXPECT_EQ(canary_reread_progress(model).stage, Stage::kFailed);
+}
+
 TEST(CanaryProgress, NobodyWaitsForTheCanaryOfAModelWithoutReplicas) {
   auto model = model_with_canary();
   set_condition(model, "Ready", false, "ScaledToZero");
@@ -74,7 +111,7 @@ TEST(CanaryProgress, IsDoneOnlyWhenTheStatusHasTheWantedWeight) {
   using enum Stage;
   check_progress(
       model_with_canary(), canary_progress,
-      {{[](auto&) {}, kDone, "s3://loras/v3 gets 10 %"},
+      {{[](auto&) {}, kDone, "s3://loras/v3 (sha256:3333) gets 10 %"},
        {[](auto& m) { make_unready(m, "SourceNotFound"); }, kDone, "gets 10 %"},
        {[](auto& m) { m.spec.canary->weight = 50; }, kWaiting, "previous weight"},
        {[](auto& m) { m.spec.canary.reset(); }, kWaiting, "still gets requests"},

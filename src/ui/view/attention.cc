@@ -66,6 +66,7 @@ Attention base_item(const Base& base, const std::vector<const Model*>& waiting,
 }
 
 bool needs_attention(const Model& model) {
+  if (model.is_kept) return false;
   if (model.symptom && model.reason == model.symptom->reason)
     return false;  // it gets its item later
   // A user who scales a model to zero expects no answers; one who suspends it does.
@@ -104,7 +105,7 @@ void add_models(const View& view, const CommandStyle& style, std::vector<Attenti
 void add_answer_warnings(const View& view, const CommandStyle& style,
                          std::vector<Attention>& items) {
   for (const Model& model : view.models) {
-    if (model.warnings.empty()) continue;
+    if (model.warnings.empty() || model.is_kept) continue;
     items.push_back({.severity = Severity::kWarning,
                      .ns = model.ns,
                      .name = model.name,

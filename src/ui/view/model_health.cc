@@ -105,8 +105,7 @@ ConditionText describe_condition(const kube::Condition& condition) {
   if (is_true && type == kinds::kStalledCondition) return because("Waiting will not help");
   if (is_true && type == kinds::kFetchFailedCondition)
     return because("The last check for a new version failed");
-  if (is_true && (type == kinds::kContentDiffersCondition || type == kinds::kDegradedCondition))
-    return {false, sentence_of(condition.reason)};
+  if (is_true && type == kinds::kDegradedCondition) return {false, sentence_of(condition.reason)};
   if (is_true && type == "Reconciling") return {false, "A change is not complete yet."};
   return {true, fmt::format("{} is {}true.", message_text(type), is_true ? "" : "not ")};
 }

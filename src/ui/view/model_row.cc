@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "kinds/model/folder_model.h"
+#include "kinds/model/proposal.h"
 #include "kinds/model/reasons.h"
 #include "kinds/model/warnings.h"
 #include "protocol/lora/source_uri.h"
@@ -170,7 +171,9 @@ Model model_row(const kinds::DynamoModel& model, const WorkerIndex& workers, Wal
             .canary = canary_of(model),
             .rank = model.status.adapter ? model.status.adapter->rank : 0,
             .warnings = kinds::warnings_of(model),
-            .is_from_folder = kinds::is_folder_model(model.metadata)};
+            .is_from_folder = kinds::is_folder_model(model.metadata),
+            .is_kept = kinds::is_parked(model.metadata),
+            .has_pending_request = kinds::has_pending_request(model)};
   const bool has_weights = model.spec.model_type == kinds::ModelType::kBase && model.spec.source;
   if (has_weights || model.status.weights)
     row.weights = weights_of(model.status.weights.value_or(kinds::WeightsStatus()));

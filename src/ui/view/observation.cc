@@ -255,7 +255,7 @@ void count_adapters(View& view) {
   std::map<std::pair<std::string_view, std::string_view>, Base*> bases;
   for (Base& base : view.bases) bases[{base.ns, base.name}] = &base;
   for (const Model& model : view.models) {
-    if (!model.is_lora) continue;
+    if (!model.is_lora || model.is_kept) continue;
     Base& base = *bases.at({model.ns, model.base});
     ++base.adapters;
     if (model.is_ready_or_idle()) ++base.ready_adapters;

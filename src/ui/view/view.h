@@ -98,6 +98,8 @@ struct Model {
   std::vector<std::string> warnings = {};    // See kinds::warnings_of().
   std::optional<WallTime> ready_since = {};  // absent while it is not ready
   bool is_from_folder = false;               // A gateway has created it for --adapters-from.
+  bool is_kept = false;                      // `serve` has parked it, so it is not served.
+  bool has_pending_request = false;          // See kinds::has_pending_request().
 
   // Several objects may hold one base model, and clients call none of them.
   [[nodiscard]] const std::string& shown_name() const {
@@ -106,6 +108,11 @@ struct Model {
 
   [[nodiscard]] bool is_ready_or_idle() const {
     return health == Health::kReady || health == Health::kIdle;
+  }
+
+  // It is served on demand, and no agent has read its weights yet.
+  [[nodiscard]] bool is_unchecked() const {
+    return is_ready_or_idle() && policy == "OnDemand" && digest.empty();
   }
 
   [[nodiscard]] bool is_unused() const { return is_lora && watched_since && !last_used; }

@@ -11,6 +11,7 @@
 #include <fmt/ranges.h>
 
 #include "kinds/model/folder_model.h"
+#include "kinds/model/proposal.h"
 #include "kinds/model/reasons.h"
 #include "protocol/lora/plain_message.h"
 #include "protocol/lora/source_uri.h"
@@ -211,6 +212,8 @@ Step checkpoint_link(const Scene& scene) {
 }
 
 Step spec_link(const Scene& scene) {
+  if (kinds::is_parked(scene.model.metadata))
+    return as_finding(scene, "spec", {word_of(kinds::Reason::kKept), "it is not served"});
   if (const kube::Condition* stalled = scene.condition(kinds::kStalledCondition))
     return as_finding(scene, "spec", {stalled->reason, stalled->message});
   if (Step problem = reported_problem(scene, Link::kSpec, "spec")) return problem;
@@ -335,9 +338,7 @@ Step placement_link(const Scene& scene) {
 
 Step source_link(const Scene& scene) {
   if (Step problem = reported_problem(scene, Link::kSource, "source")) return problem;
-  for (const auto type : {kinds::kFetchFailedCondition, kinds::kContentDiffersCondition}) {
-    const kube::Condition* condition = scene.condition(type);
-    if (condition == nullptr) continue;
+  if (const kube::Condition* condition = scene.condition(kinds::kFetchFailedCondition)) {
     Finding finding = as_finding(scene, "source", {condition->reason, condition->message});
     finding.verdict = Verdict::kWarning;
     return finding;

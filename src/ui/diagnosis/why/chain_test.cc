@@ -327,7 +327,6 @@ void report_reason(World& world, const std::string& reason) {
   if (lora::parse_endpoint_reason(reason)) return world.endpoint(reason, "the cause", 10min);
   if (reason == "NoEndpoints" || reason == "NoServicesFound") return world.no_pods();
   if (reason == "NotReady" || reason == "NoReadyEndpoints") return world.endpoint("LoadFailed");
-  if (reason == "DigestsDiffer") return world.condition("ContentDiffers", reason);
   if (reason == "UpdateFailed") return world.condition("Degraded", reason);
   if (reason == "InvalidSpec") return world.condition("Stalled", reason);
   if (reason.contains('_') || reason == "ValidationFailed") {
@@ -354,6 +353,15 @@ TEST(Why, DescribesTheVersionAndWarnsOfItsAnswers) {
   world.model().status.adapter->warnings = {{"IgnoredSetting", "vLLM ignores alpha_pattern"}};
   EXPECT_EQ(world.report().verdict(), kWarning);
   EXPECT_EQ(world.report().worst()->message, "vLLM ignores alpha_pattern");
+}
+
+TEST(Why, DoesNotPassWeightsThatNoAgentHasRead) {
+  World world;
+  world.model().spec.placement = kinds::Placement{.policy = kinds::PlacementPolicy::kOnDemand};
+  world.model().status.accepted = {.model_name = "my-custom-lora"};
+  const Report report = world.report();
+  EXPECT_EQ(report.worst()->reason, "Unchecked");
+  EXPECT_THAT(report.worst()->remedy.fix, ::testing::ElementsAre(HasSubstr("dynamod.dev/retry")));
 }
 
 TEST(Why, AdvisesARestartOfServeForAHighRank) {
@@ -384,7 +392,7 @@ TEST(Why, AdvisesOnEveryDocumentedReason) {
   std::set<std::string> reasons = documented_reasons();
   for (const lora::EndpointReason reason : lora::all_endpoint_reasons())
     EXPECT_TRUE(reasons.contains(std::string(to_string(reason)))) << to_string(reason);
-  EXPECT_THAT(reasons, ::testing::IsSupersetOf({"NoGateway", "DigestsDiffer", "ValidationFailed"}));
+  EXPECT_THAT(reasons, ::testing::IsSupersetOf({"NoGateway", "SourceGone", "ValidationFailed"}));
   reasons.erase("Loaded");
   reasons.erase("Verified");
   reasons.erase("CoveredByPeer");

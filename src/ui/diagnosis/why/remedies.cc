@@ -70,9 +70,19 @@ Remedy scaled_to_zero(const Scene& scene, const Problem& /*problem*/) {
           .fix = {scene.commands.plugin({"set", scene.model.metadata.name, "--replicas=1"})}};
 }
 
+Remedy serve_again(const Scene& scene, const Problem& /*problem*/) {
+  const std::string& name = scene.model.metadata.name;
+  Remedy remedy{.advice =
+                    "`dynamod serve` keeps its weights and its history, and serves it when its "
+                    "command line names it again. The fix serves a source's present files now.",
+                .alternatives = {{"erase its weights", scene.commands.plugin({"delete", name})}}};
+  remedy.fix = {scene.commands.plugin({"set", name}) + " " + remedy.need("URI")};
+  return remedy;
+}
+
 Remedy failed_before_idling(const Scene& scene, const Problem& /*problem*/) {
   return {.advice = "Correct what the message names. The fix wakes the workers to try again.",
-          .fix = {reconcile_command(scene)}};
+          .fix = {retry_command(scene)}};
 }
 
 Remedy pod_not_ready(const Scene& scene, const Problem& problem) {
@@ -392,7 +402,7 @@ constexpr auto kFixedAdvice = std::to_array<FixedAdvice>({
     {kinds::Reason::kSuspended, remove_field,
      "The model is suspended, so nothing is loaded or updated. Resume it."},
     {kinds::Reason::kSameSource, remove_field,
-     "The canary has the stable version's source. Remove it, or give it another URI."},
+     "The canary has the stable version's files. Remove it, or give it other ones."},
     {kinds::Reason::kEngineDenied, edit_workers,
      "Give the agent's container the engine's key that the message names."},
     {kinds::Reason::kSignatureInvalid, change_source,
@@ -400,7 +410,7 @@ constexpr auto kFixedAdvice = std::to_array<FixedAdvice>({
      "version. `dynamod check` verifies a signature only if you add --public-key."},
     {kinds::Reason::kInvalidAdapter, change_source,
      "The engine needs a PEFT LoRA for this base model: adapter_config.json and "
-     "adapter_model.safetensors. Publish one under a new URI."},
+     "adapter_model.safetensors. Save one, and release it."},
     {kinds::Reason::kFollowerFailed, read_log,
      "Every pod of the group needs the files. Check the named follower's agent and its cache "
      "volume, and that it and the leader reach each other on the agent's port."},
@@ -419,6 +429,7 @@ struct ReasonRemedy {
 constexpr auto kRemedies = std::to_array<ReasonRemedy>({
     {kinds::Reason::kNameConflict, name_conflict},
     {kinds::Reason::kScaledToZero, scaled_to_zero},
+    {kinds::Reason::kKept, serve_again},
     {kinds::Reason::kIdle, failed_before_idling},
     {kinds::Reason::kPodNotReady, pod_not_ready},
     {kinds::Reason::kUnreachable, unreachable},
@@ -436,7 +447,7 @@ constexpr auto kRemedies = std::to_array<ReasonRemedy>({
     {kinds::Reason::kSourceDenied, source_denied},
     {kinds::Reason::kSourceUnavailable, source_unavailable},
     {kinds::Reason::kSourceChanged, source_changed},
-    {kinds::Reason::kDigestsDiffer, source_changed},
+    {kinds::Reason::kSourceGone, source_gone},
     {kinds::Reason::kDigestMismatch, digest_mismatch},
     {kinds::Reason::kRankTooHigh, rank_too_high},
     {kinds::Reason::kLoadFailed, load_failed},

@@ -8,6 +8,7 @@
 
 #include "adapter/secrets/source_secret.h"
 #include "kinds/model/folder_model.h"
+#include "kinds/model/proposal.h"
 #include "kinds/worker/worker_port.h"
 #include "protocol/lora/source_uri.h"
 #include "ui/diagnosis/why/status_message.h"
@@ -15,6 +16,9 @@
 namespace dynamod::diagnosis {
 
 namespace {
+
+// The shell makes it a new value for each run.
+constexpr const char* kShellToken = "$(date +%s)";
 
 kinds::ModelSource source_of(const Scene& scene, const Problem& problem) {
   const kinds::DynamoModelSpec& spec = scene.model.spec;
@@ -143,7 +147,7 @@ Remedy agent_credentials(const Scene& scene, const Problem& problem, const kube:
     write_secret(scene, name, source.uri, SecretWrite::kMerge, remedy);
   }
   if (source.secret_ref) {
-    remedy.fix.push_back(reconcile_command(scene));
+    remedy.fix.push_back(retry_command(scene));
     return remedy;
   }
   json::object spec{{"source", json::object{{"secretRef", json::object{{"name", name}}}}}};
@@ -178,12 +182,16 @@ bool may_have_credentials(const Scene& scene, const kube::Pod& pod) {
       });
 }
 
+std::string annotate_command(const Scene& scene, std::string_view key, std::string_view value) {
+  return fmt::format("{} {}=\"{}\"",
+                     scene.commands.kubectl({"annotate", scene.resource(), "--overwrite"}), key,
+                     value);
+}
+
 }  // namespace
 
-std::string reconcile_command(const Scene& scene) {
-  return fmt::format("{} {}=\"$(date +%s)\"",
-                     scene.commands.kubectl({"annotate", scene.resource(), "--overwrite"}),
-                     kinds::kReconcileAnnotation);
+std::string retry_command(const Scene& scene) {
+  return annotate_command(scene, kinds::kRetryAnnotation, kShellToken);
 }
 
 bool has_agent(const kube::Pod* pod) {
@@ -199,11 +207,10 @@ Remedy change_source(const Scene& scene, const Problem& problem, std::string adv
         "gateway owns this object, so do not edit it: the files are read again by themselves.";
     return remedy;
   }
-  const kinds::DynamoModelStatus& status = scene.model.status;
   const bool is_update =
-      status.outdated_endpoints > 0 || kinds::accepts_other_source(scene.model, status);
+      scene.model.status.outdated_endpoints > 0 || kinds::is_update_pending(scene.model);
   if (problem.version == Version::kStable && is_update) {
-    remedy.advice += " The update is paused, and the fix returns to the previous source.";
+    remedy.advice += " The update is paused, and the fix returns to the previous version.";
     remedy.fix = {scene.commands.plugin({"rollout", "undo", scene.model.metadata.name})};
   } else if (problem.version == Version::kStable &&
              scene.model.spec.model_type == kinds::ModelType::kLora) {
@@ -282,16 +289,26 @@ Remedy source_unavailable(const Scene& scene, const Problem& problem) {
   return remedy;
 }
 
-Remedy source_changed(const Scene& scene, const Problem& /*problem*/) {
+Remedy source_changed(const Scene& scene, const Problem& problem) {
   if (kinds::is_folder_model(scene.model.metadata)) {
     return {.advice =
                 "The adapter's files in the folder have changed. They become its new version by "
                 "themselves, so finish any copy that is under way, and send the request again."};
   }
+  using enum kinds::Proposal::Kind;
+  const kinds::Proposal files{.kind = problem.version == Version::kCanary ? kCanaryFiles : kFiles};
   return {.advice =
-              "The files behind the URI have changed. Restore them, or load the present ones "
-              "on all workers.",
-          .fix = {reconcile_command(scene)}};
+              "The files behind the URI have changed, and this version is not on the workers' "
+              "disks. Restore its files, or release the present ones as a new version.",
+          .fix = {annotate_command(scene, kinds::kReconcileAnnotation,
+                                   kinds::encode_proposal(files, kShellToken))}};
+}
+
+Remedy source_gone(const Scene& scene, const Problem& problem) {
+  return {.advice =
+              "The adapter is no longer at its URI. It serves again when its files are back, and "
+              "the workers keep their copies for a day.",
+          .inspect = {check_command(scene, problem)}};
 }
 
 Remedy digest_mismatch(const Scene& scene, const Problem& problem) {

@@ -13,10 +13,11 @@ namespace dynamod::diagnosis {
 [[nodiscard]] Remedy source_denied(const Scene& scene, const Problem& problem);
 [[nodiscard]] Remedy source_unavailable(const Scene& scene, const Problem& problem);
 [[nodiscard]] Remedy source_changed(const Scene& scene, const Problem& problem);
+[[nodiscard]] Remedy source_gone(const Scene& scene, const Problem& problem);
 [[nodiscard]] Remedy digest_mismatch(const Scene& scene, const Problem& problem);
 
-// Ends the pause after a failure, and has the source read again.
-[[nodiscard]] std::string reconcile_command(const Scene& scene);
+// Ends the pause after a failure. It never releases other files.
+[[nodiscard]] std::string retry_command(const Scene& scene);
 
 // Whether the pod has dynamod's agent. False for null.
 [[nodiscard]] bool has_agent(const kube::Pod* pod);

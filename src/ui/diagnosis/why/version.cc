@@ -7,6 +7,8 @@
 #include <fmt/ranges.h>
 
 #include "kinds/model/warnings.h"
+#include "ui/diagnosis/why/source_remedies.h"
+#include "ui/plugin/new_model.h"
 
 namespace dynamod::diagnosis {
 
@@ -14,8 +16,13 @@ std::optional<Finding> check_content(const Scene& scene) {
   const auto& accepted = scene.model.status.accepted;
   if (!accepted || !scene.assessment.serves) return std::nullopt;
   if (!scene.facts.digest.empty()) return passed("digest", scene.facts.digest);
-  if (accepted->revision.empty()) return std::nullopt;
-  return passed("revision", accepted->revision + "; its digest is known once it is loaded");
+  if (!ui::awaits_first_load(scene.model)) return std::nullopt;
+  return Finding{"digest",
+                 Verdict::kWarning,
+                 "Unchecked",
+                 "none yet, so its weights are not checked",
+                 {.advice = "Its first request reads and checks the files. The fix does that now.",
+                  .fix = {retry_command(scene)}}};
 }
 
 std::optional<Finding> check_answers(const Scene& scene) {

@@ -61,7 +61,7 @@ Remedy edit_weights_workload(const Scene& scene, const Problem& problem, std::st
 Remedy retry_weights(const Scene& scene, const Problem& problem, const std::string& advice) {
   Remedy remedy = agent_log(scene, problem,
                             advice + " The workers try again after a pause, which the fix ends.");
-  remedy.fix = {reconcile_command(scene)};
+  remedy.fix = {retry_command(scene)};
   return remedy;
 }
 

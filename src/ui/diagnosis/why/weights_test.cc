@@ -70,7 +70,7 @@ TEST(Why, ExplainsBaseWeights) {
        kBroken,
        "weights",
        "SourceChanged",
-       {"a new DynamoModel", "dynamod.dev/reconcile", "-c dynamod-agent"}},
+       {"a new DynamoModel", "dynamod.dev/retry", "-c dynamod-agent"}},
       {"unpinned source",
        managed("SourceNotFound", [](World& w) { w.model().status.weights->revision = ""; }),
        kBroken,

@@ -60,7 +60,13 @@ export function FactsCard({ model, details, address, now }: FactsProps) {
         <Fact name="Rank">{model.rank}</Fact>
         <Fact name="Placement">{model.lora && POLICIES[model.policy]}</Fact>
         <Fact name="Source">{details.source && <code>{details.source}</code>}</Fact>
-        <Fact name="Digest">{details.digest && <code>{details.digest}</code>}</Fact>
+        <Fact name="Digest">
+          {details.digest ? (
+            <code>{details.digest}</code>
+          ) : (
+            model.lora && model.policy === "OnDemand" && "None yet: its weights are not checked"
+          )}
+        </Fact>
         <Fact name="Revision">{details.revision && <code>{details.revision}</code>}</Fact>
         <Fact name="Size">
           {model.weights?.revision &&

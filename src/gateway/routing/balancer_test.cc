@@ -94,6 +94,7 @@ TEST_F(BalancerTest, AHugePromptThatIsRefusedLeavesNoQueue) {
   EXPECT_EQ(shares(3), (std::vector{1, 1, 1}));
   prompt_.size_bytes = 32'000'000;
   fleet_.finish(route(base()), AttemptResult::kInconclusive, now_);
+  for (WorkerId id = 0; id < 3; ++id) report_work(id, {}, 1);
   prompt_.size_bytes = 0;
   EXPECT_EQ(shares(3), (std::vector{1, 1, 1}));
 }

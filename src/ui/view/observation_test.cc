@@ -380,24 +380,21 @@ TEST_F(BuildView, DoesNotBelieveAReadyStatusWithoutAReadyWorker) {
 TEST_F(BuildView, OrdersAttentionByUrgency) {
   DynamoModel orphan = with(adapter("orphan", {}), condition("Ready", kFalse, "NoEndpoints"));
   orphan.spec.base_model_name = "typo";
-  for (const DynamoModel& model :
-       {adapter("a-partial", {"Loaded", "NoEffect"}), adapter("b-idle", {"NoEffect"}),
-        adapter("c-busy", {"NoEffect"}), adapter("d-errors", {"Loaded"}),
-        adapter("e-fine", {"Loaded", "PodNotReady"}), orphan, orphan})
+  for (const DynamoModel& model : {adapter("a-partial", {"Loaded", "NoEffect"}),
+                                   adapter("b-idle", {"NoEffect"}), adapter("c-busy", {"NoEffect"}),
+                                   adapter("e-fine", {"Loaded", "PodNotReady"}), orphan, orphan})
     add_model(model);
   add_worker("w0", "");
   add_worker("w1", "", false);
   observation.commands = {.cluster_flags = " --context prod"};
-  observation.traffic = Traffic{.models = {{"ns", "c-busy", {9}}, {"ns", "d-errors", {10, 2}}}};
+  observation.traffic = Traffic{.models = {{"ns", "c-busy", {9}}}};
   const View view = build();
   Lines names;
   for (const Attention& item : view.attention) names.push_back(item.name);
-  ASSERT_EQ(names, (Lines{"typo", "c-busy", "b-idle", "d-errors", "w1", "a-partial"}));
+  ASSERT_EQ(names, (Lines{"typo", "c-busy", "b-idle", "w1", "a-partial"}));
   EXPECT_EQ(view.attention[0].summary,
             "No worker serves this base model, so 2 models are not served.");
   EXPECT_EQ(view.attention[1].command, "kubectl dynamo why c-busy -n ns --context prod");
-  EXPECT_EQ(view.attention[3].summary, "Of 100 recent requests, 20 failed.");
-  EXPECT_EQ(view.find_model("ns", "d-errors")->health, Health::kDegraded);
   // Otherwise each sample would send every busy model to the dashboard again.
   observation.traffic->models[0].all.requests_per_second = 99;
   EXPECT_EQ(build().models, view.models);

@@ -95,7 +95,9 @@ TEST_F(Observing, KeepsTheTrafficOfNamesakesOnTwoBaseModelsApart) {
     pods.answer(gateway + "/activity", telemetry::encode_activity({.bases = {{base, {{"a"}}}}}));
     pods.answers[gateway + "/metrics"] = [this, rate = per_second](http::Request& /*request*/) {
       return http::text_response(
-          200, fmt::format("dynamod_gateway_adapter_requests_total{{model=\"a\"}} {}",
+          200, fmt::format("dynamod_gateway_adapter_requests_total{{model=\"a\"}} {0}\n"
+                           "dynamod_gateway_version_requests_total"
+                           "{{model=\"a\",version=\"stable\"}} {0}",
                            rate * to_seconds(loop.now().time_since_epoch())));
     };
   }

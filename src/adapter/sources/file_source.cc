@@ -2,6 +2,7 @@
 #include "adapter/sources/file_source.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include <fmt/format.h>
@@ -33,7 +34,9 @@ Result<SourceFile> describe(const ConfinedTree& tree, const std::string& path,
                                            status.st_mtim.tv_nsec, status.st_ino),
                     .sha256 = {},
                     .locator = path,
-                    .changed_at = fmt::format("{}.{:09}", status.st_ctim.tv_sec, status.st_ctim.tv_nsec)};
+                    .changed_at = fmt::format("{}.{:09}", status.st_ctim.tv_sec, status.st_ctim.tv_nsec),
+                    .written_at = WallTime(std::chrono::seconds(status.st_ctim.tv_sec) +
+                                           std::chrono::milliseconds(status.st_ctim.tv_nsec / 1'000'000))};
 }
 
 bool has_archive_content(const ConfinedTree& tree, const std::string& path) {

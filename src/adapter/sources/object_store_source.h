@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -23,6 +24,11 @@ struct ObjectPage {
   std::vector<StoredObject> objects;
   std::vector<std::string> directories;  // common prefixes, which end with "/"
   std::string next;                      // continuation token; "" on the last page
+
+  // Notes the server's own time of the listing.
+  void set_date(std::optional<WallTime> date) {
+    for (StoredObject& object : objects) object.file.listed_at = date;
+  }
 };
 
 // Returns the part of the key after its last "/".

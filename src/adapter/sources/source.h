@@ -11,6 +11,7 @@
 
 #include "adapter/sources/offered_digest.h"
 #include "base/async.h"
+#include "base/system/clock.h"
 #include "http/message.h"
 #include "protocol/lora/endpoint_reason.h"
 #include "protocol/lora/source_uri.h"
@@ -47,6 +48,10 @@ struct SourceFile {
   // Of a local file: its ctime, which a writer cannot set back. Only the cache compares it, because
   // a change of owner or mode must not make another revision.
   std::string changed_at = {};
+  // When it was written, and when that was reported, both by the store's clock. Either may be
+  // unknown. They only tell whether an upload has ended; see adapter/listing.h.
+  std::optional<WallTime> written_at = {};
+  std::optional<WallTime> listed_at = {};
 
   friend bool operator==(const SourceFile&, const SourceFile&) = default;
 };

@@ -12,6 +12,7 @@
 #include "adapter/sources/rate_limit.h"
 #include "base/text/ascii.h"
 #include "base/text/hash.h"
+#include "base/text/http_date.h"
 #include "base/text/retry_after.h"
 #include "http/client/content_length.h"
 
@@ -198,6 +199,8 @@ Result<> check_range(const http::Response& response, const SourceFile& file, Byt
 
 Result<SourceFile> describe_file(const http::Response& response) {
   SourceFile file{.version = version_of(response.headers), .sha256 = told_sha256(response.headers)};
+  file.written_at = parse_http_date(response.headers.get("Last-Modified"));
+  file.listed_at = parse_http_date(response.headers.get("Date"));
   if (response.status == 206) {
     const auto range = parse_content_range(response.headers.get("Content-Range"));
     if (range) {

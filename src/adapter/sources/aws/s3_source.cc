@@ -8,6 +8,7 @@
 #include "adapter/sources/aws/s3_digest.h"
 #include "adapter/sources/server_text.h"
 #include "base/text/hash.h"
+#include "base/text/http_date.h"
 #include "http/client/content_length.h"
 
 namespace dynamod::adapter {
@@ -24,7 +25,8 @@ SourceFile file_of(const S3Object& object) {
   return {.name = object_name(object.key),
           .size = object.size,
           .version = object.etag,
-          .locator = object.key};
+          .locator = object.key,
+          .written_at = object.written_at};
 }
 
 bool is_elsewhere(int status, const S3Refusal& refusal) {
@@ -207,6 +209,7 @@ Async<ObjectPage> S3Source::list_page(std::string bucket, std::string prefix, De
   if (!page) co_return server_fault(std::move(page).error(), answer.url.origin());
   ObjectPage listed{{}, std::move(page->folders), std::move(page->next)};
   for (const S3Object& object : page->objects) listed.objects.push_back({object.key, file_of(object)});
+  listed.set_date(parse_http_date(answer.response.headers.get("Date")));
   co_return listed;
 }
 

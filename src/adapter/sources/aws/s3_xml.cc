@@ -38,6 +38,7 @@ Result<std::string> read_key(std::string text, Keys keys) {
 Result<S3Object> read_object(const pugi::xml_node& node, Keys keys) {
   S3Object object{.key = {}, .size = 0, .etag = without_quotes(node.child_value("ETag"))};
   TRY(object.key, read_key(node.child_value("Key"), keys));
+  if (const auto time = parse_time(node.child_value("LastModified"))) object.written_at = *time;
   const std::string_view size = node.child_value("Size");
   const auto [end, error] = std::from_chars(size.data(), size.data() + size.size(), object.size);
   if (error != std::errc{} || end != size.data() + size.size()) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,6 +15,7 @@ struct S3Object {
   std::string key;
   std::uint64_t size = 0;
   std::string etag;  // without quotes
+  std::optional<WallTime> written_at = {};
 
   friend bool operator==(const S3Object&, const S3Object&) = default;
 };

@@ -54,13 +54,14 @@ Async<ObjectPage> AzureSource::list_page(std::string account, std::string prefix
   if (slash + 1 < prefix.size()) query.parameters.emplace_back("prefix", prefix.substr(slash + 1));
   if (depth == Depth::kTop) query.parameters.emplace_back("delimiter", "/");
   if (!next.empty()) query.parameters.emplace_back("marker", next);
-  const Result<std::string> text = co_await get_text(std::move(query));
-  if (!text) {
+  const Result<TextAnswer> answer = co_await get_text(std::move(query));
+  if (!answer) {
     co_return std::unexpected(
-        with_account_hint(text.error(), services_.credentials.env, account, prefix));
+        with_account_hint(answer.error(), services_.credentials.env, account, prefix));
   }
-  auto page = parse_azure_page(*text, container);
+  auto page = parse_azure_page(answer->text, container);
   if (!page) co_return server_fault(std::move(page).error(), place(account, prefix));
+  page->set_date(answer->date);
   co_return page;
 }
 

@@ -11,6 +11,8 @@
 #include "base/document/json_fields.h"
 #include "base/text/ascii.h"
 #include "base/text/hash.h"
+#include "base/text/http_date.h"
+#include "base/text/timestamp.h"
 
 namespace dynamod::adapter {
 
@@ -42,13 +44,15 @@ Result<StoredObject> read_gcs_object(const json::object& object) {
   const OfferedDigest md5 = decode_digest(kMd5, text_in(object, "md5Hash"));
   const OfferedDigest crc = decode_digest(kCrc32c, text_in(object, "crc32c"));
   const bool is_gzip = lower(text_in(object, "contentEncoding")) == "gzip";
+  const Result<WallTime> written_at = parse_time(text_in(object, "timeCreated"));
   return StoredObject{key,
                       {.name = object_name(key),
                        .size = *size,
                        .version = md5.kind == kNone ? generation : to_hex(md5.value),
                        .offered = crc.kind == kNone ? md5 : crc,  // the cheaper one
                        .locator = key + "#" + generation,
-                       .ranges = is_gzip ? SourceFile::Ranges::kNo : SourceFile::Ranges::kYes}};
+                       .ranges = is_gzip ? SourceFile::Ranges::kNo : SourceFile::Ranges::kYes,
+                       .written_at = written_at ? std::optional(*written_at) : std::nullopt}};
 }
 
 // Azure percent-encodes the names that XML cannot hold.
@@ -79,7 +83,8 @@ Result<StoredObject> read_blob(const pugi::xml_node& blob, const std::string& co
                        .size = *size,
                        .version = std::move(etag),
                        .offered = decode_digest(OfferedDigest::Kind::kMd5, md5),
-                       .locator = key}};
+                       .locator = key,
+                       .written_at = parse_http_date(properties.child_value("Last-Modified"))}};
 }
 
 }  // namespace

@@ -11,7 +11,7 @@ namespace dynamod::adapter {
 
 // The members of an object that the two parsers below read, as Google's `fields` parameter.
 inline constexpr std::string_view kGcsObjectFields =
-    "name,size,generation,md5Hash,crc32c,contentEncoding";
+    "name,size,generation,md5Hash,crc32c,contentEncoding,timeCreated";
 
 // A file's locator is "KEY#GENERATION". Its version is the MD5 if there is one, so that uploading
 // the same files again keeps their revision. Exactly the objects that are stored with

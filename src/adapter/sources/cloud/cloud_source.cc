@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "base/text/http_date.h"
+
 namespace dynamod::adapter {
 
 Async<http::Response> CloudSource::get(Query query) {
@@ -36,12 +38,12 @@ Async<http::Response> CloudSource::get(Query query) {
   }
 }
 
-Async<std::string> CloudSource::get_text(Query query) {
+Async<CloudSource::TextAnswer> CloudSource::get_text(Query query) {
   const std::string where = place(query.bucket, query.key);
   CO_TRY(http::Response response, co_await get(std::move(query)));
   auto body = co_await http::read_all(std::move(response.body), kTextAnswerMax);
   if (!body) co_return server_fault(std::move(body).error(), where);
-  co_return body;
+  co_return TextAnswer{*std::move(body), parse_http_date(response.headers.get("Date"))};
 }
 
 void CloudSource::use_token(Authorized& request, const std::optional<AccessToken>& token,

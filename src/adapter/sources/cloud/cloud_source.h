@@ -2,6 +2,7 @@
 // authorizes, and turns a denial into an error that names the identity that was used.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -31,6 +32,11 @@ class CloudSource : public ObjectStoreSource {
     bool is_denial = false;   // other credentials may help, whatever the status is
   };
 
+  struct TextAnswer {
+    std::string text;
+    std::optional<WallTime> date;  // It is the server's own time.
+  };
+
   // `transport` outlives the source.
   CloudSource(lora::SourceScheme scheme, http::Transport& transport)
       : ObjectStoreSource(scheme), web_(transport) {}
@@ -39,7 +45,7 @@ class CloudSource : public ObjectStoreSource {
   // denied request is repeated once if a newer token can be had.
   Async<http::Response> get(Query query);
   // Works like get(), and returns the whole body.
-  Async<std::string> get_text(Query query);
+  Async<TextAnswer> get_text(Query query);
 
   // Adds the token, or says in `identity` that there is none in `places`.
   static void use_token(Authorized& request, const std::optional<AccessToken>& token,

@@ -77,19 +77,21 @@ Async<ObjectPage> GcsSource::list_page(std::string bucket, std::string prefix, D
                {"prefix", prefix}}};
   if (depth == Depth::kTop) query.parameters.emplace_back("delimiter", "/");
   if (!next.empty()) query.parameters.emplace_back("pageToken", next);
-  CO_TRY(const std::string text, co_await get_text(std::move(query)));
-  auto page = parse_gcs_page(text);
+  CO_TRY(const TextAnswer answer, co_await get_text(std::move(query)));
+  auto page = parse_gcs_page(answer.text);
   if (!page) co_return server_fault(std::move(page).error(), place(bucket, prefix));
+  page->set_date(answer.date);
   co_return page;
 }
 
 Async<SourceFile> GcsSource::describe_object(std::string bucket, std::string key) {
   Query query{
       bucket, key, gcs_object_path(bucket, key), {{"fields", std::string(kGcsObjectFields)}}};
-  CO_TRY(const std::string text, co_await get_text(std::move(query)));
-  auto file = parse_gcs_object(text);
+  CO_TRY(const TextAnswer answer, co_await get_text(std::move(query)));
+  auto file = parse_gcs_object(answer.text);
   if (file && gcs_key(*file) != key) file = fail(Error::Kind::kInvalid, "another object came");
   if (!file) co_return server_fault(std::move(file).error(), place(bucket, key));
+  file->listed_at = answer.date;
   co_return file;
 }
 

@@ -53,12 +53,12 @@ Gateway::Gateway(const GatewayServices& services, const GatewayOptions& options)
       observability_(services.metrics),
       sick_(services.log),
       queues_(context_, shared_, services.workers),
+      lookups_(context_, shared_, services.client, services.workers),
       tasks_(services.executor) {
   if (options.frontend) upkeep_.emplace(context_, shared_, services.workers);
   if (!options.publish.sources.empty())
     shared_.publisher = &publisher_.emplace(context_, shared_, services.client, services.workers);
-  if (!options.folders.empty())
-    shared_.folders = &folders_.emplace(context_, shared_, services.client, services.workers);
+  shared_.lookups = &lookups_;
   discovery_.on_contact([this] { shared_.is_synced = discovery_.synced().has_value(); });
   observability_.add_ready_check("gateway", [this] { return readiness(); });
 }
@@ -69,7 +69,7 @@ void Gateway::start() {
   tasks_.spawn("review the workers", review_workers());
   queues_.start();
   if (publisher_) publisher_->start();
-  if (folders_) folders_->start();
+  lookups_.start();
   if (!upkeep_) return;
   tasks_.spawn("keep the accepted copies", upkeep_->keep_accepted_copies());
   tasks_.spawn("share the windows", upkeep_->share_windows());
@@ -79,7 +79,7 @@ Task<> Gateway::stop() {
   co_await tasks_.stop();
   co_await queues_.stop();
   if (publisher_) co_await publisher_->stop();
-  if (folders_) co_await folders_->stop();
+  co_await lookups_.stop();
   co_await discovery_.stop();
 }
 

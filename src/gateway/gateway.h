@@ -6,7 +6,7 @@
 
 #include "base/task_group.h"
 #include "gateway/discovery.h"
-#include "gateway/folders/folder_models.h"
+#include "gateway/folders/source_lookups.h"
 #include "gateway/frontend/frontend_upkeep.h"
 #include "gateway/publishing/publisher.h"
 #include "gateway/queue/queue_upkeep.h"
@@ -56,7 +56,7 @@ class Gateway final : public http::Handler {
   QueueUpkeep queues_;
   std::optional<FrontendUpkeep> upkeep_;
   std::optional<Publisher> publisher_;
-  std::optional<FolderModels> folders_;
+  SourceLookups lookups_;
   bool was_ready_ = false;
   TaskGroup tasks_;
 };

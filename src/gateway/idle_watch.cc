@@ -29,7 +29,7 @@ void add_stated_names(const kinds::Component& worker, std::vector<std::string>& 
 
 IdleWatch::IdleWatch(const runtime::InformerServices& services, Router& router,
                      const std::string& name_space)
-    : router_(router), components_(services, {.ns = name_space}) {
+    : clock_(services.clock), router_(router), components_(services, {.ns = name_space}) {
   components_.add_index(kByBase, [](const kinds::DynamoComponentDeployment& component) {
     const auto& base = component.spec.model_ref;
     return base ? std::vector{base->name} : std::vector<std::string>();
@@ -57,7 +57,9 @@ void IdleWatch::review(const std::string& base_name) {
     if (kinds::idle_state_of(component->metadata) != kinds::IdleState::kAwake)
       add_stated_names(component->spec, names);
   }
-  base->demand().idle_state = graphs.combined();
+  BaseDemand& demand = base->demand();
+  if (demand.idle_state != graphs.combined()) demand.idle_changed_at = clock_.now();
+  demand.idle_state = graphs.combined();
   // A gateway that starts while the workers are stopped has heard no name from their engines.
   router_.presume_aliases(*base, std::move(names));
 }

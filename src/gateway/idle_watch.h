@@ -26,6 +26,7 @@ class IdleWatch {
  private:
   void review(const std::string& base_name);
 
+  const Clock& clock_;
   Router& router_;
   runtime::Informer<kinds::DynamoComponentDeployment> components_;
 };

@@ -64,6 +64,7 @@ struct GatewayOptions {
   telemetry::TraceSettings traces = {};
   PublishOptions publish = {};
   std::vector<kinds::Folder> folders = {};
+  std::size_t folder_models_max = 10'000;  // No flag sets it.
 };
 
 [[nodiscard]] inline http::MemoryLimits limits_of(const GatewayOptions& options) {

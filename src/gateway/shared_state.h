@@ -15,8 +15,8 @@
 
 namespace dynamod::gateway {
 
-class FolderModels;
 class Publisher;
+class SourceLookups;
 
 struct SharedState {
   const GatewayOptions options;
@@ -28,8 +28,8 @@ struct SharedState {
   ClientKeys keys = {};
   AgentToken agent_token = {};
   StallGuard stalls = {};
-  Publisher* publisher = nullptr;   // null without --publish-from
-  FolderModels* folders = nullptr;  // null without --adapters-from
+  Publisher* publisher = nullptr;  // null without --publish-from
+  SourceLookups* lookups = nullptr;
   // Until this is set, the router is incomplete, so no model may be reported as unknown.
   std::atomic<bool> is_synced = false;
   std::atomic<bool> is_draining = false;

@@ -35,6 +35,12 @@ def adapter_files(number: int) -> Files:
     return _HELLO | {"adapter_config.json": json.dumps(config).encode()}
 
 
+def trained_files(number: int) -> Files:
+    """Returns an adapter whose weights differ too. The last two bytes stay, because they have an exponent."""
+    files = adapter_files(number)
+    return files | {WEIGHTS: files[WEIGHTS][:-4] + number.to_bytes(2, "little") + files[WEIGHTS][-2:]}
+
+
 def files_digest(files: Files) -> str:
     lines = (f"{hashlib.sha256(files[name]).hexdigest()}  {name}\n" for name in sorted(files))
     return "sha256:" + hashlib.sha256("".join(lines).encode()).hexdigest()
@@ -57,7 +63,7 @@ class FolderStore(ThreadingHTTPServer):
         self.reads: list[str] = []  # Each request adds its key, or the prefix that it lists.
         self.lock = threading.Lock()
         self.keys: list[str] = []  # sorted
-        self.objects: dict[str, tuple[bytes, str]] = {}  # The value has the content and its ETag.
+        self.objects: dict[str, tuple[bytes, str, float]] = {}  # The value has the content, its ETag and its time.
 
     def __enter__(self) -> Self:
         threading.Thread(target=self.serve_forever, daemon=True).start()
@@ -74,13 +80,13 @@ class FolderStore(ThreadingHTTPServer):
         keys = {"AWS_ACCESS_KEY_ID": _ACCESS_KEY, "AWS_SECRET_ACCESS_KEY": "any", "AWS_REGION": "us-east-1"}
         return {"AWS_ENDPOINT_URL": f"http://127.0.0.1:{self.server_port}", **keys, **NO_METADATA}
 
-    def put(self, path: str, files: Files) -> str:
+    def put(self, path: str, files: Files, age_seconds: float = 0) -> str:
         """Writes all files at once, and returns their digest."""
         with self.lock:
             for name, data in files.items():
                 if f"{path}/{name}" not in self.objects:
                     bisect.insort(self.keys, f"{path}/{name}")
-                self.objects[f"{path}/{name}"] = data, f'"{hashlib.md5(data).hexdigest()}"'
+                self.objects[f"{path}/{name}"] = data, f'"{hashlib.md5(data).hexdigest()}"', time.time() - age_seconds
         return files_digest(files)
 
     def remove(self, path: str) -> None:
@@ -105,8 +111,9 @@ class FolderStore(ThreadingHTTPServer):
             if len(entries) == limit:
                 end = f"<IsTruncated>true</IsTruncated><NextContinuationToken>{max(entries)}</NextContinuationToken>"
                 break
-            data, etag = self.objects[key]
-            file = f"<Contents><Key>{key}</Key><ETag>{etag}</ETag><Size>{len(data)}</Size></Contents>"
+            data, etag, written_at = self.objects[key]
+            date = time.strftime("<LastModified>%FT%TZ</LastModified>", time.gmtime(written_at))
+            file = f"<Contents><Key>{key}</Key><ETag>{etag}</ETag><Size>{len(data)}</Size>{date}</Contents>"
             entries[name] = file if slash < 0 else f"<CommonPrefixes><Prefix>{name}</Prefix></CommonPrefixes>"
         return f"<ListBucketResult>{end}{''.join(entries.values())}</ListBucketResult>"
 

@@ -72,11 +72,14 @@ class Folders:
 
     def delete_and_wait(self, name):
         self._unlink(name)
-        self._fleet.wait("a deleted directory leaves no object", lambda: not self._objects(name), DELETION_SECONDS)
+        self._fleet.wait("a deleted directory is reported", lambda: self._is_gone(name), DELETION_SECONDS)
         time.sleep(WATCH_DELAY_SECONDS)
         reply = complete(self._fleet, name)
         self._record.expect((reply.end, reply.status) == (End.REFUSED, 404), f"a deleted directory gives 404: {reply}")
-        self._record.expect(not self._objects(name), "a wrong name creates no object")
+
+    def _is_gone(self, name):
+        items = json.loads(self._fleet.kubectl("get", "dynamomodels", "--output=json"))["items"]
+        return all("gone" in one.get("status", {}) for one in items if one["spec"]["modelName"] == name)
 
     def _unlink(self, name):
         del self._store.latest[_directory(name)]

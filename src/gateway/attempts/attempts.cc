@@ -94,7 +94,7 @@ Task<Answer> Attempts::run() {
   }
 }
 
-bool Attempts::may_attempt() const {
+bool Attempts::may_attempt() {
   return exchange_.target.is_accepted() && !policy_.is_revoked() && !source_.delays_attempt() &&
          tried_.size() < kWorkersTriedMax && overloaded_.size() < kOverloadedWorkersMax;
 }
@@ -335,7 +335,8 @@ Task<std::optional<Answer>> Attempts::pause(bool has_failed) {
   const BasePtr base = exchange_.target.base;
   const CountGuard held_for_base(base->demand().held);
   if (base->usable() == 0) base->demand().lacked_workers_at = services_.clock.now();
-  const Duration longest = std::min(left, services_.rng.jitter(pause_, kHoldJitter));
+  const Duration longest =
+      std::min({left, services_.rng.jitter(pause_, kHoldJitter), source_.pause_limit()});
   // After a failed attempt the pause is a backoff, which no change shortens.
   Duration shortest = has_failed ? longest : std::min(longest, kHoldPauseMin);
   // A wake-up during that sleep is lost, and a model's acceptance causes only one.

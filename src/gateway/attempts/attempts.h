@@ -51,7 +51,7 @@ class Attempts {
   [[nodiscard]] Task<Answer> run();
 
  private:
-  [[nodiscard]] bool may_attempt() const;
+  [[nodiscard]] bool may_attempt();
   [[nodiscard]] std::size_t& held_count() const;
   [[nodiscard]] bool has_room_to_hold() const;
   // Returns true once Shortage::kStranded has lasted too long to be a copy's replacement in place.

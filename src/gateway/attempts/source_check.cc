@@ -3,27 +3,66 @@
 #include <algorithm>
 #include <chrono>
 
-#include "gateway/folders/folder_models.h"
 #include "gateway/folders/lookup_errors.h"
+#include "gateway/folders/source_lookups.h"
+#include "kinds/model/following.h"
 #include "protocol/placement/refusal.h"
 
 namespace dynamod::gateway {
 
 namespace {
 
-// After this long, the accepted version is better than no answer.
-constexpr Duration kComparisonLimit = std::chrono::seconds(15);
+// It is shorter than the operator's limit, because their clocks may differ.
+constexpr Duration kOverdueAfter = kinds::kQuietAfter - std::chrono::minutes(3);
 
 }  // namespace
 
 bool SourceCheck::is_from_folder() const {
   const ModelPtr& model = exchange_.target.model;
-  return model && model->is_from_folder && services_.shared.folders != nullptr;
+  return model && model->is_from_folder && !services_.shared.options.folders.empty();
 }
 
-bool SourceCheck::delays_attempt() const {
-  return !is_compared_ && is_from_folder() && exchange_.target.is_accepted() &&
-         !exchange_.target.is_canary() && exchange_.record.has_awaited_waking();
+bool SourceCheck::is_overdue() const {
+  const Target& target = exchange_.target;
+  if (!target.model || !target.model->has_interval || target.is_canary()) return false;
+  const BaseDemand& demand = target.base->demand();
+  return demand.awaits_waking() || exchange_.record.has_awaited_waking() ||
+         services_.clock.now() < demand.idle_changed_at.load() + kFolderInterval ||
+         (is_from_folder() && target.model->used_at <= services_.clock.wall() - kOverdueAfter);
+}
+
+std::optional<LookupResult> SourceCheck::ask(Lookup::Purpose purpose) const {
+  return services_.shared.lookups->look_up(purpose, exchange_.target, exchange_.tenant.get(),
+                                           exchange_.request.peer, services_.clock.now());
+}
+
+bool SourceCheck::delays_attempt() {
+  delay_.reset();
+  if (is_compared_ || (!waits_until_ && !is_overdue())) return false;
+  const Target& target = exchange_.target;
+  if (target.base->usable() == 0) {
+    waits_until_.reset();
+    return target.base->demand().awaits_waking();
+  }
+  const SteadyTime now = services_.clock.now();
+  if (!waits_until_)
+    waits_until_ = now + std::min(kOverdueWait, services_.shared.options.hold_limit / 2);
+  const std::optional<LookupResult> result = ask(Lookup::Purpose::kOverdue);
+  const bool is_gone = result && result->error && result->error->status == 404;
+  const bool is_awaited = !result || (result->awaited && now < result->awaited->until &&
+                                      !target.model->has_judged(result->awaited->revision));
+  if (is_gone) {
+    delay_ = result;
+  } else if (is_awaited && now < *waits_until_) {
+    delay_ = LookupResult{.cause = "its source is being compared with the accepted version"};
+  }
+  is_compared_ = !delay_;
+  return !is_compared_;
+}
+
+Duration SourceCheck::pause_limit() const {
+  if (!delay_ || !waits_until_) return Duration::max();
+  return *waits_until_ - services_.clock.now();
 }
 
 void SourceCheck::read(Attempt& attempt) {
@@ -48,25 +87,18 @@ void SourceCheck::read(Attempt& attempt) {
 
 std::optional<LookupResult> SourceCheck::look_up() {
   const Target& target = exchange_.target;
-  const GatewayOptions& options = services_.shared.options;
-  const bool compares = delays_attempt();
-  if (!compares && !(is_outdated_ && is_from_folder()) && !needs_lookup(options, target))
+  if (delay_ && target.is_accepted()) return delay_;
+  if (!(is_outdated_ && is_from_folder()) && !needs_lookup(services_.shared.options, target))
     return std::nullopt;
-  const SteadyTime now = services_.clock.now();
-  LookupResult result = services_.shared.folders->look_up(target, exchange_.tenant.get(),
-                                                          exchange_.request.peer, now);
-  if (!compares || target.base->usable() == 0) return result;
-  if (!comparing_since_) comparing_since_ = now;
-  // Bad new files and a store that is down leave the accepted version serving.
-  is_compared_ = result.is_settled || result.error ||
-                 now - *comparing_since_ >= std::min(kComparisonLimit, options.hold_limit / 2);
-  if (result.error && result.error->status != 404) result.error.reset();
-  return result;
+  if (target.base->usable() == 0) return LookupResult{.cause = "no worker is ready to look for it"};
+  return ask(Lookup::Purpose::kFiles)
+      .value_or(LookupResult{.cause = "its folder has not been read yet"});
 }
 
 void SourceCheck::note_new_version() {
   is_outdated_ = false;
   is_compared_ = true;
+  delay_.reset();
 }
 
 }  // namespace dynamod::gateway

@@ -1,6 +1,8 @@
-// Makes one request wait for the present files of a model whose source may change, instead of
-// failing or getting outdated weights. A folder's client cannot edit the model, and no interval
-// runs while the workers are idle.
+// Makes one request wait for the present files of a model that follows its source, instead of
+// failing or getting outdated weights.
+//
+// The operator's look is overdue if a folder's model has been quiet, or if the workers were idle.
+// The request then waits up to kOverdueWait for a listing, and for the update that it may cause.
 #pragma once
 
 #include <optional>
@@ -16,9 +18,12 @@ class SourceCheck {
   SourceCheck(DispatchServices& services, const Exchange& exchange)
       : services_(services), exchange_(exchange) {}
 
-  // Returns whether the request has woken the workers for a folder's model, and must not be sent
-  // before look_up() has compared the directory with the accepted version.
-  [[nodiscard]] bool delays_attempt() const;
+  // Returns whether the request must wait for an overdue look, which this call starts. If so,
+  // look_up() says what it waits for.
+  [[nodiscard]] bool delays_attempt();
+
+  // Returns how long the request may pause before delays_attempt() must be called again.
+  [[nodiscard]] Duration pause_limit() const;
 
   // Notes a worker's refusal of files that were overwritten, which then no longer ends the request.
   // Gives a folder's other failures the error that a first request would get.
@@ -34,12 +39,15 @@ class SourceCheck {
 
  private:
   [[nodiscard]] bool is_from_folder() const;
+  [[nodiscard]] bool is_overdue() const;
+  [[nodiscard]] std::optional<LookupResult> ask(Lookup::Purpose purpose) const;
 
   DispatchServices& services_;
   const Exchange& exchange_;
   bool is_outdated_ = false;
   bool is_compared_ = false;
-  std::optional<SteadyTime> comparing_since_;
+  std::optional<LookupResult> delay_;  // It is set while the request waits for an overdue look.
+  std::optional<SteadyTime> waits_until_;
 };
 
 }  // namespace dynamod::gateway

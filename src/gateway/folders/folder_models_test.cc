@@ -4,13 +4,16 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "base/document/json_fields.h"
 #include "base/text/timestamp.h"
+#include "gateway/folders/source_lookups.h"
 #include "gateway/gateway_fixture.h"
+#include "kinds/model/following.h"
 
 namespace dynamod::gateway {
 namespace {
@@ -84,6 +87,19 @@ class FolderModelsTest : public GatewayTest {
     ASSERT_EQ(finish(call).status, 200) << call.body;
   }
 
+  static json::object followed_source(const std::string& name) {
+    return {{"uri", "s3://b/" + name}, {"interval", "30s"}};
+  }
+
+  void report_gone(const std::string& name) {
+    write_status(name, {{"gone", json::object{{"since", format_time(loop.wall())}}}});
+  }
+
+  [[nodiscard]] std::string annotation(std::string_view key) {
+    const json::value model = api.all("dynamomodels").at(0);
+    return std::string(text_in(object_at(model.as_object(), "metadata.annotations"), key));
+  }
+
   // Stores an accepted model, as another gateway and the operator would have.
   void put_model(const std::string& name, WallTime used, const std::string& object) {
     const json::object metadata{
@@ -91,7 +107,7 @@ class FolderModelsTest : public GatewayTest {
         {"labels", json::object{{"dynamod.dev/from-folder", "true"}}},
         {"annotations", json::object{{"dynamod.dev/used-at", format_time(used)}}}};
     declare(name, {{"metadata", metadata},
-                   {"spec", json::object{{"source", json::object{{"uri", "s3://b/" + name}}}}},
+                   {"spec", json::object{{"source", followed_source(name)}}},
                    {"status", json::object{{"accepted", accepted(name)}}}});
   }
 
@@ -210,7 +226,7 @@ TEST_F(FolderModelsTest, FollowsTheWorkersToAnotherBaseModel) {
   start();
   loop.run_for(2 * kFolderInterval);
   add_worker(json::object(), "new");
-  loop.run_for(seconds(3));
+  loop.run_for(kFolderInterval + seconds(3));
   begin_and_wait(chat("acme/x"));
   EXPECT_EQ(string_at(api.all("dynamomodels").at(0), "spec.baseModelName"), "new");
 }
@@ -317,26 +333,38 @@ TEST_F(FolderModelsTest, NeedsOneBaseModel) {
   EXPECT_EQ(listings(), 0);
 }
 
-TEST_F(FolderModelsTest, OnlyADirectoryThatStaysMissingEndsItsModel) {
+TEST_F(FolderModelsTest, AModelWhoseSourceIsGoneStopsServingAndStaysForADay) {
   start_with_worker();
   serve_first("acme/x");
-  for (const char* reason : {"SourceUnavailable", "InvalidAdapter", "SourceUnavailable"}) {
-    report("acme/x", "FetchFailed", "SourceNotFound");
-    loop.run_for(kFolderInterval);
-    report("acme/x", "FetchFailed", reason);
-    loop.run_for(3 * kFolderInterval);
-    EXPECT_EQ(send(chat("acme/x")).status, 200) << reason;
-  }
-  // The operator reports a lost volume as missing, and a directory with leftovers as invalid.
   report("acme/x", "FetchFailed", "SourceNotFound");
-  agents_[0].usual = failed_listing("SourceUnavailable");
-  loop.run_for(5 * kFolderInterval);
+  loop.run_for(seconds(1));
+  EXPECT_EQ(send(chat("acme/x")).status, 200);
+  report_gone("acme/x");
+  for (const char* reason : {"SourceNotFound", "SourceDenied"}) {
+    agents_[0].usual = failed_listing(reason);
+    loop.run_for(kMissMemory);
+    EXPECT_EQ(send(chat("acme/x")).status, 404) << reason;
+  }
+  EXPECT_THAT(send({.target = "/v1/models"}).body, Not(HasSubstr("acme/x")));
+  const WallTime since = loop.wall() - kGoneModelLife + minutes(1);
+  write_status("acme/x", {{"gone", json::object{{"since", format_time(since)}}}});
+  loop.run_for(seconds(50));
   EXPECT_TRUE(exists("acme/x"));
-  report("acme/x", "FetchFailed", "InvalidAdapter");
-  agents_[0].usual = failed_listing("SourceNotFound");
-  loop.run_for(2 * kFolderInterval);
+  loop.run_for(seconds(20));
   EXPECT_FALSE(exists("acme/x"));
-  EXPECT_EQ(send(chat("acme/x")).status, 404);
+}
+
+TEST_F(FolderModelsTest, ARequestWaitsForASourceThatHasReturned) {
+  start_with_worker();
+  serve_first("acme/x");
+  report_gone("acme/x");
+  agents_[0].usual.pieces = {R"({"revision":"r1"})"};
+  loop.run_for(seconds(1));
+  ClientCall& call = begin_and_wait(chat("acme/x"));
+  EXPECT_FALSE(call.is_done) << call.body;
+  EXPECT_THAT(annotation(kinds::kLookAnnotation), HasSubstr("r1"));
+  write_status("acme/x", {{"gone", nullptr}});
+  EXPECT_EQ(finish(call).status, 200);
 }
 
 TEST_F(FolderModelsTest, ARequestWaitsForTheFilesThatReplacedItsVersion) {
@@ -347,8 +375,8 @@ TEST_F(FolderModelsTest, ARequestWaitsForTheFilesThatReplacedItsVersion) {
   agents_[0].usual.pieces = {R"({"revision":"r2"})"};
   ClientCall& call = begin_and_wait(chat("acme/x"));
   EXPECT_FALSE(call.is_done) << call.body;
-  EXPECT_THAT(encode_json(api.all("dynamomodels").at(0)),
-              HasSubstr(R"("dynamod.dev/reconcile":"r1..r2")"));
+  EXPECT_THAT(annotation(kinds::kLookAnnotation), HasSubstr("r2"));
+  EXPECT_EQ(annotation(kinds::kReconcileAnnotation), "");
   write_status("acme/x", {{"accepted", json::object{{"revision", "r2"}}}});
   EXPECT_EQ(finish(call).status, 200);
   EXPECT_EQ(agents_[0].seen.back().headers.get(placement::kRevisionHeader), "r2");
@@ -361,23 +389,31 @@ TEST_F(FolderModelsTest, ARequestWaitsForTheFilesThatReplacedItsVersion) {
   agents_[0].usual.pieces = {R"({"revision":"r3"})"};
   ClientCall& next = begin_and_wait(chat("acme/x"));
   EXPECT_FALSE(next.is_done) << next.body;
-  handle_request("acme/x");
+  write_status("acme/x", {{"declinedRevision", "r3"}});
   EXPECT_THAT(finish(next).error("message"), HasSubstr("InvalidAdapter: the weights are cut"));
 }
 
-class WakingFolderTest : public FolderModelsTest {
+enum class Overdue : std::uint8_t { kAfterQuiet, kForWake, kAfterWake };
+
+// The worker still has the accepted files, as it does with a persistent cache.
+class OverdueLookTest : public FolderModelsTest, public ::testing::WithParamInterface<Overdue> {
  protected:
-  // The worker still has the accepted files, as it does with a persistent cache.
-  ClientCall& wake_with(Reply listing) {
-    put_model("acme/x", loop.wall(), "x");
+  // Returns a request that has had one second with a usable worker.
+  ClientCall& ask_with(Reply listing) {
+    const bool is_quiet = GetParam() == Overdue::kAfterQuiet;
+    put_model("acme/x", loop.wall() - (is_quiet ? kinds::kQuietAfter : Duration::zero()), "x");
     start();
-    gateway_->shared().router.find_base("base")->demand().idle_state = kinds::IdleState::kWaking;
+    if (GetParam() == Overdue::kForWake) demand().idle_state = kinds::IdleState::kWaking;
+    if (GetParam() == Overdue::kAfterWake) demand().idle_changed_at = loop.now();
     ClientCall& call = begin_and_wait(chat("acme/x"));
-    loop.run_for(seconds(10));
     add_worker().replies = {std::move(listing)};
-    agents_[0].usual.pieces = {R"({"revision":"r2"})"};
     loop.run_for(seconds(1));
     return call;
+  }
+
+  void change_status(const char* status) {
+    api.patch("dynamomodels", "ns", "x", json::object{{"status", parsed(status)}});
+    loop.run_for(milliseconds(500));
   }
 
   [[nodiscard]] std::string sent_revision() const {
@@ -385,32 +421,76 @@ class WakingFolderTest : public FolderModelsTest {
   }
 };
 
-TEST_F(WakingFolderTest, UnchangedFilesAnswerAtOnce) {
-  EXPECT_EQ(wake_with({.pieces = {R"({"revision":"r1"})"}}).status, 200);
+INSTANTIATE_TEST_SUITE_P(Occasions, OverdueLookTest,
+                         ::testing::Values(Overdue::kAfterQuiet, Overdue::kForWake,
+                                           Overdue::kAfterWake));
+
+TEST_P(OverdueLookTest, UnchangedFilesCostOneListingAndNoWrite) {
+  EXPECT_EQ(ask_with({.pieces = {R"({"revision":"r1"})"}}).status, 200);
+  EXPECT_EQ(send(chat("acme/x")).status, 200);
   EXPECT_EQ(listings(), 1);
+  EXPECT_EQ(api.count("patch dynamomodels"), 0);
 }
 
-TEST_F(WakingFolderTest, FilesThatWereOverwrittenAtNightAnswer) {
-  ClientCall& call = wake_with({.pieces = {R"({"revision":"r2"})"}});
-  EXPECT_FALSE(call.is_done);
-  api.patch("dynamomodels", "ns", "x", parsed(R"({"status":{"accepted":{"revision":"r2"}}})"));
-  EXPECT_EQ(finish(call).status, 200);
+TEST_P(OverdueLookTest, OverwrittenFilesAnswerAndNoRequestOvertakesTheirUpdate) {
+  const ClientCall& call = ask_with({.pieces = {R"({"revision":"r2"})"}});
+  loop.run_for(seconds(2));
+  const ClientCall& next = begin_and_wait(chat("acme/x"));
+  EXPECT_FALSE(call.is_done || next.is_done);
+  EXPECT_THAT(annotation(kinds::kLookAnnotation), HasSubstr("r2"));
+  change_status(R"({"accepted":{"revision":"r2"}})");
+  EXPECT_EQ(call.status, 200);
+  EXPECT_EQ(next.status, 200);
   EXPECT_EQ(sent_revision(), "r2");
 }
 
-TEST_F(WakingFolderTest, TheAcceptedFilesAnswerIfTheOperatorIsSlow) {
-  EXPECT_EQ(finish(wake_with({.pieces = {R"({"revision":"r2"})"}})).status, 200);
+TEST_P(OverdueLookTest, TheAcceptedFilesAnswerOnceTheNewOnesAreRefused) {
+  const ClientCall& call = ask_with({.pieces = {R"({"revision":"r2"})"}});
+  change_status(R"({"declinedRevision":"r2"})");
+  EXPECT_EQ(call.status, 200);
   EXPECT_EQ(sent_revision(), "r1");
 }
 
-TEST_F(WakingFolderTest, TheAcceptedFilesAnswerIfTheStoreIsDown) {
-  EXPECT_EQ(wake_with(failed_listing("SourceUnavailable")).status, 200);
+TEST_P(OverdueLookTest, ASlowOperatorDelaysOnlyTheFirstRequests) {
+  ClientCall& call = ask_with({.pieces = {R"({"revision":"r2"})"}});
+  EXPECT_EQ(finish(call).status, 200);
+  EXPECT_LT(call.took, kOverdueWait + seconds(1));
+  EXPECT_EQ(sent_revision(), "r1");
+  EXPECT_LT(send(chat("acme/x")).took, milliseconds(100));
+}
+
+TEST_P(OverdueLookTest, TheAcceptedFilesAnswerIfTheStoreHangs) {
+  ClientCall& call = ask_with({.delay = kNever});
+  EXPECT_EQ(finish(call).status, 200);
+  EXPECT_LT(call.took, kOverdueWait + seconds(1));
+}
+
+TEST_P(OverdueLookTest, TheAcceptedFilesAnswerIfTheStoreIsDown) {
+  EXPECT_EQ(ask_with(failed_listing("SourceUnavailable")).status, 200);
   EXPECT_EQ(sent_revision(), "r1");
 }
 
-TEST_F(WakingFolderTest, ADirectoryThatWasDeletedAtNightDoesNotAnswer) {
-  EXPECT_EQ(wake_with(failed_listing("SourceNotFound")).status, 404);
-  EXPECT_THAT(api.all("dynamomodels"), ::testing::IsEmpty());
+TEST_P(OverdueLookTest, ADeletedDirectoryDoesNotAnswerButItsModelStays) {
+  EXPECT_EQ(ask_with(failed_listing("SourceNotFound")).status, 404);
+  EXPECT_NE(annotation(kinds::kLookAnnotation), "");
+}
+
+TEST_F(FolderModelsTest, ADeclaredModelWithAnIntervalWaitsForItsLookAfterAWake) {
+  options_.folders.clear();
+  declare("x", {{"spec", json::object{{"source", followed_source("x")}}},
+                {"status", json::object{{"accepted", accepted("x")}}}});
+  start_with_worker();
+  EXPECT_EQ(send(chat("x")).status, 200);
+  EXPECT_EQ(listings(), 0);
+  demand().idle_changed_at = loop.now();
+  agents_[0].replies = {failed_listing("SourceNotFound")};
+  ClientCall& call = begin_and_wait(chat("x"));
+  EXPECT_FALSE(call.is_done) << call.body;
+  const json::object gone{{"gone", json::object{{"since", format_time(loop.wall())}}}};
+  api.patch("dynamomodels", "ns", "x", json::object{{"status", gone}});
+  EXPECT_EQ(finish(call).status, 404);
+  EXPECT_THAT(call.error("message"), HasSubstr("deleted at its source"));
+  EXPECT_EQ(api.count("patch dynamomodels"), 0);
 }
 
 TEST_F(FolderModelsTest, AColdLoadFailsAsAFirstRequestWould) {
@@ -456,11 +536,11 @@ TEST_F(FolderModelsTest, AHeldRequestOutlivesTheDeletionOfItsModel) {
 }
 
 TEST_F(FolderModelsTest, TheLongestUnusedModelMakesRoom) {
+  options_.folder_models_max = 10;
   start_with_worker();
-  const auto name_of = [](std::size_t index) { return "acme/" + std::to_string(index); };
-  for (std::size_t index = 0; index < kFolderModelsMax; ++index)
-    put_model(name_of(index), loop.wall() - seconds(kFolderModelsMax - index),
-              object_of(name_of(index)));
+  const auto name_of = [](int index) { return "acme/" + std::to_string(index); };
+  for (int index = 0; index < 10; ++index)
+    put_model(name_of(index), loop.wall() - seconds(10 - index), object_of(name_of(index)));
   // Another gateway uses the second model, which only the worker's copy shows.
   const json::value second = api.find("dynamomodels", "ns", object_of("acme/1")).value();
   agents_[0].state.copies = {
@@ -471,53 +551,53 @@ TEST_F(FolderModelsTest, TheLongestUnusedModelMakesRoom) {
   begin_and_wait(chat("acme/0"));
   begin(chat("acme/x"));
   begin_and_wait(chat("acme/y"));
-  EXPECT_EQ(api.all("dynamomodels").size(), kFolderModelsMax);
+  EXPECT_EQ(api.all("dynamomodels").size(), 10);
   for (const char* name : {"acme/0", "acme/1", "acme/4", "acme/x", "acme/y"})
     EXPECT_TRUE(exists(name)) << name;
   put_model("acme/z", loop.wall(), object_of("acme/z"));
   loop.run_for(seconds(3));
   EXPECT_FALSE(exists("acme/4"));
-  EXPECT_EQ(api.all("dynamomodels").size(), kFolderModelsMax);
+  EXPECT_EQ(api.all("dynamomodels").size(), 10);
+
+  report_gone("acme/9");
+  propagate();
+  begin_and_wait(chat("acme/w"));
+  EXPECT_FALSE(exists("acme/9"));
+  EXPECT_TRUE(exists("acme/5"));
 }
 
 TEST_F(FolderModelsTest, ACopyDoesNotSaveAModelThatIsLongUnused) {
+  options_.folder_models_max = 2;
   start_with_worker();
   put_model("acme/old", loop.wall() - minutes(30), object_of("acme/old"));
   const std::string uid = string_at(api.all("dynamomodels").at(0), "metadata.uid");
   agents_[0].state.copies = {
       {.version = {uid, sha256_hex("s3://b/acme/old"), "r1"}, .name = "acme/old"}};
-  for (std::size_t index = 1; index < kFolderModelsMax; ++index)
-    put_model("other/" + std::to_string(index), loop.wall(), "o" + std::to_string(index));
+  put_model("other/x", loop.wall(), "other");
   loop.run_for(seconds(11));
   begin_and_wait(chat("acme/x"));
   EXPECT_FALSE(exists("acme/old"));
 }
 
-TEST_F(FolderModelsTest, ExpiresAfterItsLastUseWithFewCalls) {
-  declare("declared");
+TEST_F(FolderModelsTest, AModelInUseCostsFewWritesAndAQuietOneStays) {
   start_with_worker();
   serve_first("acme/x");
-  for (int count = 0; count < 4; ++count) {
-    loop.run_for(minutes(6));
+  for (int count = 0; count < 20; ++count) {
+    loop.run_for(minutes(1));
     EXPECT_EQ(send(chat("acme/x")).status, 200);
   }
-  loop.run_for(kFolderExpiry);
-  EXPECT_EQ(api.count("patch dynamomodels"), 1);
-  EXPECT_EQ(api.count("get dynamomodels"), 1);
-  EXPECT_EQ(
-      api.find("dynamomodels", "ns", object_of("acme/x")).value().at("metadata").at("generation"),
-      1);
-  api.reset_counts();
-  loop.run_for(kFolderExpiry * 3 / 2);
-  EXPECT_FALSE(exists("acme/x"));
-  EXPECT_EQ(api.count("delete dynamomodels"), 1);
+  EXPECT_EQ(listings(), 1);
+  EXPECT_THAT(api.count("patch dynamomodels"), ::testing::AnyOf(3, 4));
+  put_model("acme/quiet", loop.wall() - 30 * kGoneModelLife, object_of("acme/quiet"));
+  loop.run_for(3 * kFolderInterval);
+  EXPECT_TRUE(exists("acme/quiet"));
 }
 
 TEST_F(FolderModelsTest, ReplacesTheModelOfAnEarlierFlag) {
   put_model("acme/x", loop.wall(), "of-another-uri");
   put_model("other/x", loop.wall(), "of-another-gateway");
   start_with_worker();
-  loop.run_for(2 * kFolderInterval);
+  loop.run_for(3 * kFolderInterval);
   ASSERT_EQ(api.all("dynamomodels").size(), 1);
   EXPECT_EQ(string_at(api.all("dynamomodels").at(0), "metadata.name"), "of-another-gateway");
 }

@@ -40,8 +40,9 @@ std::optional<FolderAdapter> find_adapter(const SharedState& shared, std::string
 
 bool needs_lookup(const GatewayOptions& options, const Target& target) {
   if (target.is_accepted() || !target.model->is_from_folder) return false;
-  return target.is_placeholder() || (!target.model->source_failure.empty() &&
-                                     kinds::find_folder(options.folders, target.name()) != nullptr);
+  const bool has_failed = !target.model->source_failure.empty() || target.model->gone_at;
+  return target.is_placeholder() ||
+         (has_failed && kinds::find_folder(options.folders, target.name()) != nullptr);
 }
 
 std::expected<Target, ApiError> find_or_placeholder(const SharedState& shared, const Tenant* tenant,

@@ -2,7 +2,7 @@
 //
 // That target is a placeholder (Model::is_placeholder()): a model of the folder's base model that
 // is not accepted. So the request is counted, limited and held like any other, and the attempt loop
-// has the name looked up (folder_models.h) until the router knows it.
+// has the name looked up (source_lookups.h) until the router knows it.
 #pragma once
 
 #include <expected>
@@ -36,8 +36,8 @@ struct FolderAdapter {
 [[nodiscard]] std::optional<FolderAdapter> find_adapter(const SharedState& shared,
                                                         std::string_view name);
 
-// Returns true for a placeholder, and for a model whose first files have failed, because those may
-// have been completed or corrected since.
+// Returns true for a placeholder, and for a model whose first files have failed or whose source is
+// gone, because files may have been completed, corrected or restored since.
 [[nodiscard]] bool needs_lookup(const GatewayOptions& options, const Target& target);
 
 // Works like find_allowed(), but returns a placeholder for an unknown name under a folder, if the

@@ -101,13 +101,19 @@ TEST_F(LookupQueueTest, AFloodLeavesRoomForOtherConnectionsAndTenants) {
   EXPECT_EQ(look_up("t", "newer"), 404);
 }
 
-TEST_F(LookupQueueTest, AnOutagePausesOnlyOneFolderOfOneTenant) {
-  ASSERT_EQ(look_up("t", "c", 503), 503);
-  EXPECT_EQ(look_up("t", "c"), 503);
-  EXPECT_EQ(look_up("other", "d"), 404);
-  EXPECT_FALSE(queue_.ask({"t", "x", "c", "healthy/"}, now_));
-  EXPECT_TRUE(queue_.start_next(now_));
+TEST_F(LookupQueueTest, NamesForWhichTheStoreFailsTakeNoSlotsFromOthers) {
+  const auto ask_for_failing = [this] {
+    for (std::size_t number = 0; number < kTenantRunningLookupsMax; ++number)
+      ASSERT_FALSE(queue_.ask({"t", "failing-" + std::to_string(number), "c"}, now_));
+  };
+  ask_for_failing();
+  while (const auto lookup = queue_.start_next(now_))
+    queue_.finish(*lookup, {inference::ApiError{503}}, now_);
+  EXPECT_EQ(look_up("t", "c"), 404);
   now_ += kMissMemory;
+  ask_for_failing();
+  while (queue_.start_next(now_)) {
+  }
   EXPECT_EQ(look_up("t", "c"), 404);
 }
 

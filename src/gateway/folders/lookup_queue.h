@@ -4,17 +4,19 @@
 // Only the store can tell a wrong name from a right one, so in each folder a tenant has a budget of
 // misses and a share of the running lookups. A connection that has just had a miss may use only
 // half of that budget. So a flood does not lock out the other clients of its tenant, or of a
-// gateway without keys, unless it opens a connection for each name.
+// gateway without keys, unless it opens a connection for each name. Names for which the store has
+// just failed have a share of their own, and so have overdue looks, so neither delays other names.
 #pragma once
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
-#include <utility>
+#include <tuple>
 
 #include "base/lru_map.h"
 #include "base/system/clock.h"
@@ -32,43 +34,58 @@ inline constexpr Duration kMissCost = std::chrono::milliseconds(50);
 inline constexpr Duration kMissMemory = std::chrono::seconds(2);
 // A lookup without an error is repeated after this time, if a request still lacks its model.
 inline constexpr Duration kLookupPause = std::chrono::milliseconds(500);
+// The result of an overdue look holds as long as one of the operator's would.
+inline constexpr Duration kOverdueMemory = std::chrono::seconds(30);
 
 struct Lookup {
+  enum class Purpose : std::uint8_t {
+    kFiles,    // The name has no version that can answer.
+    kOverdue,  // It has one, but the operator has not looked at its source for a while.
+  };
+
   std::string tenant = {};  // "" on a gateway without keys
   std::string name = {};
   std::string connection = {};  // the client's address and port
   std::string folder = {};      // its name prefix
+  Purpose purpose = Purpose::kFiles;
+  std::string occasion = {};  // Only lookups that agree in it share their result.
+  bool is_retry = false;      // The queue sets it if the store has failed for the name last time.
 };
 
 struct LookupResult {
+  struct Awaited {
+    std::string revision;  // It is "" if the listing has failed.
+    SteadyTime until;
+  };
+
   // It ends the requests. Without it they keep waiting for the model.
   std::optional<inference::ApiError> error = std::nullopt;
-  std::string cause = {};   // It says what they wait for.
-  bool is_settled = false;  // The directory has no files that the operator has yet to judge.
+  std::string cause = {};  // It says what they wait for.
+  // An overdue look has found something that the operator has yet to judge.
+  std::optional<Awaited> awaited = std::nullopt;
 };
 
 class LookupQueue {
  public:
-  // Returns the remembered result, or a 429 if the tenant is at a limit, or a 503 during an outage.
-  // Otherwise it queues the lookup, unless that is already queued or running, and returns nothing.
-  [[nodiscard]] std::optional<LookupResult> ask(const Lookup& lookup, SteadyTime now);
+  // Returns the remembered result, or a 429 if the tenant is at a limit. Otherwise it queues the
+  // lookup, unless that is already queued or running, and returns nothing.
+  [[nodiscard]] std::optional<LookupResult> ask(Lookup lookup, SteadyTime now);
 
   // Returns the next lookup that may start, from the tenant with the fewest running ones. Queued
   // lookups that ask() would now refuse get that error as their result.
   [[nodiscard]] std::optional<Lookup> start_next(SteadyTime now);
 
-  // Call it once for each lookup that has started. Any error but a 503 counts as a miss. A 503 is
-  // the result of all the tenant's names in that folder for kMissMemory.
+  // Call it once for each lookup that has started. Any error but a 503 counts as a miss.
   void finish(const Lookup& lookup, LookupResult result, SteadyTime now);
 
  private:
-  using Key = std::pair<std::string, std::string>;  // the tenant, and a name or a folder
+  using Key = std::tuple<std::string, std::string, std::string>;  // tenant, name and occasion
+  using AccountKey = std::tuple<std::string, std::string, Lookup::Purpose, bool>;
 
   struct Account {
     std::deque<Lookup> waiting;
     std::size_t running = 0;
     SteadyTime paid_at = {};  // The budget is full again at this time.
-    SteadyTime down_until = {};
   };
 
   struct Remembered {
@@ -79,12 +96,12 @@ class LookupQueue {
   // Losing an entry early costs only another lookup.
   static constexpr std::size_t kRememberedMax = 4096;
 
-  [[nodiscard]] std::optional<inference::ApiError> refusal(const Account& account,
-                                                           const Lookup& lookup,
-                                                           SteadyTime now) const;
+  [[nodiscard]] static Key key_of(const Lookup& lookup);
+  [[nodiscard]] static AccountKey account_of(const Lookup& lookup);
+  [[nodiscard]] bool is_spent(const Account& account, const Lookup& lookup, SteadyTime now) const;
   void remember(const Lookup& lookup, LookupResult result, SteadyTime now);
 
-  std::map<Key, Account> accounts_;
+  std::map<AccountKey, Account> accounts_;
   std::set<Key> open_;  // These lookups are queued or running.
   std::size_t running_ = 0;
   LruMap<Key, Remembered> results_{kRememberedMax};

@@ -159,6 +159,12 @@ ApiError unknown_model(std::string_view name, const std::optional<std::string>& 
 }
 
 ApiError unusable_model(const Model& model) {
+  if (model.gone_at) {
+    return {404, "model_not_found",
+            fmt::format("The model {} is not served, because its files were deleted at its source.",
+                        in_quotes(model.name)),
+            "model"};
+  }
   if (model.is_from_folder && !model.failure.empty())
     return unusable_folder(model.name, model.failure, model.failure_message);
   const std::string see = fmt::format("See `{} {}`.",

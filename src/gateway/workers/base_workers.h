@@ -79,6 +79,7 @@ struct BaseDemand {
   std::atomic<SteadyTime> lacked_workers_at = SteadyTime::min();
   std::atomic<std::uint64_t> publications = 0;  // Counts the trainers' loads that are under way.
   std::atomic<kinds::IdleState> idle_state = kinds::IdleState::kAwake;
+  std::atomic<SteadyTime> idle_changed_at = SteadyTime::min();
 
   // Returns whether the operator has stopped the workers or is starting them, and they may come.
   [[nodiscard]] bool awaits_waking() const {

@@ -10,7 +10,7 @@ from contextlib import closing
 import pytest
 
 from harness.copying_fleet import BASE
-from harness.folder_fleet import ANY_KEY, FOLDER, WEIGHTS, FolderFleet, FolderStore, adapter_files
+from harness.folder_fleet import ANY_KEY, FOLDER, WEIGHTS, FolderFleet, FolderStore, adapter_files, trained_files
 from harness.mock_fleet import CHAT, chat
 from harness.up import WAIT_SECONDS, lora
 
@@ -123,15 +123,13 @@ def test_a_store_that_is_down_gives_503_and_loaded_adapters_go_on(fleet, store):
     finally:
         store.is_down = False
     eventually(fleet, lambda: through_both(fleet, "acme/unused") == {unused}, "the store's return")
-    # Each gateway remembers the outage for a moment.
-    eventually(fleet, lambda: through_both(fleet, "acme/none") == {"404"}, "lookups through both gateways")
 
 
 def test_new_files_roll_out_bad_ones_do_not_and_deleted_ones_stop_answering(fleet, store):
     names = "acme/retrained", "acme/damaged", "acme/deleted"
     old = {name: store.put(name, adapter_files(20 + number)) for number, name in enumerate(names)}
     assert {name: fleet.served(name) for name in names} == old
-    new = store.put("acme/retrained", adapter_files(30))
+    new = store.put("acme/retrained", trained_files(30))
     store.put("acme/damaged", {WEIGHTS: b"these are no weights"})
     store.remove("acme/deleted")
 
@@ -144,7 +142,9 @@ def test_new_files_roll_out_bad_ones_do_not_and_deleted_ones_stop_answering(flee
         return (retrained, deleted) == ({new}, {"404"}) and "InvalidAdapter" in str(fleet.models("acme/damaged"))
 
     eventually(fleet, has_settled, "the three changes")
-    eventually(fleet, lambda: fleet.models("acme/deleted") == [], "the end of the deleted adapter's model")
+    assert "SourceGone" in str(fleet.models("acme/deleted"))
+    store.put("acme/deleted", adapter_files(22))
+    eventually(fleet, lambda: through_both(fleet, "acme/deleted") == {old["acme/deleted"]}, "the restored adapter")
 
 
 def test_a_flood_of_wrong_names_reads_little_writes_nothing_and_fails_no_other_request(fleet, store):
@@ -183,8 +183,9 @@ def test_a_flood_of_wrong_names_reads_little_writes_nothing_and_fails_no_other_r
     )
 
 
-def test_an_unused_model_expires_and_returns_with_the_next_request(fleet, store):
-    digests = {name: store.put(name, adapter_files(50)) for name in ("acme/stale", "acme/fresh")}
+def test_a_quiet_models_next_request_gets_the_new_files_the_last_good_ones_or_404(fleet, store):
+    names = [f"acme/quiet/{fate}" for fate in ("retrained", "damaged", "deleted")]
+    digests = {name: store.put(name, trained_files(50 + number)) for number, name in enumerate(names)}
     assert {name: fleet.served(name) for name in digests} == digests
     # New gateways know only the stored time of the last use, which can then be set back.
     old = fleet.pods("gateway")
@@ -192,10 +193,12 @@ def test_an_unused_model_expires_and_returns_with_the_next_request(fleet, store)
     fleet.kubectl("rollout", "status", "deployment/fleet-gateway")
     fleet.kubectl("wait", "--for=condition=Ready", f"--timeout={WAIT_SECONDS}s", *fleet.pods("gateway"))
     fleet.gateways = fleet.addresses("gateway")
-    [stale] = fleet.models("acme/stale")
-    used_at = "dynamod.dev/used-at=2020-01-01T00:00:00Z"
-    fleet.kubectl("annotate", "--overwrite", "dynamomodel", stale["metadata"]["name"], used_at)
+    objects = [fleet.models(name)[0]["metadata"]["name"] for name in names]
+    fleet.kubectl("annotate", "--overwrite", "dynamomodel", *objects, "dynamod.dev/used-at=2020-01-01T00:00:00Z")
 
-    eventually(fleet, lambda: fleet.models("acme/stale") == [], "the expiry")
-    assert len(fleet.models("acme/fresh")) == 1
-    assert through_both(fleet, "acme/stale") == {digests["acme/stale"]}
+    retrained, damaged, deleted = names
+    new = store.put(retrained, trained_files(60), age_seconds=3600)
+    store.put(damaged, {WEIGHTS: b"these are no weights"}, age_seconds=3600)
+    store.remove(deleted)
+    for name, wanted in {retrained: new, damaged: digests[damaged], deleted: "404"}.items():
+        assert through_both(fleet, name) == {wanted}, name

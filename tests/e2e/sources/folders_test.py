@@ -14,7 +14,7 @@ import pytest
 
 from clients import HERE
 from clouds_test import az, gs, local, under  # noqa: F401 (the first three are fixtures)
-from harness.folder_fleet import FolderFleet, adapter_files, files_digest
+from harness.folder_fleet import FolderFleet, files_digest, trained_files
 from harness.ports import free_port
 from harness.up import WAIT_SECONDS
 from oci_test import User
@@ -82,7 +82,7 @@ def fleet(tmp_path_factory, gs, az, s3_python):  # noqa: F811
 
 def copy(fleet, kind: str, name: str, version: int) -> str:
     """Returns the digest, which differs for each kind, name and version."""
-    files = adapter_files(version)
+    files = trained_files(version)
     files["adapter_config.json"] += b" " * KINDS.index(kind) + b"\n" * len(name)
     directory = fleet.folder / "uploads" / kind / name
     directory.mkdir(parents=True, exist_ok=True)

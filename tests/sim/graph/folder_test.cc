@@ -8,6 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "base/system/clock.h"
+#include "kinds/model/following.h"
 #include "sim/gateway/gateway_process.h"
 #include "sim/gateway/models.h"
 #include "sim/gateway/source.h"
@@ -22,6 +23,7 @@ using namespace std::chrono_literals;
 using ::testing::AnyOf;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
+using ::testing::Not;
 using ::testing::SizeIs;
 
 class FolderSim : public GraphTest {
@@ -126,10 +128,36 @@ TEST_P(FolderSim, ADeletedFolderStopsAnsweringAndMayReturn) {
   for (const SteadyTime end = now() + kFolderLimit; now() < end; pass(10s)) (void)ask("team/a");
   for (GatewayProcess* gateway : running_gateways())
     EXPECT_THAT(traffic.ask(*gateway, "team/a"), HasSubstr(": 404 "));
-  EXPECT_THAT(objects_of(), IsEmpty());
+  EXPECT_THAT(objects_of(), SizeIs(1));
+  EXPECT_THAT(call("/v1/models", kClientKey).body, Not(HasSubstr("team/a")));
+
+  // The deleted weights do not stand in for bad new ones.
+  models.copy_to_folder("team/a", Content::kNotFinite);
+  pass(10s);
+  EXPECT_THAT(ask("team/a"), HasSubstr("not finite"));
   const std::string weights = models.copy_to_folder("team/a");
   pass(10s);
   EXPECT_EQ(ask("team/a"), weights);
+}
+
+TEST_P(FolderSim, QuietModelsAreRarelyReadAndARequestGetsWhatTheNightHasLeft) {
+  const std::string good = serve("team/spoiled");
+  serve("team/retrained");
+  serve("team/deleted");
+  rules.models_stay_ready = false;
+  pass(kinds::kQuietAfter + 1min);
+  if (environment.chance(50)) restart_operator();
+  const std::size_t reads = store.reads;
+  pass(3min);
+  EXPECT_LE(store.reads - reads, 3);
+
+  models.copy_to_folder("team/spoiled", Content::kNotFinite);
+  const std::string retrained = models.copy_to_folder("team/retrained");
+  models.delete_from_folder("team/deleted");
+  pass(15s);
+  EXPECT_EQ(ask("team/spoiled"), good);
+  EXPECT_THAT(ask("team/deleted"), HasSubstr(": 404 "));
+  EXPECT_EQ(ask("team/retrained"), retrained);
 }
 
 TEST_P(FolderSim, AStoreThatIsDownIsNotTakenForADeletion) {

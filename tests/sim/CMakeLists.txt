@@ -22,11 +22,12 @@ add_subdirectory(agent)
 add_subdirectory(gateway)
 add_subdirectory(graph)
 add_subdirectory(oracle)
+add_subdirectory(versions)
 add_subdirectory(weights)
 
 set(programs sim_test agent_sim_test gateway_sim_test graph_sim_test oracle_sim_test weights_sim_test)
 add_custom_target(simulations)
-add_dependencies(simulations ${programs})
+add_dependencies(simulations ${programs} versions_sim)
 
 # `make test-sim-short` runs three seeds of the workloads in which the seed decides most, and of those that cost little.
 function(dynamod_short_simulation program filter)

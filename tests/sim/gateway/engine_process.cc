@@ -1,6 +1,7 @@
 // The engine's side of the invariants.
 #include "sim/gateway/engine_process.h"
 
+#include <filesystem>
 #include <utility>
 
 #include <fmt/format.h>
@@ -45,6 +46,11 @@ void EngineProcess::kill() {
   changed_.notify_all();
 }
 
+bool EngineProcess::has_files(const std::string& directory) const {
+  return world_.open_disk ? std::filesystem::exists(directory)
+                          : volume_.holds.contains(digest_in(directory));
+}
+
 Async<> EngineProcess::crash_soon() {
   Environment& environment = world_.environment;
   co_await environment.loop.sleep_for(
@@ -59,7 +65,7 @@ Async<> EngineProcess::load(std::string name, std::string directory) {
     co_return fail(Error::Kind::kInternal, "out of memory");
   Environment& environment = world_.environment;
   const std::string digest = digest_in(directory);
-  if (world_.store.with_digest(digest)->content == Content::kRefusedByEngine)
+  if (!world_.open_disk && world_.store.with_digest(digest)->content == Content::kRefusedByEngine)
     co_return fail(Error::Kind::kBadRequest, "the weights do not fit the base model");
   std::set<std::string> occupants(loading_.begin(), loading_.end());
   for (const auto& [held, held_directory] : mock_.held()) occupants.insert(held);
@@ -68,7 +74,7 @@ Async<> EngineProcess::load(std::string name, std::string directory) {
   if (occupants.size() > environment.options.slots.host && !world_.models.may_be_kept(digest)) {
     environment.violate(fmt::format("demand exceeds the host slots of {} with {}", pod_, name));
   }
-  if (!volume_.holds.contains(digest)) {
+  if (!has_files(directory)) {
     environment.violate(fmt::format("{} loads {} from files that are not held", pod_, name));
   }
   const auto held = mock_.held().find(name);
@@ -122,7 +128,7 @@ Async<> EngineProcess::unload_when_idle(std::string name) {
 
 void EngineProcess::check_files() const {
   for (const auto& [name, directory] : mock_.held()) {
-    if (is_dead_ || volume_.holds.contains(digest_in(directory))) continue;
+    if (is_dead_ || has_files(directory)) continue;
     world_.environment.violate(fmt::format("{} released the files of {} too early", pod_, name));
   }
 }

@@ -2,6 +2,7 @@
 // slots, evictions and files are checked here, at the calls that the engine receives.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -10,6 +11,7 @@
 #include "agent/engine/mock_engine.h"
 #include "agent/mock_completions.h"
 #include "base/task_group.h"
+#include "sim/gateway/agent_disk.h"
 #include "sim/gateway/ailing_routes.h"
 #include "sim/gateway/batch_routes.h"
 #include "sim/gateway/models.h"
@@ -21,6 +23,8 @@ struct WorkerWorld {
   Environment& environment;
   ObjectStore& store;
   const Models& models;
+  // If it is set, each start of an agent calls it, and `store` and the pods' volumes are unused.
+  std::function<std::unique_ptr<AgentDisk>(const std::string& pod)> open_disk = {};
 };
 
 class EngineProcess {
@@ -59,6 +63,7 @@ class EngineProcess {
     }
   };
 
+  [[nodiscard]] bool has_files(const std::string& directory) const;
   Async<> crash_soon();
   Async<> unload_when_idle(std::string name);
   Async<> run_load(std::string name, std::string directory, std::shared_ptr<bool> has_ended);

@@ -79,11 +79,13 @@ struct WorkerPod::AgentProcess {
   explicit AgentProcess(WorkerPod& pod)
       : context(pod.world_.environment, pod.name_),
         storage(pod.world_.environment, pod.world_.store, pod.volume_),
+        disk(pod.world_.open_disk ? pod.world_.open_disk(pod.name_) : nullptr),
         link(pod.world_.environment, pod.engines_),
         transport(pod.world_.environment.net.client(pod.name_)),
-        core({context.get(), faults, storage, link}, {.base_model = kBaseModel,
-                                                      .slots = pod.world_.environment.options.slots,
-                                                      .naming = agent::Naming::kVersioned}),
+        core({context.get(), faults, disk ? disk->storage() : storage, link},
+             {.base_model = kBaseModel,
+              .slots = pod.world_.environment.options.slots,
+              .naming = agent::Naming::kVersioned}),
         metrics(context.get().executor, context.get().clock, *transport,
                 url_of(pod.engine_address()), engines::EngineKind::kVllm),
         monitor({context.get(), core, *transport, *transport, metrics},
@@ -96,7 +98,7 @@ struct WorkerPod::AgentProcess {
                  .kind = engine_kind(pod.world_.environment.options),
                  .direct_calls = agent::DirectCalls::kServed}),
         access(pod.world_.environment, link.traits().has_frontend ? core.handler() : carrier),
-        port(pod.world_.environment, pod.address(), access),
+        port(pod.world_.environment, pod.address(), disk ? disk->serve_files(access) : access),
         arrivals(pod.world_.environment, pod.name_, access),
         server(context.get().executor, context.get().clock, arrivals, agent_server_options()) {
     if (pod.world_.environment.options.has_fair_queue && !link.traits().has_frontend)
@@ -106,6 +108,7 @@ struct WorkerPod::AgentProcess {
   ProcessContext context;
   Faults faults;
   SimStorage storage;
+  std::unique_ptr<AgentDisk> disk;  // If there is one, it takes the place of `storage`.
   EngineLink link;
   std::unique_ptr<http::Transport> transport;
   agent::Agent core;
@@ -160,6 +163,7 @@ Async<> WorkerPod::run_agent(AgentProcess* process) {
   co_await process->monitor.stop();
   co_await process->metrics.stop();
   co_await process->core.stop();
+  if (process->disk) co_await process->disk->close();
   co_return Result<>();
 }
 

@@ -18,7 +18,9 @@
 #include "base/document/json_fields.h"
 #include "base/result.h"
 #include "base/system/clock.h"
+#include "base/text/duration.h"
 #include "gateway/options.h"
+#include "gateway/publishing/sources.h"
 #include "http/handler.h"
 #include "http/message.h"
 #include "kinds/model/folder.h"
@@ -53,6 +55,10 @@ gateway::GatewayOptions rendered_gateway_options(const json::object& container) 
     if (flag.starts_with("--frontend-url=")) options.frontend = url_of(kFrontendAddress);
     if (flag.starts_with("--adapters-from="))
       options.folders.push_back(kinds::parse_folder(value).value());
+    if (flag.starts_with("--publish-from="))
+      options.publish.sources.push_back(gateway::parse_publish_source(value).value());
+    if (flag.starts_with("--publish-expiry="))
+      options.publish.expiry = parse_duration(value).value();
   }
   for (const json::value& variable : array_in(container, "env")) {
     const std::string name = string_at(variable, "name");
@@ -242,7 +248,7 @@ void Deployments::start_gateway(GraphPod& pod) {
   gateways_.push_back(std::make_unique<GatewayProcess>(
       environment_, name, rendered_gateway_options(first_container(pod.pod_template))));
   pod.gateway = gateways_.back().get();
-  (void)pod.gateway->keys().replace(kClientKey).value();
+  if (requires_key) (void)pod.gateway->keys().replace(kClientKey).value();
   environment_.net.listen(pod.metrics_address(), pod.gateway->pages());
 }
 

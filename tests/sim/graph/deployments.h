@@ -73,7 +73,8 @@ class Deployments {
   // A new engine takes between half of this time and all of it to start.
   Duration start_time = std::chrono::seconds(6);
   Obstacle obstacle = Obstacle::kNone;
-  bool is_paused = false;  // Set it while the API server is down.
+  bool is_paused = false;    // Set it while the API server is down.
+  bool requires_key = true;  // New gateways admit only kClientKey.
 
  private:
   struct Deployment {

@@ -16,6 +16,16 @@
 {{- /* The default limit is for planned stops. A failed probe and `dynamod down` allow 60 s. */}}
 {{- $hasDefaultLimit := and (not (hasKey $flags "--drain-limit")) (eq $drainLimit "1800") }}
 {{- $shortGrace := add $drainDelay 60 10 }}
+{{- $env := $gateway.env | default list }}
+{{- if hasKey $flags "--publish-from" }}
+{{- /* A gateway that already publishes without the variable, as in release 0.5.0, may go on so. */}}
+{{- $variable := "DYNAMOD_REQUIRE_LASTING_CACHE" }}
+{{- $stored := lookup "apps/v1" "Deployment" $namespace "dynamod-gateway" | dig "spec" "template" "spec" "containers" list | toJson }}
+{{- $isEarlierUse := and (contains "--publish-from" $stored) (not (contains $variable $stored)) }}
+{{- if not (or $isEarlierUse (contains $variable (toJson $env))) }}
+{{- $env = append $env (dict "name" $variable "value" "true") }}
+{{- end }}
+{{- end }}
 {{- $selector := dict "app.kubernetes.io/name" "dynamod-gateway" }}
 {{- /* `dynamod uninstall` finds the objects by their labels. */}}
 {{- $labels := merge (dict "dynamod.dev/operator-namespace" .Release.Namespace) $selector (include "dynamod.labels" . | fromYaml) }}
@@ -168,7 +178,7 @@ spec:
         {{- range $gateway.extraArgs }}
         - {{ quote . }}
         {{- end }}
-        {{- with $gateway.env }}
+        {{- with $env }}
         env: {{ toJson . }}
         {{- end }}
         ports:

@@ -151,6 +151,10 @@ void add_gateway_flags(Command& command, GatewayFlags& flags) {
   add_flag(command, "api-keys-file", flags.api_keys_file,
            "file of the API keys that clients must send: one on each line, or YAML with tenants");
   add_publish_flags(command, options.publish);
+  add_option(command, "--require-lasting-cache", options.publish.requires_lasting_cache,
+             "without --publish-expiry, refuse to publish to workers whose caches end with their "
+             "pods; graphs and the chart set it")
+      .from(environment_name("require-lasting-cache"));
   add_folder_flag(command, options.folders, RelativePaths::kRefused);
   add_flag(command, "agent-token-file", flags.agent_token_file,
            "file of the ServiceAccount token for agents with --agent-auth; reread when it changes");

@@ -269,6 +269,18 @@ def test_a_gateway_that_creates_models_may_write_them(flags):
     assert verbs == {"get", "list", "watch", "create", "patch", "delete"}
 
 
+def test_a_new_gateway_that_publishes_requires_a_lasting_cache():
+    def variables(values):
+        [container] = gateway_objects(values)["Deployment"]["spec"]["template"]["spec"]["containers"]
+        return container.get("env", [])
+
+    required = {"name": "DYNAMOD_REQUIRE_LASTING_CACHE", "value": "true"}
+    waived = required | {"value": "false"}
+    assert variables({}) == []
+    assert variables({"extraArgs": ["--publish-from", "/run"]}) == [required]
+    assert variables({"extraArgs": ["--publish-from=/run"], "env": [waived]}) == [waived]
+
+
 def test_gateway_waits_for_long_answers_but_not_after_a_failed_probe():
     pod = gateway_objects({})["Deployment"]["spec"]["template"]
     [container] = pod["spec"]["containers"]

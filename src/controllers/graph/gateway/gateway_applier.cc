@@ -47,6 +47,7 @@ std::optional<kube::ObjectKey> graph_of_gateway(const kube::ObjectKey& gateway) 
 Async<GatewayState> GatewayApplier::ensure(GraphPtr graph, GatewayPlan plan, Tally* tally) {
   const PodSource source = gateway_source(plan);
   const ChildPtr before = caches_.children.find(kDeployments, plan.key);
+  if (before && publishes_to_any_cache(*before)) plan.requires_lasting_cache = false;
   RenderOptions options = options_;
   if (!before || before->metadata.annotation(kSource) != source.source ||
       before->metadata.controller_owner() == nullptr)

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "base/document/json_fields.h"
+#include "controllers/graph/names.h"
 #include "controllers/graph/operator_fixture.h"
 
 namespace dynamod::controllers::graph {
@@ -110,6 +111,31 @@ TEST_F(GatewayApplierTest, AgentsRequireTokensFromTheRestartAfterTheOperatorHasA
   patch(graph_path("g"), R"({"spec":{"restart":{"id":"1"}}})");
   run();
   EXPECT_TRUE(worker_pods().contains("ops/operator"));
+}
+
+TEST_F(GatewayApplierTest, OnlyANewUseOfPublishingRequiresALastingCache) {
+  const auto requires_lasting_cache = [this](const std::string& args) {
+    annotate(R"("dynamod.dev/gateway-args":")" + args + "\"");
+    const std::string pods =
+        encode_json(object_at(get(deployment_path("g-gateway")), "spec.template"));
+    EXPECT_THAT(pods, ::testing::HasSubstr(args));
+    return pods.contains("DYNAMOD_REQUIRE_LASTING_CACHE");
+  };
+  start_with_graph();
+  EXPECT_TRUE(requires_lasting_cache("--publish-from=/a"));
+  EXPECT_TRUE(requires_lasting_cache("--publish-from=/b"));
+
+  // Release 0.5.0 rendered no such variable.
+  const std::string earlier =
+      R"({"spec":{"containers":[{"name":"gateway","image":"dynamod:0","args":["--publish-from=/b"]}]}})";
+  const json::object annotations{{kTemplate, earlier}};
+  patch(deployment_path("g-gateway"),
+        encode_json(json::object{{"metadata", json::object{{"annotations", annotations}}},
+                                 {"spec", json::object{{"template", *decode_json(earlier)}}}}));
+  EXPECT_FALSE(requires_lasting_cache("--publish-from=/c"));
+  EXPECT_FALSE(requires_lasting_cache("--publish-from=/d"));
+  EXPECT_FALSE(requires_lasting_cache("--access-log"));
+  EXPECT_TRUE(requires_lasting_cache("--publish-from=/d"));
 }
 
 TEST_F(GatewayApplierTest, LeavesTheReplicasToAnAutoscaler) {

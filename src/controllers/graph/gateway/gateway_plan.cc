@@ -237,6 +237,7 @@ Result<std::optional<GatewayPlan>> plan_gateway(const kinds::DynamoGraphDeployme
   CHECK_OK(read_gateway_workers(graph, members, plan));
   plan.watches_idling = graph.metadata.annotations.contains(kinds::kIdleAfterAnnotation) ||
                         is_served_on_one_machine(graph);
+  plan.requires_lasting_cache = plan.args.has("--publish-from");
   const json::array* env = graph.spec.env.if_array();
   TRY(plan.trace_variables, trace_variables(graph.metadata.annotation(kTracesEndpoint),
                                             env != nullptr ? *env : json::array()));

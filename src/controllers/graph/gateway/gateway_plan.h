@@ -23,6 +23,8 @@ struct GatewayPlan {
   bool has_generations = false;      // Its workers have a minted suffix.
   bool has_versioned_names = false;  // Dynamo's workers use versioned names.
   bool watches_idling = false;       // Its workers can be idle or waking.
+  // It is no part of gateway_source(), so an upgrade replaces no pod for it.
+  bool requires_lasting_cache = false;
   json::array trace_variables = {};
   std::optional<std::int32_t> replicas = {};  // empty leaves them to an autoscaler
   std::string tls_secret = {};

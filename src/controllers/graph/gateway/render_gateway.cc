@@ -12,6 +12,8 @@
 #include "controllers/graph/injection/agent_auth.h"
 #include "controllers/graph/injection/planned_stop.h"
 #include "controllers/graph/render/container.h"
+#include "controllers/graph/render/env.h"
+#include "controllers/graph/render/pod_parts.h"
 #include "kinds/gateway_pod.h"
 #include "kube/encode.h"
 
@@ -28,6 +30,7 @@ constexpr Duration kShortDrainLimit = std::chrono::seconds(60);
 constexpr std::string_view kTlsDirectory = "/dynamod/tls";
 constexpr std::string_view kApiKeysDirectory = "/dynamod/api-keys";
 constexpr std::string_view kSecretsDirectory = "/dynamod/secrets";
+constexpr std::string_view kLastingCacheVariable = "DYNAMOD_REQUIRE_LASTING_CACHE";
 
 // The kubelet would expand $(NAME).
 std::string without_references(std::string_view text) {
@@ -100,6 +103,10 @@ json::object gateway_container(const GatewayPlan& plan, const std::string& image
   if (plan.watches_idling) {
     make_array(container, "env")
         .push_back(json::object{{"name", "DYNAMOD_WATCH_IDLING"}, {"value", "true"}});
+  }
+  if (plan.requires_lasting_cache) {
+    make_array(container, "env")
+        .push_back(json::object{{"name", kLastingCacheVariable}, {"value", "true"}});
   }
   for (const json::value& variable : plan.trace_variables)
     make_array(container, "env").push_back(variable);
@@ -227,6 +234,16 @@ Wanted gateway_service(const GatewayPlan& plan) {
 
 std::vector<Wanted> render_gateway(const GatewayPlan& plan, const RenderOptions& options) {
   return {gateway_deployment(plan, options), gateway_service(plan)};
+}
+
+bool publishes_to_any_cache(const Child& deployment) {
+  const auto publishes = [](const std::string& word) { return word.starts_with("--publish-from"); };
+  return std::ranges::any_of(array_at(fields_of(deployment.spec), "template.spec.containers"),
+                             [&](const json::value& entry) {
+                               const json::object& container = fields_of(entry);
+                               return std::ranges::any_of(texts_in(container, "args"), publishes) &&
+                                      !has_env(array_in(container, "env"), kLastingCacheVariable);
+                             });
 }
 
 PodSource gateway_source(const GatewayPlan& plan) {

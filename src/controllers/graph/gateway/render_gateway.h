@@ -18,4 +18,8 @@ namespace dynamod::controllers::graph {
 // Hash of what the user wrote for the gateway's pods. They are replaced only when it changes.
 [[nodiscard]] PodSource gateway_source(const GatewayPlan& plan);
 
+// Returns whether a stored gateway publishes without requiring a lasting cache, as one that release
+// 0.5.0 rendered does. It may go on doing so for as long as it has --publish-from.
+[[nodiscard]] bool publishes_to_any_cache(const Child& deployment);
+
 }  // namespace dynamod::controllers::graph

@@ -14,7 +14,6 @@
 #include "controllers/graph/injection/cache_volume.h"
 #include "controllers/graph/names.h"
 #include "controllers/graph/render/engine.h"
-#include "controllers/graph/render/env.h"
 #include "controllers/graph/render/pod_parts.h"
 #include "controllers/graph/weights/base_weights_change.h"
 #include "controllers/graph/weights/weights_choice.h"
@@ -24,6 +23,7 @@
 #include "kinds/names.h"
 #include "kinds/worker/container_reading.h"
 #include "kinds/worker/idle_state.h"
+#include "kinds/worker/pod_storage.h"
 #include "protocol/engines/command_line.h"
 #include "protocol/engines/hub_cache.h"
 #include "protocol/weights/pod_contract.h"
@@ -32,10 +32,9 @@ namespace dynamod::controllers::graph {
 
 namespace {
 
-// Kubernetes creates and deletes inline CSI volumes with their pod too.
-bool is_lasting_volume(const json::object* volume) {
-  return volume != nullptr && !is_empty_dir_volume(*volume) && !volume->contains("ephemeral") &&
-         !volume->contains("csi");
+bool has_lasting_volume(const json::array& volumes, std::string_view name) {
+  const json::object* volume = named(volumes, name);
+  return volume != nullptr && kinds::is_lasting_volume(*volume);
 }
 
 // A mount without a volume gets the claim of its name. A subPathExpr usually names the pod.
@@ -43,19 +42,7 @@ bool is_lasting_mount(const json::array& volumes, const json::object* mount) {
   if (mount == nullptr || mount->contains("subPathExpr")) return false;
   const std::string_view name = text_in(*mount, "name");
   const json::object* volume = named(volumes, name);
-  return volume == nullptr ? name != kCacheVolume : is_lasting_volume(volume);
-}
-
-// Returns "" if the container is no agent, or names no cache directory.
-std::string cache_directory_of(const json::object& container) {
-  if (!kinds::is_agent_container(container)) return "";
-  constexpr std::string_view kFlag = "--cache-dir=";
-  const std::vector<std::string> words = words_of(container);
-  for (auto word = words.begin(); word != words.end(); ++word) {
-    if (word->starts_with(kFlag)) return word->substr(kFlag.size());
-    if (*word + "=" == kFlag && word + 1 != words.end()) return *(word + 1);
-  }
-  return literal_env(array_in(container, "env"), "DYNAMOD_CACHE_DIR").value_or("");
+  return volume == nullptr ? name != kCacheVolume : kinds::is_lasting_volume(*volume);
 }
 
 }  // namespace
@@ -77,9 +64,9 @@ bool cache_outlives_pods(const kinds::DynamoGraphDeployment& graph,
   for (const char* list : {"containers", "initContainers"}) {
     for (const json::value& entry : array_in(pod, list)) {
       const json::object& agent = fields_of(entry);
-      const std::string directory = cache_directory_of(agent);
+      const std::string directory = kinds::cache_directory_of(agent);
       if (directory.empty()) continue;
-      if (const json::object* mount = mount_holding(agent, directory))
+      if (const json::object* mount = kinds::mount_holding(agent, directory))
         return is_lasting_mount(volumes, mount);
       // No registry has this image. The local node runs it as a process, with the machine's paths.
       if (text_in(agent, "image") == "dynamod") return directory.starts_with('/');
@@ -88,7 +75,7 @@ bool cache_outlives_pods(const kinds::DynamoGraphDeployment& graph,
   }
   const json::object* mount = named(
       array_in(kinds::main_container(inherited_worker.pod_template), "volumeMounts"), kCacheVolume);
-  return mount == nullptr ? is_lasting_volume(named(volumes, kCacheVolume))
+  return mount == nullptr ? has_lasting_volume(volumes, kCacheVolume)
                           : is_lasting_mount(volumes, mount);
 }
 
@@ -116,7 +103,7 @@ std::optional<std::string> idle_download_warning(const kinds::DynamoGraphDeploym
                        inherited_worker.name, fix);
   };
   if (has_managed_weights(inherited_worker)) {
-    if (is_lasting_volume(named(volumes, weights::kFilesVolume))) return std::nullopt;
+    if (has_lasting_volume(volumes, weights::kFilesVolume)) return std::nullopt;
     return warning(fmt::format("give it a persistentVolumeClaim or a hostPath named {}",
                                weights::kFilesVolume));
   }
@@ -125,7 +112,7 @@ std::optional<std::string> idle_download_warning(const kinds::DynamoGraphDeploym
   if (!kinds::engine_of(main, graph.spec.backend_framework) ||
       !weights::is_repository_name(read_base_weights(main, "").model) ||
       line.variables.find(engines::kHubOfflineVariable) != nullptr ||
-      is_lasting_mount(volumes, mount_holding(main, hub_cache_path(main, line))))
+      is_lasting_mount(volumes, kinds::mount_holding(main, hub_cache_path(main, line))))
     return std::nullopt;
   return warning("mount a persistentVolumeClaim or a hostPath, and set HF_HOME to its path");
 }

@@ -2,7 +2,6 @@
 #include "controllers/graph/injection/agent_access.h"
 
 #include <algorithm>
-#include <filesystem>
 #include <utility>
 
 #include <fmt/format.h>
@@ -10,6 +9,7 @@
 #include "base/document/json_fields.h"
 #include "controllers/graph/render/env.h"
 #include "controllers/graph/render/pod_parts.h"
+#include "kinds/worker/pod_storage.h"
 #include "protocol/engines/engine_environment.h"
 
 namespace dynamod::controllers::graph {
@@ -20,12 +20,6 @@ namespace {
 constexpr std::string_view kAgentPaths[] = {
     "/dev/null",    "/dynamod/adapters", "/etc/ssl/certs",   "/lib/ld.so",
     "/lib64/ld.so", "/proc/self",        "/usr/bin/dynamod", "/usr/lib/ld.so"};
-
-bool is_within(std::string_view path, std::string_view directory) {
-  while (directory.ends_with('/')) directory.remove_suffix(1);
-  return path.starts_with(directory) &&
-         (path.size() == directory.size() || path[directory.size()] == '/');
-}
 
 // If a variable has several definitions, the kubelet uses the last.
 const json::object* last_definition(const json::object& container, std::string_view name) {
@@ -78,7 +72,8 @@ std::string hub_cache_path(const json::object& engine, const engines::CommandLin
   for (const json::value& mount : array_in(engine, "volumeMounts")) {
     const std::string_view path = text_in(fields_of(mount), "mountPath");
     const std::size_t home_size = path.find("/.cache");
-    if (home_size != std::string_view::npos && is_within(kDefault, path.substr(home_size)))
+    if (home_size != std::string_view::npos &&
+        kinds::is_within_directory(kDefault, path.substr(home_size)))
       return fmt::format("{}{}", path.substr(0, home_size), kDefault);
   }
   return "";
@@ -153,25 +148,13 @@ void share_variable_sources(json::object& agent, const json::object& engine) {
   }
 }
 
-const json::object* mount_holding(const json::object& container, std::string_view path) {
-  if (!path.starts_with('/')) return nullptr;
-  const std::string normal = std::filesystem::path(path).lexically_normal().string();
-  const json::object* found = nullptr;
-  std::string_view directory;
-  for (const json::value& mount : array_in(container, "volumeMounts")) {
-    const std::string_view candidate = text_in(fields_of(mount), "mountPath");
-    if (candidate.size() <= directory.size() || !is_within(normal, candidate)) continue;
-    found = mount.if_object();
-    directory = candidate;
-  }
-  return found;
-}
-
 const json::object* shareable_mount(const json::object& engine, std::string_view path) {
-  const json::object* found = mount_holding(engine, path);
+  const json::object* found = kinds::mount_holding(engine, path);
   if (found == nullptr || !text_in(*found, "subPathExpr").empty()) return nullptr;
   const std::string_view directory = text_in(*found, "mountPath");
-  const auto is_hidden = [directory](std::string_view own) { return is_within(own, directory); };
+  const auto is_hidden = [directory](std::string_view own) {
+    return kinds::is_within_directory(own, directory);
+  };
   return std::ranges::any_of(kAgentPaths, is_hidden) ? nullptr : found;
 }
 
@@ -182,7 +165,7 @@ bool share_path(json::object& agent, const json::object& engine, std::string_vie
   // A mount point cannot be created inside a read-only volume.
   for (const json::value& own : array_in(agent, "volumeMounts")) {
     const std::string_view own_directory = text_in(fields_of(own), "mountPath");
-    if (is_within(own_directory, directory))
+    if (kinds::is_within_directory(own_directory, directory))
       return text_in(fields_of(own), "name") == text_in(*mount, "name");
   }
   json::object copy{

@@ -23,9 +23,6 @@ void share_variable(json::object& agent, std::string_view agent_name, const json
 // Copies the engine's `envFrom` under the prefix of protocol/engines/engine_environment.h.
 void share_variable_sources(json::object& agent, const json::object& engine);
 
-// Returns the innermost volume mount that holds `path`, or null.
-[[nodiscard]] const json::object* mount_holding(const json::object& container,
-                                                std::string_view path);
 // The engine's volume mount that holds `path`. Null if there is none, or if the agent cannot have
 // it: it would hide the agent's own files, or its subPathExpr needs the engine's variables.
 [[nodiscard]] const json::object* shareable_mount(const json::object& engine,

@@ -80,13 +80,20 @@ class PublishingFleet(CopyingFleet):
         endpoints = self.models()[name].get("status", {}).get("endpoints", [])
         return [endpoint["podName"] for endpoint in endpoints if endpoint["ready"]]
 
-    def agent_process(self, pod: str) -> int:
+    def process_of(self, pod: str, command: str = "agent") -> int:
         uid = self.get("pod", pod)["metadata"]["uid"]
         for entry in Path("/proc").glob("[0-9]*"):
             with contextlib.suppress(OSError):
-                if b"\0agent\0" in (entry / "cmdline").read_bytes() and uid in str((entry / "cwd").readlink()):
+                words = (entry / "cmdline").read_bytes().split(b"\0")
+                if command.encode() in words and uid in str((entry / "cwd").readlink()):
                     return int(entry.name)
-        raise LookupError(f"the agent of {pod} is not running")
+        raise LookupError(f"the {command} of {pod} is not running")
+
+    def disks_with(self, digest: str) -> set[str]:
+        """Returns the workers whose caches have these files."""
+        pods = [name.removeprefix("pod/") for name in self.pods("worker")]
+        copy = f"cwd/adapters/adapters/{digest.removeprefix('sha256:')}"
+        return {pod for pod in pods if Path(f"/proc/{self.process_of(pod)}/{copy}").exists()}
 
     def kill(self, *pods: str) -> None:
         """Their caches are lost too."""
@@ -95,7 +102,7 @@ class PublishingFleet(CopyingFleet):
     @contextlib.contextmanager
     def hanging(self, *pods: str) -> Iterator[None]:
         """Their agents stop during the block. Afterwards, new workers replace them."""
-        agents = [self.agent_process(pod) for pod in pods]
+        agents = [self.process_of(pod) for pod in pods]
         for agent in agents:
             os.kill(agent, signal.SIGSTOP)
         try:

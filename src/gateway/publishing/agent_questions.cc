@@ -25,6 +25,10 @@ constexpr Duration kQuestionPause = std::chrono::milliseconds(250);
 // Once one worker has read the files, another that hangs may delay the call by this much.
 constexpr Duration kSecondReaderLimit = std::chrono::seconds(4);
 constexpr std::size_t kFailedReadersMax = 8;
+// A worker that has not confirmed a replacement by the first time no longer delays the trainer. The
+// message may still reach it until the second.
+constexpr Duration kAnnouncementWait = std::chrono::seconds(3);
+constexpr Duration kAnnouncementLimit = std::chrono::minutes(1);
 
 // Returns true if workers are usable but none can publish, so that waiting would not help.
 bool lacks_support(const BaseWorkers& base) {
@@ -51,6 +55,12 @@ std::string cause_of(const Result<Answer>& answer) {
 }
 
 }  // namespace
+
+struct AgentQuestions::Announcement {
+  std::string body;
+  std::size_t awaited = 0;
+  Broadcast changed;
+};
 
 // Without a digest and a reason, the worker itself has failed.
 struct AgentQuestions::Reading {
@@ -172,6 +182,37 @@ Async<> AgentQuestions::read(std::shared_ptr<Round> round, WorkerPtr worker, Dur
     reading.failure.message = cause_of(answer);
   }
   round->changed.notify_all();
+  co_return Result<>();
+}
+
+Task<> AgentQuestions::announce(BasePtr base, placement::Replacement replacement) {
+  if (replacement.generation <= 1) co_return;  // A new model has no earlier version.
+  const auto announcement = std::make_shared<Announcement>();
+  announcement->body = encode_json(json::object{{"uid", replacement.uid},
+                                                {"generation", replacement.generation},
+                                                {"digest", replacement.digest}});
+  for (const Keeper& one : base->keepers(nullptr)) {
+    ++announcement->awaited;
+    tasks_.spawn("announce a replacement", announce_to(announcement, one.worker));
+  }
+  const auto is_over = [&] { return announcement->awaited == 0; };
+  (void)co_await wait_for(context_.clock, announcement->changed, kAnnouncementWait, is_over);
+}
+
+Async<> AgentQuestions::announce_to(std::shared_ptr<Announcement> announcement, WorkerPtr worker) {
+  http::Request request{.method = "POST",
+                        .target = std::string(placement::kReplacementsPath),
+                        .headers = {{"Content-Type", "application/json"}},
+                        .body = http::text_body(announcement->body)};
+  auto calling = upstream_.call_worker(worker, std::move(request));
+  const Result<Answer> answer =
+      co_await with_timeout(context_.clock, kAnnouncementLimit, "the agent", std::move(calling));
+  if (!answer || answer->response.status != 200) {
+    context_.log.warning("A worker may still serve a replaced version to other gateways",
+                         {{"pod", worker->pod.name}, {"error", cause_of(answer)}});
+  }
+  --announcement->awaited;
+  announcement->changed.notify_all();
   co_return Result<>();
 }
 

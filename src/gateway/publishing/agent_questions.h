@@ -1,5 +1,5 @@
 // Asks agents for what a trainer's call needs: the digest of its files, or the engine's settings. A
-// gateway never reads a source itself.
+// gateway never reads a source itself. It also tells them which version a call has published.
 #pragma once
 
 #include <expected>
@@ -10,6 +10,7 @@
 #include "base/task_group.h"
 #include "gateway/attempts/upstream_client.h"
 #include "gateway/publishing/failures.h"
+#include "protocol/placement/replacement.h"
 
 namespace dynamod::gateway {
 
@@ -31,9 +32,14 @@ class AgentQuestions {
   // Returns any worker's answer to placement::kEngineSettingsPath. It retries until the hold limit.
   [[nodiscard]] Task<CallResult> settings(BasePtr base);
 
+  // Makes all workers refuse new requests for the model's earlier versions. It waits only a few
+  // seconds for a worker that hangs.
+  [[nodiscard]] Task<> announce(BasePtr base, placement::Replacement replacement);
+
   Task<> stop() { return tasks_.stop(); }
 
  private:
+  struct Announcement;
   struct Reading;
   struct Round;
 
@@ -45,6 +51,7 @@ class AgentQuestions {
   Task<std::vector<Reading>> read_on(std::vector<BaseWorkers::Keeper> keepers,
                                      const TrainerCall* call, Duration limit);
   Async<> read(std::shared_ptr<Round> round, WorkerPtr worker, Duration limit);
+  Async<> announce_to(std::shared_ptr<Announcement> announcement, WorkerPtr worker);
 
   Context context_;
   SharedState& shared_;

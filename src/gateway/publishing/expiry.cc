@@ -10,7 +10,6 @@
 #include "base/text/timestamp.h"
 #include "base/with_timeout.h"
 #include "kinds/model/dynamo_model.h"
-#include "kinds/model/folder_model.h"
 
 namespace dynamod::gateway {
 
@@ -18,8 +17,6 @@ namespace {
 
 constexpr int kPeriodsInExpiry = 4;
 constexpr Duration kUsePause = std::chrono::seconds(1);
-// It leaves most of the API client's rate to first requests.
-constexpr Duration kFolderUsePause = std::chrono::milliseconds(100);
 
 }  // namespace
 
@@ -28,10 +25,8 @@ Async<> Expiry::review_use(ModelPtr known) {
   CO_TRY(const kinds::DynamoModel model, co_await client_.get<kinds::DynamoModel>(key));
   const Result<WallTime> recorded = parse_time(model.metadata.annotation(kinds::kUsedAtAnnotation));
   stored_[known->name] = recorded.value_or(context_.clock.wall());
-  const bool may_expire = models_ == Models::kFromFolders
-                              ? kinds::is_folder_model(model.metadata)
-                              : !model.metadata.annotation(kinds::kPublisherAnnotation).empty();
-  if (!recorded || !may_expire) co_return Result<>();
+  if (!recorded || model.metadata.annotation(kinds::kPublisherAnnotation).empty())
+    co_return Result<>();
   const WallTime now = context_.clock.wall();
   const WallTime used =
       std::chrono::floor<std::chrono::seconds>(shared_.activity.last_use(known->name, now));
@@ -46,33 +41,15 @@ Async<> Expiry::review_use(ModelPtr known) {
   if (now - *recorded <= expiry_ + (expiry_ / kPeriodsInExpiry)) co_return Result<>();
   const client::RemoveOptions options{.resource_version = model.metadata.resource_version};
   CO_CHECK(co_await client_.remove<kinds::DynamoModel>(key, options));
-  if (models_ == Models::kFromFolders) {
-    context_.log.info("The model of a folder is deleted",
-                      {{"model", known->name}, {"cause", "it has expired"}});
-  } else {
-    context_.log.info("A published model has expired, and is deleted",
-                      {{"model", known->name}, {"publisher", known->publisher.str()}});
-  }
+  context_.log.info("A published model has expired, and is deleted",
+                    {{"model", known->name}, {"publisher", known->publisher.str()}});
   co_return Result<>();
 }
 
-// There may be a thousand models from folders, so they are read only if the catalogue shows that a
-// write is due.
-bool Expiry::is_due(const Model& model, Duration lead) {
-  const WallTime now = context_.clock.wall();
-  const WallTime used = shared_.activity.last_use(model.name, now);
-  if (models_ == Models::kPublished) return used - stored_[model.name] > lead;
-  const WallTime stored = std::max(stored_[model.name], model.used_at);
-  const Duration period = expiry_ / kPeriodsInExpiry;
-  return used - stored > period || now - stored > expiry_ + period;
-}
-
 Async<> Expiry::review(Duration lead) {
-  const bool is_for_folders = models_ == Models::kFromFolders;
-  const Router& router = shared_.router;
-  for (const ModelPtr& model : is_for_folders ? router.from_folders() : router.published("")) {
-    if (!is_due(*model, lead)) continue;
-    if (is_for_folders) co_await context_.clock.sleep_for(kFolderUsePause);
+  for (const ModelPtr& model : shared_.router.published("")) {
+    const WallTime used = shared_.activity.last_use(model->name, context_.clock.wall());
+    if (used - stored_[model->name] <= lead) continue;
     Result<> done = co_await review_use(model);
     if (!done && done.error().kind == Error::Kind::kConflict) done = co_await review_use(model);
     if (!done && done.error().kind != Error::Kind::kNotFound) {

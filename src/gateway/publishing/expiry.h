@@ -1,13 +1,11 @@
-// Deletes models that are no longer used: published ones, such as those of a trainer that has
-// crashed, or those from folders.
+// Deletes published models that are no longer used, such as those of a trainer that has crashed.
 // Gateways share the time of a model's last use through an annotation on its DynamoModel.
 //
 // A gateway records only its own requests, so every gateway that serves these models needs
-// --publish-expiry or --adapters-from. A model is deleted between one and one and a half times the
-// expiry after its last use.
+// --publish-expiry. A model is deleted between one and one and a half times the expiry after its
+// last use.
 #pragma once
 
-#include <cstdint>
 #include <map>
 #include <string>
 
@@ -19,12 +17,9 @@ namespace dynamod::gateway {
 
 class Expiry {
  public:
-  enum class Models : std::uint8_t { kPublished, kFromFolders };
-
   // The references must outlive the object.
-  Expiry(const Context& context, SharedState& shared, client::KubeClient& client, Models models,
-         Duration expiry)
-      : context_(context), shared_(shared), client_(client), models_(models), expiry_(expiry) {}
+  Expiry(const Context& context, SharedState& shared, client::KubeClient& client, Duration expiry)
+      : context_(context), shared_(shared), client_(client), expiry_(expiry) {}
 
   // Runs until it is cancelled.
   [[nodiscard]] Async<> run();
@@ -34,7 +29,6 @@ class Expiry {
  private:
   // Reviews the models whose last use is later than the stored one by more than `lead`.
   Async<> review(Duration lead);
-  [[nodiscard]] bool is_due(const Model& model, Duration lead);
   // Stores the model's last use if this gateway knows a later one. Otherwise it deletes the model
   // if that has expired.
   Async<> review_use(ModelPtr known);
@@ -42,7 +36,6 @@ class Expiry {
   const Context& context_;
   SharedState& shared_;
   client::KubeClient& client_;
-  Models models_;
   Duration expiry_;
   std::map<std::string, WallTime> stored_;  // The key is the model's name.
 };

@@ -3,6 +3,9 @@
 // or deletes the object if no version was ever accepted. Another publisher's object is never
 // changed.
 //
+// The digest is the trainer's pin, like one in a user's manifest. A version that is lost therefore
+// fails, and is never replaced by whatever the trainer has saved at its path since.
+//
 // If the gateway is killed during a call, or cannot write, nothing is restored. The new version
 // then stays in the spec, and if it cannot be loaded, the previous one serves until the next load
 // or a rollback. Calls through several gateways at once can exceed a publisher's limit by a few
@@ -19,6 +22,7 @@
 #include "gateway/shared_state.h"
 #include "kinds/model/dynamo_model.h"
 #include "kube/client/kube_client.h"
+#include "protocol/placement/replacement.h"
 
 namespace dynamod::gateway {
 
@@ -34,6 +38,12 @@ class Publication {
   // Succeeds once this gateway serves the version and each role has a worker that keeps it. It
   // waits a few seconds for a second copy. `digest` is that of the files at the call's URI.
   [[nodiscard]] Task<CallResult> load(BasePtr base, std::string digest);
+
+  // Describes the version that a successful load() has published.
+  [[nodiscard]] placement::Replacement replacement() const {
+    return {written_.metadata.uid, written_.metadata.generation, written_.spec.source->digest};
+  }
+
   // Deletes the object, and waits until this gateway no longer serves it. Fails with 404 if the
   // publisher has no such model.
   [[nodiscard]] Task<CallResult> unload();

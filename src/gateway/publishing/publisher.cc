@@ -35,8 +35,9 @@ Publisher::Publisher(const Context& context, SharedState& shared, client::KubeCl
       shared_(shared),
       client_(client),
       transport_(agents),
-      expiry_(context_, shared, client, Expiry::Models::kPublished, shared.options.publish.expiry),
+      expiry_(context_, shared, client, shared.options.publish.expiry),
       agents_(context, shared, agents),
+      cache_check_(shared.options, client),
       tasks_(context.executor) {}
 
 void Publisher::start() {
@@ -90,7 +91,6 @@ Task<CallResult> Publisher::dispatch(const TrainerCall* call, Usage* usage) {
 }
 
 Task<CallResult> Publisher::load(const TrainerCall* call, Usage* usage) {
-  const SteadyTime end = context_.clock.now() + kCallLimit;
   const std::optional<Target> owner = shared_.router.find(call->name);
   const bool is_own = owner && owner->model && owner->model->publisher == call->publisher() &&
                       owner->model->object == published_object(call->name);
@@ -104,16 +104,20 @@ Task<CallResult> Publisher::load(const TrainerCall* call, Usage* usage) {
   const CountGuard keeps_workers(base->demand().publications);
   // Only stop() cancels what follows, so the entry needs no guard.
   const auto entry = usage->loading.insert(call->name);
+  CallResult result = co_await publish(call, base);
+  usage->loading.erase(entry);
+  co_return result;
+}
+
+Task<CallResult> Publisher::publish(const TrainerCall* call, BasePtr base) {
+  const SteadyTime end = context_.clock.now() + kCallLimit;
   Publication publication(context_, shared_, client_, *call, end);
   co_await publication.begin();
-  const std::expected<std::string, ApiError> digest = co_await agents_.digest(call, base, end);
-  CallResult result;
-  if (digest) {
-    result = co_await publication.load(base, *digest);
-  } else {
-    result = std::unexpected(digest.error());
-  }
-  usage->loading.erase(entry);
+  CO_TRY(std::string digest, co_await agents_.digest(call, base, end));
+  // Workers that were idle or scaled to zero exist only now.
+  CO_CHECK(co_await cache_check_.run(call, base));
+  CallResult result = co_await publication.load(base, std::move(digest));
+  if (result) co_await agents_.announce(base, publication.replacement());
   co_return result;
 }
 

@@ -1,7 +1,8 @@
 // Carries out trainers' calls, on the thread that owns the Kubernetes client. For a load, it checks
 // the name and the publisher's limits, gets the files' digest from agents (agent_questions.h), and
-// then writes a DynamoModel (publication.h). All lasting state is in the DynamoModels, so any
-// gateway replica can take the next call.
+// then writes a DynamoModel (publication.h). Before it answers, it has the agents refuse the name's
+// earlier versions. All lasting state is in the DynamoModels, so any gateway replica can take the
+// next call.
 #pragma once
 
 #include <chrono>
@@ -13,6 +14,7 @@
 
 #include "base/task_group.h"
 #include "gateway/publishing/agent_questions.h"
+#include "gateway/publishing/cache_check.h"
 #include "gateway/publishing/expiry.h"
 #include "kube/client/kube_client.h"
 
@@ -53,6 +55,7 @@ class Publisher {
   Async<> serve(std::shared_ptr<Submitted> submitted);
   Task<CallResult> dispatch(const TrainerCall* call, Usage* usage);
   Task<CallResult> load(const TrainerCall* call, Usage* usage);
+  Task<CallResult> publish(const TrainerCall* call, BasePtr base);
   Task<CallResult> describe(const TrainerCall* call);
   [[nodiscard]] std::expected<BasePtr, ApiError> choose_base(const TrainerCall& call) const;
   [[nodiscard]] std::expected<void, ApiError> check_room(const TrainerCall& call,
@@ -65,6 +68,7 @@ class Publisher {
   http::Transport& transport_;
   Expiry expiry_;
   AgentQuestions agents_;
+  CacheCheck cache_check_;
   std::map<std::string, Usage> usage_;
   TaskGroup tasks_;
 };

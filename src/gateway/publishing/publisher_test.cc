@@ -32,6 +32,15 @@ class PublisherTest : public GatewayTest {
     start();
   }
 
+  // `volume` is the member of the cache's volume that gives its source.
+  void add_worker_with_cache(std::string_view volume) {
+    const std::string pod = fmt::format(
+        R"({{"spec":{{"volumes":[{{"name":"v",{}}}],"containers":[{{"name":"dynamod-agent",
+            "args":["--cache-dir=/cache"],"volumeMounts":[{{"name":"v","mountPath":"/cache"}}]}}]}}}})",
+        volume);
+    add_worker(parsed(pod)).state.capabilities.emplace_back("versioned-names");
+  }
+
   void see(char step) { answer_with(files_of_step(step)); }
 
   void answer_with(const Reply& reply) {
@@ -59,12 +68,12 @@ class PublisherTest : public GatewayTest {
     propagate();
   }
 
-  void accept(const json::value& within = json::array{"file:///run"}) {
+  void accept() {
     const json::object accepted{{"modelName", "policy"},
                                 {"sourceHash", sha256_hex("file:///run/a")},
                                 {"revision", "r1"},
                                 {"digest", stored("spec.source.digest")},
-                                {"within", within}};
+                                {"within", json::array{"file:///run"}}};
     write_status({{"accepted", accepted}});
   }
 
@@ -131,6 +140,77 @@ TEST_F(PublisherTest, ReturnsOnlyWhenTwoWorkersKeepTheVersion) {
   EXPECT_EQ(call.headers.get("x-dynamod-digest"), digest_of_step('1'));
   EXPECT_THAT(send({.target = "/v1/models"}).body, HasSubstr(digest_of_step('1')));
   EXPECT_THAT(scrape(), HasSubstr(R"(publishing_calls_total{call="load",result="ok"} 1)"));
+}
+
+TEST_F(PublisherTest, ReturnsOnlyWhenAllWorkersRefuseTheReplacedVersion) {
+  start_fleet(3);
+  publish('1');
+  see('2');
+  const ClientCall& call = begin_call("load");
+  agents_[2].usual.delay = seconds(2);
+  accept();
+  load_on(0);
+  load_on(1);
+  EXPECT_FALSE(call.is_done);
+  loop.run_for(seconds(2));
+  EXPECT_EQ(call.status, 200);
+  const json::object replacement{
+      {"uid", stored("metadata.uid")}, {"generation", 2}, {"digest", digest_of_step('2')}};
+  for (ScriptedAgent& agent : agents_) {
+    EXPECT_EQ(agent.seen.back().target, "/v1/replacements");
+    EXPECT_EQ(agent.seen.back().body, encode_json(replacement));
+  }
+
+  see('2');
+  const std::string worker = send(chat("policy")).worker();
+  const ScriptedAgent& answering = agents_.at(std::stoul(worker.substr(1)));
+  EXPECT_EQ(answering.seen.back().headers.get("x-dynamod-generation"), "2");
+}
+
+TEST_F(PublisherTest, AWorkerThatHangsDoesNotHoldUpAReplacement) {
+  start_fleet(3);
+  publish('1');
+  see('2');
+  ClientCall& call = begin_call("load");
+  agents_[2].usual.delay = kNever;
+  accept();
+  load_on(0);
+  load_on(1);
+  EXPECT_EQ(finish(call).status, 200);
+  EXPECT_LT(call.took, seconds(5));
+}
+
+TEST_F(PublisherTest, ANewUseNeedsALastingCacheOnEveryWorker) {
+  options_.publish.requires_lasting_cache = true;
+  add_worker_with_cache(R"("persistentVolumeClaim":{"claimName":"cache"})");
+  add_worker_with_cache(R"("hostPath":{"path":"/var/cache"})");
+  start_fleet(0);
+  publish('1');
+
+  add_worker_with_cache(R"("emptyDir":{})");
+  see('2');
+  propagate();
+  const ClientCall& call = finish(begin_call("load"));
+  EXPECT_EQ(call.status, 409);
+  EXPECT_EQ(call.error("code"), "no_lasting_cache");
+  EXPECT_THAT(call.error("message"),
+              ::testing::AllOf(HasSubstr("cache of w2"), HasSubstr("named dynamod-adapters"),
+                               HasSubstr("--publish-expiry")));
+  EXPECT_EQ(stored("spec.source.digest"), digest_of_step('1'));
+}
+
+TEST_F(PublisherTest, DisposableStepsNeedNoLastingCache) {
+  options_.publish.requires_lasting_cache = true;
+  options_.publish.expiry = seconds(100);
+  add_worker_with_cache(R"("emptyDir":{})");
+  start_fleet(1);
+  publish('1');
+}
+
+TEST_F(PublisherTest, AnEarlierUseNeedsNoLastingCache) {
+  add_worker_with_cache(R"("emptyDir":{})");
+  start_fleet(1);
+  publish('1');
 }
 
 TEST_F(PublisherTest, DoesNotWaitForAWorkerThatIsLost) {
@@ -273,14 +353,6 @@ TEST_F(PublisherTest, DoesNotUnloadTheModelOfAnotherGraph) {
                                   "spec":{"modelName":"policy","baseModelName":"other"}})json"));
   start_fleet();
   EXPECT_EQ(finish(begin_call("unload")).status, 404);
-}
-
-TEST_F(PublisherTest, RefusesAnOperatorThatIgnoresThePrefixes) {
-  start_fleet();
-  ClientCall& call = begin_call("load");
-  accept(json::array());
-  EXPECT_EQ(finish(call).status, 501);
-  EXPECT_EQ(stored("metadata.uid"), "");
 }
 
 TEST_F(PublisherTest, TouchesNoObjectOfAnother) {

@@ -10,6 +10,7 @@
 #include "base/text/ascii.h"
 #include "protocol/lora/source_terms.h"
 #include "protocol/placement/peers.h"
+#include "protocol/placement/replacement.h"
 
 namespace dynamod::gateway {
 
@@ -81,6 +82,8 @@ void add_carry_headers(http::Headers& headers, const Target& target, Fetch fetch
   add(placement::kSourceHeader, model.version.source);
   if (!model.version.revision.empty()) add(placement::kRevisionHeader, model.version.revision);
   if (!model.terms.empty()) headers.add(std::string(placement::kTermsHeader), model.terms.str());
+  if (!model.publisher.empty())
+    add(placement::kGenerationHeader, std::to_string(model.observed_generation));
   if (target.is_canary()) {
     headers.set(placement::kVersionHeader, std::string(placement::kCanaryVersion));
   } else {

@@ -40,7 +40,7 @@ def test_trl_publishes_200_versions_through_two_gateways_while_a_worker_is_kille
             for line in steps.stdout:
                 if line == f"{VERSIONS // 2}\n":
                     pod = a_keeper(fleet)
-                    os.kill(fleet.agent_process(pod), signal.SIGKILL)
+                    os.kill(fleet.process_of(pod), signal.SIGKILL)
                     fleet.kill(pod)
         assert steps.returncode == 0
         result = json.loads(line)

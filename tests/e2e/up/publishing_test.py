@@ -1,8 +1,10 @@
 """Trainers publish through two gateways of a graph. tests/e2e/trainers has TRL's client and real vLLM."""
 
+import http.client
 import json
 import os
 import shutil
+import signal
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -11,7 +13,8 @@ import pytest
 
 from conftest import START_SECONDS, eventually
 from harness.copying_fleet import BASE
-from harness.publishing_fleet import HELLO, PublishingFleet, digest_of, save
+from harness.mock_fleet import chat
+from harness.publishing_fleet import HELLO, TRAINER_PORT, PublishingFleet, digest_of, save
 from harness.up import lora
 
 
@@ -90,8 +93,7 @@ def test_one_name_and_one_path_take_step_after_step(fleet):
         for file in path.iterdir():
             os.utime(file, (0, 0))  # as an archive with fixed times leaves them
         assert fleet.load("policy", path, step % 2).status == 200
-        assert fleet.served("policy", step % 2) == digest
-        assert fleet.served("policy", 1 - step % 2, x_dynamod_require_digest=digest) == digest
+        assert [fleet.served("policy", gateway) for gateway in (1 - step % 2, step % 2)] == [digest] * 2
     with ThreadPoolExecutor(4) as pool:
         assert {answer.status for answer in pool.map(lambda n: fleet.load("policy", path, n % 2), range(4))} == {200}
     assert fleet.models()["policy"]["metadata"]["generation"] == 6
@@ -100,12 +102,35 @@ def test_one_name_and_one_path_take_step_after_step(fleet):
     os.truncate(path / "adapter_model.safetensors", 100)
     assert code(fleet.load("policy", path)) == (400, "InvalidAdapter")
     assert fleet.served("policy") == digest
+    assert len(fleet.disks_with(digest)) >= 2
     assert fleet.unload("policy").status == 200
     assert fleet.served("policy") == "404"
+    eventually(lambda: not fleet.disks_with(digest), "caches without the unloaded files")
     assert fleet.unload("policy").status == 404
     digest = save(path, 9)
     assert fleet.load("policy", path).status == 200
     assert fleet.served("policy") == digest
+
+
+def test_a_gateway_that_lags_does_not_answer_with_the_replaced_weights(fleet):
+    path = fleet.run / "lagging"
+    old = save(path, 1)
+    assert fleet.load("lagging", path).status == 200
+    assert fleet.served("lagging", 1) == old
+    new = save(path, 2)
+    lagging = fleet.process_of(fleet.pods("gateway")[1].removeprefix("pod/"), "gateway")
+    connection = http.client.HTTPConnection(fleet.gateways[1], TRAINER_PORT, timeout=START_SECONDS)
+    os.kill(lagging, signal.SIGSTOP)
+    try:
+        assert fleet.load("lagging", path).status == 200
+        # The request reaches the gateway together with the news of the version.
+        connection.request("POST", "/v1/chat/completions", json.dumps(chat("lagging", max_tokens=1)))
+    finally:
+        os.kill(lagging, signal.SIGCONT)
+    assert connection.getresponse().headers["x-dynamod-digest"] == new
+    assert fleet.dynamod("kubectl", "rollout", "undo", "lagging").returncode == 0
+    eventually(lambda: [fleet.served("lagging", gateway) for gateway in (0, 1)] == [old] * 2, "the rollback")
+    assert fleet.unload("lagging").status == 200
 
 
 def test_a_version_gets_its_second_copy_when_a_second_worker_comes(tmp_path):
@@ -113,13 +138,18 @@ def test_a_version_gets_its_second_copy_when_a_second_worker_comes(tmp_path):
         digest = save(small.run / "step", 1)
         assert small.load("policy", small.run / "step").status == 200
         shutil.rmtree(small.run / "step")
+        lazy = save(small.run / "lazy", 2)
+        added = small.dynamod("kubectl", "add", "lazy", small.run / "lazy", "--placement=OnDemand")
+        assert (added.returncode, small.served("lazy")) == (0, lazy), added.stderr
+        save(small.run / "lazy", 3)
         small.kubectl("wait", "--for=condition=Ready", "dynamomodels", "--all", f"--timeout={START_SECONDS}s")
         [first] = small.keepers("policy")
         scale = [{"op": "replace", "path": "/spec/components/0/replicas", "value": 2}]
         small.kubectl("patch", "dgd/fleet", "--type=json", "--patch", json.dumps(scale))
         eventually(lambda: len(small.keepers("policy")) == 2, "the second copy")
+        eventually(lambda: len(small.disks_with(lazy)) == 2, "the second copy of a model that keeps none loaded")
         small.kill(first)
-        assert small.served("policy") == digest
+        assert (small.served("policy"), small.served("lazy")) == (digest, lazy)
 
 
 def test_a_call_does_not_wait_for_a_holder_that_hangs(fleet):

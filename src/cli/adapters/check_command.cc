@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include "adapter/cache/scratch_cache.h"
 #include "adapter/download/archive.h"
 #include "adapter/sources/hub_config.h"
 #include "adapter/verify/slot_use.h"
@@ -126,9 +127,14 @@ Async<> check(AdapterDoors* doors, const CheckFlags* flags) {
   CO_TRY(const std::optional<adapter::BaseModel> base, co_await read_checked_base(doors, flags));
   CO_TRY(const adapter::EngineLimits engine, checked_engine(*flags));
   CO_TRY(const lora::SourceTerms terms, checked_terms(*flags, *doors->files));
+  adapter::CacheOptions cache = prepare_cache(flags->cache, doors->env);
+  // A copy of a local directory would save no download.
+  adapter::ScratchCache scratch;
+  if (flags->uri.starts_with("file:")) {
+    CO_TRY(cache.root, scratch.make_in(cache.root));
+  }
   adapter::Store store(doors->services(), make_sources(*doors),
-                       {.cache = prepare_cache(flags->cache, doors->env),
-                        .expected = {.engine = engine, .base = base}});
+                       {.cache = std::move(cache), .expected = {.engine = engine, .base = base}});
   CO_CHECK(store.open());
   TaskGroup progress(doors->executor);
   const auto watch = std::make_shared<adapter::Watch>();

@@ -85,6 +85,7 @@ def test_a_path_names_an_adapter(tmp_path, monkeypatch, command, argument):
     ran = dynamod(tmp_path, *command, argument.format(here=tmp_path.name, path=tmp_path))
     assert ran.returncode == 0, ran.stderr
     assert f"file://{tmp_path}/" in ran.stdout
+    assert len(list((tmp_path / "cache").rglob("*.safetensors"))) == (0 if command == ["check"] else 1)
 
 
 @pytest.mark.parametrize("command", [["check"], ["cache", "add"]])

@@ -14,6 +14,7 @@ namespace {
 
 constexpr Duration kStartingPeriod = std::chrono::seconds(1);
 constexpr Duration kReadyPeriod = std::chrono::seconds(5);
+constexpr Duration kCacheSweepPeriod = std::chrono::seconds(2);
 constexpr Duration kPollPauseMin = std::chrono::milliseconds(100);
 // A gateway waits three heartbeats for its snapshot, so this must be well below that.
 constexpr Duration kRestartCheckLimit = std::chrono::seconds(1);
@@ -44,6 +45,14 @@ Async<> Adapters::watch_engine() {
     co_await services_.clock.sleep_for(kPollPauseMin);
     auto is_requested = [this] { return requested_poll_ > started_polls_; };
     (void)co_await wait_for(services_.clock, polls_changed_, period - kPollPauseMin, is_requested);
+  }
+}
+
+Async<> Adapters::sweep_cache() {
+  for (;;) {
+    co_await services_.clock.sleep_for(kCacheSweepPeriod);
+    const Result<> swept = co_await services_.storage.sweep(services_.clock.now());
+    warn_if_failed("sweep the cache", swept);
   }
 }
 

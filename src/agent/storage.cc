@@ -6,13 +6,16 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "adapter/copies/record_files.h"
+#include "agent/fetch/cache_keeper.h"
 #include "base/system/files.h"
 #include "base/system/unique_fd.h"
 
 namespace dynamod::agent {
 
 namespace {
+
+// Each round asks a few more sources whether copies may go.
+constexpr int kSourceCheckRoundsMax = 8;
 
 // The file must exist: a new one would lack the header.
 Result<> append_durably(const std::string& path, std::string_view text) {
@@ -45,6 +48,7 @@ class DiskStorage final : public Storage {
               Replicate replicate)
       : store_(store),
         offload_(offload),
+        keeper_(store, offload),
         before_fetch_(std::move(before_fetch)),
         replicate_(std::move(replicate)),
         journal_(store.cache().agent_file("journal.json")),
@@ -52,21 +56,18 @@ class DiskStorage final : public Storage {
 
   Async<adapter::Fetched> fetch(std::string uri, adapter::Pin pin,
                                 std::shared_ptr<adapter::Watch> watch) override {
-    if (before_fetch_) co_await before_fetch_();
-    // A gateway gives every published version both of these terms.
-    const bool is_published = !pin.terms.digest.empty() && !pin.terms.within.empty();
-    if (is_published) published_models_.insert(pin.owner);
-    CO_TRY(adapter::Fetched fetched,
-           co_await store_.fetch(std::move(uri), std::move(pin), std::move(watch)));
-    if (is_published) note_published(fetched.adapter.digest);
+    auto start = [this, uri = std::move(uri), pin, watch = std::move(watch)] {
+      return store_.fetch(uri, pin, watch);
+    };
+    CO_TRY(adapter::Fetched fetched, co_await with_room<adapter::Fetched>(std::move(start)));
+    co_await keeper_.note_read(pin.owner, !fetched.was_cached);
     co_return fetched;
   }
 
   Async<adapter::Resolved> resolve(std::string uri, adapter::Pin pin) override {
-    if (before_fetch_) co_await before_fetch_();
-    const bool is_published = pin.wants_digest;
-    CO_TRY(adapter::Resolved resolved, co_await store_.resolve_for(std::move(uri), std::move(pin)));
-    if (is_published) note_published(resolved.digest);
+    auto start = [this, uri = std::move(uri), pin] { return store_.resolve_for(uri, pin); };
+    CO_TRY(adapter::Resolved resolved, co_await with_room<adapter::Resolved>(std::move(start)));
+    if (!pin.only_lists) co_await keeper_.note_read(pin.owner, true);
     co_return resolved;
   }
 
@@ -80,21 +81,12 @@ class DiskStorage final : public Storage {
     });
   }
 
-  void note_served(const std::string& uid, const std::string& digest) override {
-    auto write = [root = store_.cache().root(), uid, digest] {
-      (void)adapter::update_record(root, uid, [&](auto& record) { add_served(record, digest); });
-    };
-    offload_.run(std::move(write), [] {});
+  Task<placement::RetentionAnswer> retain(placement::RetentionUpdate update,
+                                          SteadyTime now) override {
+    return keeper_.take(std::move(update), now);
   }
 
-  void note_deleted(const std::string& uid) override {
-    if (published_models_.erase(uid) == 0) return;
-    auto write = [root = store_.cache().root(), uid] {
-      (void)adapter::update_record(root, uid, [](auto& record) { record.served.clear(); });
-    };
-    offload_.run(std::move(write), [] {});
-    is_sweep_due_ = true;
-  }
+  Async<> sweep(SteadyTime now) override { return keeper_.sweep(now); }
 
   Async<bool> is_intact(std::string digest) override {
     return offload(offload_, [this, digest = std::move(digest)] -> Result<bool> {
@@ -118,22 +110,16 @@ class DiskStorage final : public Storage {
   }
 
   Async<> hold_only(std::set<std::string> digests) override {
-    is_sweep_due_ = true;
-    return offload(offload_, [this, digests = std::move(digests)] {
+    auto change = [this, digests = std::move(digests)] {
       return set_holds(store_.cache(), digests);
-    });
+    };
+    const Result<> changed = co_await offload(offload_, std::move(change));
+    keeper_.note_release();
+    co_return changed;
   }
 
   Async<> keep_alive() override {
-    auto renew = [this] { return store_.cache().keep_alive(); };
-    CO_CHECK(co_await offload(offload_, std::move(renew)));
-    // A trainer makes versions without end, often on the disk that it needs for its checkpoints.
-    if (published_.empty() || !std::exchange(is_sweep_due_, false)) co_return Result<>();
-    auto sweep = [this, digests = published_] { return store_.cache().remove_unused(digests); };
-    CO_TRY(const adapter::Cache::Swept swept, co_await offload(offload_, std::move(sweep)));
-    for (const std::string& digest : swept.gone) published_.erase(digest);
-    is_sweep_due_ |= swept.has_recent;
-    co_return Result<>();
+    return offload(offload_, [this] { return store_.cache().keep_alive(); });
   }
 
   [[nodiscard]] std::string folder_of(const std::string& digest) const override {
@@ -165,9 +151,16 @@ class DiskStorage final : public Storage {
   }
 
  private:
-  void note_published(const std::string& digest) {
-    published_.insert(digest.substr(digest.find(':') + 1));
-    is_sweep_due_ = true;
+  template <class T>
+  Async<T> with_room(std::function<Async<T>()> start) {
+    if (before_fetch_) co_await before_fetch_();
+    for (int round = 0;; ++round) {
+      const std::uint64_t checks_before = keeper_.finished_checks();
+      Result<T> result = co_await start();
+      if (!lacks_cache_room(result) || round == kSourceCheckRoundsMax) co_return result;
+      co_await keeper_.check_sources();
+      if (keeper_.finished_checks() == checks_before) co_return result;
+    }
   }
 
   Async<std::string> read_if_present(std::string path) {
@@ -180,13 +173,11 @@ class DiskStorage final : public Storage {
 
   adapter::Store& store_;
   Offload& offload_;
+  CacheKeeper keeper_;
   std::function<Task<>()> before_fetch_;
   Replicate replicate_;
   std::string journal_;
   std::string demand_names_;
-  std::set<std::string> published_;  // These are digests.
-  std::set<std::string> published_models_;
-  bool is_sweep_due_ = false;
   std::unique_ptr<Files> files_ = make_real_files();
 };
 

@@ -12,11 +12,19 @@
 #include "adapter/cache/room_request.h"
 #include "adapter/store.h"
 #include "agent/group/sync_api.h"
+#include "protocol/placement/retention.h"
 
 namespace dynamod::agent {
 
 // 10,000 adapters that are all being replaced take 10 MB, and the log may be three times as long.
 inline constexpr std::size_t kJournalSizeMax = std::size_t{128} << 20;
+
+// Returns whether a fetch or a resolve has failed because the cache has no room.
+template <class T>
+[[nodiscard]] bool lacks_cache_room(const Result<T>& result) {
+  return !result &&
+         adapter::source_reason(result.error()) == lora::EndpointReason::kCapacityExceeded;
+}
 
 class Storage {
  public:
@@ -39,11 +47,14 @@ class Storage {
     co_return Result<>();
   }
 
-  // This content is now the model's stable version. The cache evicts it and its predecessor last.
-  virtual void note_served(const std::string& /*uid*/, const std::string& /*digest*/) {}
+  // Takes the operator's names and deletions; see fetch/cache_keeper.h.
+  [[nodiscard]] virtual Task<placement::RetentionAnswer> retain(
+      placement::RetentionUpdate /*update*/, SteadyTime /*now*/) {
+    co_return placement::RetentionAnswer();
+  }
 
-  // The model is deleted, so no rollback needs its versions.
-  virtual void note_deleted(const std::string& /*uid*/) {}
+  // Removes the copies that nobody names any more. Call it every few seconds.
+  [[nodiscard]] virtual Async<> sweep(SteadyTime /*now*/) { co_return Result<>(); }
 
   // Whether the cached files are still whole. If so, the cache holds them as after a fetch.
   [[nodiscard]] virtual Async<bool> is_intact(std::string digest) = 0;

@@ -27,6 +27,7 @@ std::string encode_about(const CachedAdapter& adapter) {
                                   {"revision", adapter.revision},
                                   {"bytes", adapter.bytes},
                                   {"boot", adapter.boot},
+                                  {"swept", adapter.is_swept},
                                   {"files", std::move(files)}});
 }
 
@@ -37,6 +38,7 @@ CachedAdapter decode_about(const json::value& value) {
   adapter.uri = text_in(object, "uri");
   adapter.revision = text_in(object, "revision");
   adapter.boot = text_in(object, "boot");
+  adapter.is_swept = true_in(object, "swept");
   adapter.bytes = static_cast<std::uint64_t>(integer_in(object, "bytes"));
   for (const json::value& file : array_in(object, "files")) {
     if (!file.is_object()) continue;
@@ -178,6 +180,10 @@ Result<std::optional<CachedAdapter>> Cache::read_about(const std::string& digest
   return adapter;
 }
 
+WallTime Cache::last_use(const std::string& digest) const {
+  return changed_at(place("about", digest + ".json"));
+}
+
 Result<std::optional<CachedAdapter>> Cache::take_unverified(const std::string& digest) {
   TRY(const DiskFile guard, lock());
   TRY(auto adapter, read_about(digest));
@@ -309,6 +315,7 @@ Result<CachedAdapter> Cache::publish(const Partial& partial, const std::string& 
   about.digest = content_digest(about.files);
   about.folder = place("adapters", about.digest);
   about.boot = options_.boot;
+  about.is_swept = options_.is_swept || !options_.agent.empty();
   CHECK_OK(remove_unlisted(partial.folder(), about.files));
   TRY(const DiskFile guard, lock());
   TRY(std::optional<Totals> totals, noted_totals(guard));

@@ -9,8 +9,8 @@
 //   how many bytes it will take, and becomes sources/<fingerprint> in the end
 //   holds/<agent>/<digest>   an engine holds it; holds/<agent>/agent is locked while the agent
 //   lives
-//   reads-1/                 what was read for which model (copies/record_files.h)
-//   snapshots-1/             what `dynamod serve` must not lose (snapshot_list.h)
+//   reads-1/                 what was read for which model, and which versions the operator has
+//   named (copies/record_files.h, retention.h)
 //   *-request-1              adapters that need another engine (room_request.h)
 //   lock                     has the totals, so that a start counts nothing while there is room
 //
@@ -27,9 +27,11 @@
 #include <string>
 #include <vector>
 
+#include "adapter/cache/copy_use.h"
 #include "adapter/cache/digest.h"
 #include "adapter/cache/disk.h"
-#include "adapter/cache/snapshot_list.h"
+#include "adapter/cache/disk_space.h"
+#include "adapter/cache/eviction_board.h"
 #include "base/system/clock.h"
 
 namespace dynamod::adapter {
@@ -43,7 +45,8 @@ struct CachedAdapter {
   std::vector<FileDigest> files;
   std::string boot = {};  // since when its files are known to be whole
   WallTime used{};
-  bool held = false;  // only list() says it
+  bool held = false;      // only list() says it
+  bool is_swept = false;  // It was fetched for a model, and goes when none has it.
 };
 
 struct CacheOptions {
@@ -62,6 +65,7 @@ struct CacheOptions {
   unsigned floor_percent = 0;
   // The caller hashes every file that it finds, so those of another boot or node are kept.
   bool is_verified_by_caller = false;
+  bool is_swept = false;  // It sets that member of what is published here, as an `agent` does.
 };
 
 // A place for what is being fetched, ours until it is destroyed.
@@ -163,22 +167,26 @@ class Cache {
     std::uint64_t bytes = 0;
   };
 
-  // Removes broken downloads, then what nobody holds, in the order of sort_for_eviction(), until
-  // `bytes` more fit; and what has been left for long.
+  // Removes broken downloads, then what nobody holds, in the order of EvictionRank, until `bytes`
+  // more fit; and what has been left for long.
   [[nodiscard]] Result<Removed> make_room(std::uint64_t bytes);
   // Nobody finds it any more. False when somebody holds it: then its files stay until it is
   // released or fetched again.
   [[nodiscard]] Result<bool> remove(const std::string& digest);
-  // Everything that nobody holds or fetches.
+  // Everything that nobody holds or fetches, except the only copies of serving and previous
+  // versions.
   [[nodiscard]] Result<Removed> clear();
 
-  struct Swept {
-    std::set<std::string> gone;
-    bool has_recent = false;  // One was spared only because it has just been read.
-  };
+  [[nodiscard]] Result<std::vector<std::string>> digests() const { return digests_in("adapters"); }
 
-  // Removes those that no agent holds, unless they are a model's current or previous version.
-  [[nodiscard]] Result<Swept> remove_unused(std::set<std::string> digests);
+  // Maps each digest in the cache to the time of its last use.
+  using LastUses = std::map<std::string, WallTime>;
+  [[nodiscard]] Result<LastUses> last_uses() const;
+  // Removes these copies, and returns those that it has spared: they are held, or were used since.
+  [[nodiscard]] Result<std::set<std::string>> remove_unused(const LastUses& copies);
+
+  [[nodiscard]] EvictionBoard& board() { return *board_; }
+
   // Reads it all again. What is wrong, or "".
   [[nodiscard]] Result<std::string> verify(const CachedAdapter& adapter) const;
 
@@ -221,19 +229,41 @@ class Cache {
   [[nodiscard]] Result<std::vector<std::string>> partials() const;
   [[nodiscard]] static Result<std::optional<DiskFile>> lock_partial(const std::string& folder);
   [[nodiscard]] Result<std::vector<Partial>> broken_downloads() const;
-  KeptSnapshots find_snapshots(const std::vector<CachedAdapter>& adapters);
-  [[nodiscard]] std::uint64_t only_copy_bytes(const std::vector<CachedAdapter>& adapters);
-  Result<Removed> remove_locked(std::uint64_t bytes_wanted);
+  [[nodiscard]] WallTime last_use(const std::string& digest) const;
   [[nodiscard]] Result<> remove_adapter(const std::string& digest) const;
   [[nodiscard]] Result<> sweep() const;
   [[nodiscard]] Result<> forget_sources() const;
   Result<std::uint64_t> used_bytes();
   [[nodiscard]] Result<std::int64_t> room_left(std::uint64_t used, unsigned free_percent) const;
 
+  // cache_eviction.cc
+  struct Shortage;
+
+  struct Victim {
+    const CachedAdapter* adapter;
+    EvictionRank rank;
+  };
+
+  struct OriginCheck {
+    std::string stamp = {};
+    bool has_content = false;
+  };
+
+  [[nodiscard]] Result<Shortage> shortage(std::uint64_t used, std::uint64_t bytes_wanted) const;
+  EvictionRank checked_rank(const CachedAdapter& adapter, const CopyUses& uses);
+  bool ask_source(const CachedAdapter& adapter, const CopyUses& uses);
+  std::vector<Victim> choose_victims(const std::vector<CachedAdapter>& adapters,
+                                     const CopyUses& uses, const Shortage& missing,
+                                     std::int64_t& freed);
+  std::unexpected<Error> no_room(const std::vector<CachedAdapter>& adapters, const CopyUses& uses,
+                                 NoRoom state);
+  Result<Removed> remove_locked(std::uint64_t bytes_wanted);
+
   CacheOptions options_;
   std::optional<DiskFile> alive_;
   std::map<std::string, std::uint64_t> sizes_;  // of adapters by digest, as they were last read
-  OnlyCopies only_copies_;
+  std::map<std::string, OriginCheck> origins_;  // of local directories, by the copy's digest
+  std::unique_ptr<EvictionBoard> board_ = std::make_unique<EvictionBoard>();
 };
 
 }  // namespace dynamod::adapter

@@ -1,4 +1,4 @@
-// What may be removed, in which order, and how. Names go first, under the lock, so that nobody
+// How much room there is, and how copies go. Names go first, under the lock, so that nobody
 // finds half an adapter; files are removed from the trash.
 #include <algorithm>
 #include <charconv>
@@ -287,100 +287,6 @@ Result<> Cache::forget_sources() const {
   return {};
 }
 
-// It leaves out those that an engine holds.
-KeptSnapshots Cache::find_snapshots(const std::vector<CachedAdapter>& adapters) {
-  std::set<std::string> removable;
-  for (const CachedAdapter& adapter : adapters) {
-    if (!adapter.held) removable.insert(adapter.digest);
-  }
-  return only_copies_.among(options_.root, removable);
-}
-
-// It counts those that an engine holds too, because unloading them would make no room.
-std::uint64_t Cache::only_copy_bytes(const std::vector<CachedAdapter>& adapters) {
-  std::set<std::string> held;
-  for (const CachedAdapter& adapter : adapters) {
-    if (adapter.held) held.insert(adapter.digest);
-  }
-  const KeptSnapshots snapshots = only_copies_.among(options_.root, held);
-  std::uint64_t bytes = 0;
-  for (const CachedAdapter& adapter : adapters) {
-    if (snapshots.only_copies.contains(adapter.digest)) bytes += adapter.bytes;
-  }
-  return bytes;
-}
-
-// Broken downloads go first, then adapters.
-Result<Cache::Removed> Cache::remove_locked(std::uint64_t bytes_wanted) {
-  CHECK_OK(sweep());
-  TRY(auto downloads, broken_downloads());
-  // Another agent may be about to resume a base model, so only a new download displaces one.
-  if (bytes_wanted == 0 && options_.is_verified_by_caller) downloads.clear();
-  TRY(auto adapters, list());
-  const std::set<std::string> versions = sort_for_eviction(options_.root, adapters);
-  const KeptSnapshots snapshots = find_snapshots(adapters);
-  std::vector<CachedAdapter> others;
-  for (CachedAdapter& adapter : std::exchange(adapters, {}))
-    (snapshots.evicted_last.contains(adapter.digest) ? adapters : others).push_back(std::move(adapter));
-  std::ranges::move(others, std::back_inserter(adapters));
-  std::uint64_t used = 0;
-  std::uint64_t held = 0;  // of that, by engines or as an only copy
-  for (CachedAdapter& adapter : adapters) {
-    used += adapter.bytes;
-    adapter.held |= snapshots.only_copies.contains(adapter.digest);
-    if (adapter.held) held += adapter.bytes;
-  }
-  std::uint64_t broken = 0;
-  for (const Partial& partial : downloads) broken += partial.bytes();
-  const auto wanted = static_cast<std::int64_t>(bytes_wanted);
-  TRY(const DiskSpace before, disk_space(options_.root));
-  const bool is_below_floor = before.free_bytes < free_target_of(before, options_.floor_percent);
-  const unsigned floor = is_below_floor ? 0 : options_.floor_percent;
-  Removed removed;
-  for (;;) {
-    TRY(const std::int64_t spare, room_left(used, options_.keep_free_percent));
-    if (spare >= wanted) break;
-    TRY(const std::int64_t room, room_left(used, floor));
-    // Nothing is removed for what cannot fit.
-    const auto free = static_cast<std::int64_t>(used - held + broken);
-    if (bytes_wanted > 0 && room + free < wanted) {
-      TRY(const DiskSpace disk, disk_space(options_.root));
-      const std::uint64_t only_copies = only_copy_bytes(adapters);
-      return fail(Error::Kind::kTooLarge, no_room_text({.root = options_.root,
-                                                        .disk = disk,
-                                                        .limit_bytes = options_.bytes_max,
-                                                        .wanted_bytes = bytes_wanted,
-                                                        .held_bytes = held - only_copies,
-                                                        .removable_bytes = used - held + broken,
-                                                        .only_copy_bytes = only_copies}));
-    }
-    if (!downloads.empty()) {
-      removed.bytes += bytes_on_disk(downloads.back().folder());
-      broken -= downloads.back().bytes();
-      CHECK_OK(discard(downloads.back()));
-      downloads.pop_back();
-    } else {
-      const auto oldest =
-          std::ranges::find(adapters.rbegin(), adapters.rend(), false, &CachedAdapter::held);
-      if (oldest == adapters.rend()) break;
-      if (snapshots.evicted_last.contains(oldest->digest) && (bytes_wanted == 0 || room >= wanted))
-        break;
-      // Nodes often stay near the target, and a rollback needs these versions.
-      if (versions.contains(oldest->digest)) {
-        TRY(const std::int64_t urgent, room_left(used, options_.keep_free_percent * 4 / 5));
-        if (urgent >= wanted) break;
-      }
-      CHECK_OK(remove_adapter(oldest->digest));
-      used -= oldest->bytes;
-      ++removed.adapters;
-      removed.bytes += oldest->bytes;
-      adapters.erase(std::next(oldest).base());
-    }
-  }
-  CHECK_OK(forget_sources());
-  return removed;
-}
-
 Result<Cache::Removed> Cache::make_room(std::uint64_t bytes) {
   TRY(const DiskFile guard, lock());
   return remove_locked(bytes);
@@ -394,27 +300,30 @@ Result<bool> Cache::remove(const std::string& digest) {
   return is_free;
 }
 
-Result<Cache::Swept> Cache::remove_unused(std::set<std::string> digests) {
-  constexpr Duration kRecent = std::chrono::seconds(20);
+Result<Cache::LastUses> Cache::last_uses() const {
+  TRY(const auto cached, digests());
+  LastUses uses;
+  for (const std::string& digest : cached) uses.emplace(digest, last_use(digest));
+  return uses;
+}
+
+Result<std::set<std::string>> Cache::remove_unused(const LastUses& copies) {
+  std::set<std::string> spared;
+  TRY(const auto trash, digests_in("trash"));
+  if (copies.empty() && trash.empty()) return spared;
   TRY(const DiskFile guard, lock());
-  CHECK_OK(touch(guard.path()));
-  TRY(auto adapters, list());
-  const std::set<std::string> versions = sort_for_eviction(options_.root, adapters);
-  const KeptSnapshots snapshots = find_snapshots(adapters);
-  Swept swept{std::move(digests)};
-  for (const CachedAdapter& adapter : adapters) {
-    if (!swept.gone.contains(adapter.digest)) continue;
-    const bool is_needed = adapter.held || versions.contains(adapter.digest) ||
-                           snapshots.only_copies.contains(adapter.digest);
-    if (is_needed || age_of(place("about", adapter.digest + ".json"), guard.path()) < kRecent) {
-      swept.gone.erase(adapter.digest);
-      swept.has_recent |= !is_needed;
+  for (const std::string& digest : trash) CHECK_OK(remove_tree(place("trash", digest)));
+  TRY(const auto held, all_held());
+  for (const auto& [digest, used] : copies) {
+    const WallTime last = last_use(digest);
+    if (held.contains(digest) || (last != used && last != WallTime())) {
+      spared.insert(digest);
     } else {
-      CHECK_OK(remove_adapter(adapter.digest));
+      CHECK_OK(remove_adapter(digest));
     }
   }
-  if (!swept.gone.empty()) CHECK_OK(forget_sources());
-  return swept;
+  if (spared.size() < copies.size()) CHECK_OK(forget_sources());
+  return spared;
 }
 
 Result<Cache::Removed> Cache::clear() {
@@ -422,13 +331,14 @@ Result<Cache::Removed> Cache::clear() {
   CHECK_OK(sweep());
   TRY(const auto downloads, broken_downloads());
   TRY(const auto adapters, list());
+  TRY(const RecordSurvey survey, survey_records(options_.root));
   Removed removed;
   for (const Partial& partial : downloads) {
     removed.bytes += bytes_on_disk(partial.folder());
     CHECK_OK(discard(partial));
   }
   for (const CachedAdapter& adapter : adapters) {
-    if (adapter.held) continue;
+    if (adapter.held || checked_rank(adapter, survey.uses) >= EvictionRank::kOnlyPrevious) continue;
     CHECK_OK(remove_adapter(adapter.digest));
     ++removed.adapters;
     removed.bytes += adapter.bytes;

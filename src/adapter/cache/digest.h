@@ -15,6 +15,10 @@ inline constexpr std::size_t kSha256Digits = 64;
 
 // Whether it has the form of what hex() gives.
 [[nodiscard]] bool is_digest(std::string_view text);
+// Returns the digits of a digest, with or without its "sha256:".
+[[nodiscard]] inline std::string hex_of_digest(std::string_view digest) {
+  return std::string(digest.substr(digest.find(':') + 1));
+}
 
 class Sha256 {
  public:

@@ -42,7 +42,7 @@ std::string no_room_text(const NoRoom& state) {
   if (state.only_copy_bytes != 0) {
     const bool is_limited = state.limit_bytes != 0 && fits_volume;
     return fmt::format(
-        "{}: {} of it are the only copies of serving or previous versions{}. {}, or delete "
+        "{}: {} of it are the only copies of serving versions{}. {}, or delete "
         "adapters",
         start, size_text(state.only_copy_bytes),
         state.held_bytes == 0 ? "" : ", and engines hold " + size_text(state.held_bytes),

@@ -31,7 +31,7 @@ struct NoRoom {
   std::uint64_t wanted_bytes = 0;
   std::uint64_t held_bytes = 0;       // the content that engines use
   std::uint64_t removable_bytes = 0;  // the rest of the cache
-  std::uint64_t only_copy_bytes = 0;  // the snapshots that exist nowhere else; see snapshot_list.h
+  std::uint64_t only_copy_bytes = 0;  // the serving versions that exist nowhere else
 };
 
 // Names the limit that applies, the volume or --cache-size, and what raises it.

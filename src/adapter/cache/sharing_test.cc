@@ -76,7 +76,7 @@ TEST(CacheKeepFree, KeepsAModelsVersionsWhileTheTargetIsNear) {
   const std::string previous = add_text(cache, "previous");
   const std::string other = add_text(cache, "other");
   ASSERT_TRUE(update_record(folder.path(), "uid", [&previous](ModelRecord& record) {
-    record = {.reads = {{.source = sha256_hex("uri"), .digest = previous}}, .served = {previous}};
+    set_names(record, {.uid = "uid", .previous = {"sha256:" + previous}}, WallTime());
   }));
   ASSERT_TRUE(cache.release(previous) && cache.release(other));
   (void)add_text(cache, "new");

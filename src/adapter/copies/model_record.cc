@@ -1,7 +1,9 @@
-// {"format":1,"reads":[{"source":"...","digest":"...","revision":"...",...}],"served":["..."]}
+// {"format":1,"reads":[{"source":"...","digest":"...","revision":"...",...}],"served":["..."],
+//  "names":{...},"namedAt":MS,"retired":["..."]}
 #include "adapter/copies/model_record.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <utility>
 
@@ -14,6 +16,17 @@ namespace {
 
 constexpr std::int64_t kRecordFormat = 1;
 constexpr std::size_t kServedVersionsMax = 2;
+// A copy that is forgotten here is swept later, as one that was never named.
+constexpr std::size_t kRetiredDigestsMax = 32;
+// No message is under way for this long, so a larger difference means that a clock was set back.
+constexpr Duration kNamesReorderedWithin = std::chrono::seconds(30);
+
+std::vector<std::string> named_hexes(const ModelRecord& record) {
+  if (!record.names) return record.served;
+  std::vector<std::string> digests = record.names->all();
+  for (std::string& digest : digests) digest = hex_of_digest(digest);
+  return digests;
+}
 
 }  // namespace
 
@@ -40,6 +53,7 @@ std::optional<ContentRead> find_read(const ModelRecord& record, const ContentRea
 
 void add_read(ModelRecord& record, ContentRead read) {
   std::vector<ContentRead>& reads = record.reads;
+  std::erase(record.retired, read.digest);
   for (ContentRead& earlier : reads) {
     if (earlier.source != read.source || earlier.digest != read.digest) continue;
     if (!read.chat_template) read.chat_template = earlier.chat_template;
@@ -48,18 +62,38 @@ void add_read(ModelRecord& record, ContentRead read) {
   if (read.revision.empty() && find_read(record, read)) return;  // it adds nothing
   std::erase(reads, read);
   reads.insert(reads.begin(), read);
-  for (auto last = reads.end(); reads.size() > kReadsPerModelMax;) {
+  const std::vector<std::string> named = named_hexes(record);
+  for (auto last = reads.end(); reads.size() > kReadsPerModelMax && last != reads.begin();) {
     --last;
-    const bool is_needed = std::ranges::count(record.served, last->digest) > 0 &&
+    const bool is_needed = std::ranges::count(named, last->digest) > 0 &&
                            std::ranges::find(reads, last->digest, &ContentRead::digest) == last;
     if (!is_needed) last = reads.erase(last);
   }
 }
 
-void add_served(ModelRecord& record, const std::string& digest) {
-  std::erase(record.served, digest);
-  record.served.insert(record.served.begin(), digest);
-  record.served.resize(std::min(record.served.size(), kServedVersionsMax));
+void set_names(ModelRecord& record, placement::NamedDigests names, WallTime at) {
+  names.probe = {};
+  const bool is_late = at < record.named_at && record.named_at - at < kNamesReorderedWithin;
+  if (record.names == names || is_late) return;
+  std::vector<std::string>& retired = record.retired;
+  if (record.names) {
+    for (std::string& digest : named_hexes(record)) retired.push_back(std::move(digest));
+  }
+  record.served.clear();
+  for (const std::vector<std::string>* list : {&names.serving, &names.previous}) {
+    if (!list->empty()) record.served.push_back(hex_of_digest(list->front()));
+  }
+  record.names = std::move(names);
+  record.named_at = std::chrono::floor<std::chrono::milliseconds>(at);
+  for (const std::string& digest : named_hexes(record)) std::erase(retired, digest);
+  while (retired.size() > kRetiredDigestsMax) retired.erase(retired.begin());
+}
+
+std::set<std::string> digests_in_record(const ModelRecord& record) {
+  std::set<std::string> digests(record.retired.begin(), record.retired.end());
+  for (std::string& digest : named_hexes(record)) digests.insert(std::move(digest));
+  for (const ContentRead& read : record.reads) digests.insert(read.digest);
+  return digests;
 }
 
 json::object encode_read(const ContentRead& read) {
@@ -86,17 +120,28 @@ std::optional<ContentRead> decode_read(const json::object& object) {
 std::string encode_record(const ModelRecord& record) {
   json::array reads;
   for (const ContentRead& read : record.reads) reads.emplace_back(encode_read(read));
-  return encode_json(
-      json::object{{"format", kRecordFormat},
-                   {"reads", std::move(reads)},
-                   {"served", json::array(record.served.begin(), record.served.end())}});
+  json::object object{{"format", kRecordFormat},
+                      {"reads", std::move(reads)},
+                      {"served", json::array(record.served.begin(), record.served.end())}};
+  if (record.names) {
+    object["names"] = placement::encode_named(*record.names);
+    object["namedAt"] = record.named_at.time_since_epoch() / std::chrono::milliseconds(1);
+    object["retired"] = json::array(record.retired.begin(), record.retired.end());
+  }
+  return encode_json(object);
 }
 
 ModelRecord decode_record(std::string_view text) {
   const Result<json::value> value = decode_json(text);
   const json::object* object = value ? value->if_object() : nullptr;
   if (object == nullptr || integer_in(*object, "format") != kRecordFormat) return {};
-  ModelRecord record{.served = texts_in(*object, "served")};
+  ModelRecord record{.served = texts_in(*object, "served"),
+                     .names = placement::decode_named(object_in(*object, "names"))};
+  if (record.names) {
+    record.named_at += std::chrono::milliseconds(std::clamp<std::int64_t>(
+        integer_in(*object, "namedAt"), 0, Duration::max() / std::chrono::milliseconds(1)));
+    record.retired = texts_in(*object, "retired");
+  }
   record.served.resize(std::min(record.served.size(), kServedVersionsMax));
   for (const json::value& entry : array_in(*object, "reads")) {
     auto read = entry.is_object() ? decode_read(entry.get_object()) : std::nullopt;

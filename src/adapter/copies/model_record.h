@@ -1,14 +1,16 @@
 // What a cache has read for one model: the only proof that the model may have that content without
-// its source. Pure; record_files.h stores it.
+// its source. It also has the versions that the operator has named. Pure; record_files.h stores it.
 #pragma once
 
 #include <cstddef>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/document/json.h"
+#include "protocol/placement/retention.h"
 
 namespace dynamod::adapter {
 
@@ -36,6 +38,9 @@ struct ContentRead {
 struct ModelRecord {
   std::vector<ContentRead> reads = {};   // newest first
   std::vector<std::string> served = {};  // the digests of the current and the previous version
+  std::optional<placement::NamedDigests> names = {};
+  WallTime named_at = {};                 // The operator sent those names then.
+  std::vector<std::string> retired = {};  // These digests were named, and not read since.
 
   friend bool operator==(const ModelRecord&, const ModelRecord&) = default;
 };
@@ -48,10 +53,14 @@ struct ModelRecord {
 [[nodiscard]] std::optional<ContentRead> find_read(const ModelRecord& record,
                                                    const ContentRead& like);
 
-// Records `read` as the newest. At the limit, it drops the oldest read that no served version
+// Records `read` as the newest. At the limit, it drops the oldest read that no named version
 // depends on. All reads of one content from one source share the last known chat template.
 void add_read(ModelRecord& record, ContentRead read);
-void add_served(ModelRecord& record, const std::string& digest);
+// Does nothing if the record has names that were sent a moment later, as when two agents of one
+// cache get their messages out of order.
+void set_names(ModelRecord& record, placement::NamedDigests names, WallTime at);
+// Returns the hexadecimal digests that the record has read, names or has named.
+[[nodiscard]] std::set<std::string> digests_in_record(const ModelRecord& record);
 
 [[nodiscard]] json::object encode_read(const ContentRead& read);
 // Returns nothing if a string is too long, or if the source or the digest is not a SHA-256.

@@ -17,6 +17,12 @@ ContentRead numbered_read(std::size_t uri, std::size_t content) {
   return {sha256_hex(std::to_string(uri)), sha256_hex(std::to_string(content)), "r"};
 }
 
+placement::NamedDigests naming(std::size_t serving, std::size_t previous) {
+  return {.uid = "uid",
+          .serving = {"sha256:" + numbered_read(0, serving).digest},
+          .previous = {"sha256:" + numbered_read(0, previous).digest}};
+}
+
 TEST(ModelRecord, AReadMatchesOnlyItsSourceAndWhatItHasMet) {
   const ContentRead read{"uri", "digest", "revision", "signers", "lists", true};
   const std::pair<ContentRead, bool> rows[] = {{read, true},
@@ -40,23 +46,43 @@ TEST(ModelRecord, AServedVersionComesBeforeANewerRead) {
   ModelRecord record{{numbered_read(0, 2), numbered_read(0, 1), numbered_read(1, 0)}};
   const ContentRead like{numbered_read(0, 0).source};
   EXPECT_EQ(find_read(record, like), numbered_read(0, 2));
-  add_served(record, numbered_read(0, 1).digest);
-  add_served(record, numbered_read(1, 0).digest);
+  set_names(record, naming(0, 1), WallTime());
   EXPECT_EQ(find_read(record, like), numbered_read(0, 1));
 }
 
 TEST(ModelRecord, TheLimitSparesTheServedVersions) {
   ModelRecord record;
-  for (const std::size_t version : {0U, 1U, 2U}) {
-    add_read(record, numbered_read(0, version));
-    add_served(record, numbered_read(0, version).digest);
-  }
+  for (const std::size_t version : {0U, 1U, 2U}) add_read(record, numbered_read(0, version));
+  set_names(record, naming(1, 0), WallTime(std::chrono::hours(1)));
+  set_names(record, naming(2, 1), WallTime(std::chrono::hours(2)));
   for (std::size_t uri = 1; uri < 50; ++uri) add_read(record, numbered_read(uri, 2));
   EXPECT_EQ(record.reads.size(), kReadsPerModelMax);
   EXPECT_FALSE(find_read(record, numbered_read(0, 0)));
   EXPECT_TRUE(find_read(record, numbered_read(0, 1)));
   EXPECT_TRUE(find_read(record, numbered_read(49, 2)));
   EXPECT_EQ(decode_record(encode_record(record)), record);
+}
+
+TEST(ModelRecord, IgnoresNamesThatWereOvertakenButNotThoseAfterAClockChange) {
+  using namespace std::chrono_literals;
+  const WallTime at(10h);
+  for (const auto& [sent, is_taken] :
+       {std::pair<WallTime, bool>(at - 1s, false), {at, true}, {at + 1s, true}, {at - 1h, true}}) {
+    ModelRecord record;
+    set_names(record, naming(2, 1), at);
+    set_names(record, naming(1, 0), sent);
+    EXPECT_EQ(record.names == naming(1, 0), is_taken);
+  }
+}
+
+TEST(ModelRecord, ADigestIsRetiredUntilItIsReadOrNamedAgain) {
+  ModelRecord record;
+  set_names(record, naming(1, 0), WallTime());
+  set_names(record, naming(3, 2), WallTime());
+  EXPECT_THAT(record.retired, ::testing::SizeIs(2));
+  add_read(record, numbered_read(0, 0));
+  set_names(record, naming(1, 3), WallTime());
+  EXPECT_THAT(record.retired, ::testing::ElementsAre(numbered_read(0, 2).digest));
 }
 
 TEST(ModelRecord, DamagedTextAndOtherFormatsAreEmpty) {

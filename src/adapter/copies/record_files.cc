@@ -1,14 +1,15 @@
 #include "adapter/copies/record_files.h"
 
 #include <algorithm>
-#include <map>
-#include <ranges>
+#include <chrono>
 #include <set>
 #include <utility>
 
 #include <fmt/format.h>
 #include <sys/stat.h>
 
+#include "adapter/cache/digest.h"
+#include "adapter/cache/disk.h"
 #include "base/text/hash.h"
 
 namespace dynamod::adapter {
@@ -16,6 +17,9 @@ namespace dynamod::adapter {
 namespace {
 
 constexpr std::size_t kRecordBytesMax = std::size_t{32} << 10;
+// A model that no operator has named, and that has not been loaded for this long, may be deleted.
+constexpr Duration kUnnamedServedLasts = std::chrono::days(30);
+constexpr std::string_view kDeletedRecordEnding = ".deleted";
 
 std::string records_root(const std::string& root) {
   return root + "/reads-1";
@@ -44,6 +48,26 @@ ModelRecord record_at(const std::string& path) {
   return decode_record(read_small(path, kRecordBytesMax).value_or(""));
 }
 
+Result<DiskFile> lock_records(const std::string& root) {
+  TRY(DiskFile lock, DiskFile::create(records_root(root) + "/.lock"));
+  CHECK_OK(lock.lock());
+  return lock;
+}
+
+// What another process has just removed counts as empty.
+template <class T>
+Result<T> empty_if_absent(Result<T> read) {
+  if (!read && read.error().kind == Error::Kind::kNotFound) return T();
+  return read;
+}
+
+std::vector<std::string> deleted_record_paths(const std::string& root) {
+  std::vector<std::string> paths = paths_in(root + "/trash");
+  std::erase_if(paths,
+                [](const std::string& path) { return !path.ends_with(kDeletedRecordEnding); });
+  return paths;
+}
+
 }  // namespace
 
 ModelRecord load_record(const std::string& root, const std::string& uid) {
@@ -55,8 +79,7 @@ Result<> update_record(const std::string& root, const std::string& uid,
   const std::string path = record_path(root, uid);
   const std::string directory = path.substr(0, path.rfind('/'));
   CHECK_OK(make_folder(directory));
-  TRY(const DiskFile lock, DiskFile::create(records_root(root) + "/.lock"));
-  CHECK_OK(lock.lock());
+  TRY(const DiskFile lock, lock_records(root));
   const ModelRecord before = record_at(path);
   ModelRecord record = before;
   change(record);
@@ -67,46 +90,59 @@ Result<> update_record(const std::string& root, const std::string& uid,
       CHECK_OK(remove_tree(std::ranges::min(others, {}, modified_at)));
     }
   }
-  CHECK_OK(write_small(path, encode_record(record)));
-  (void)touch(lock.path());  // Another user may own it.
-  return {};
+  return write_small(path, encode_record(record));
 }
 
-WallTime records_changed_at(const std::string& root) {
-  return modified_at(records_root(root) + "/.lock");
+// A late load may make a second record of the model, which must not replace the first.
+Result<> mark_record_deleted(const std::string& root, const std::string& uid) {
+  const std::string path = record_path(root, uid);
+  if (modified_at(path) == WallTime()) return {};
+  TRY(const DiskFile lock, lock_records(root));
+  const std::string name = sha256_hex(uid + encode_record(record_at(path)));
+  Result<> moved =
+      rename_path(path, fmt::format("{}/trash/{}{}", root, name, kDeletedRecordEnding));
+  if (!moved && modified_at(path) == WallTime()) return {};
+  return moved;
 }
 
-std::set<std::string> sort_for_eviction(const std::string& root,
-                                        std::vector<CachedAdapter>& adapters) {
-  std::set<std::string> cached;
-  for (const CachedAdapter& adapter : adapters) cached.insert(adapter.digest);
-  const auto is_cached = [&cached](const ContentRead& read) {
-    return cached.contains(read.digest);
-  };
-  const WallTime now = modified_at(root + "/lock");  // an eviction has just touched it
-  std::map<std::string, WallTime> served;
-  for (const std::string& directory : paths_in(records_root(root))) {
-    for (const std::string& path : paths_in(directory)) {
-      const ModelRecord record = record_at(path);
-      if (is_digest(path.substr(directory.size() + 1)) &&
-          std::ranges::none_of(record.reads, is_cached)) {
-        (void)remove_tree(path);
-        continue;
-      }
-      const WallTime used = modified_at(path);
-      if (now - used >= kServedPriorityLasts) continue;
-      for (const std::string& digest : record.served) {
-        served[digest] = std::max(served[digest], used);
-      }
+bool has_deleted_records(const std::string& root) {
+  return !deleted_record_paths(root).empty();
+}
+
+Result<RecordSurvey> survey_records(const std::string& root) {
+  RecordSurvey survey;
+  const WallTime now = modified_at(root + "/lock");  // An eviction has just touched it.
+  TRY(const auto directories, empty_if_absent(list_folder(records_root(root))));
+  for (const std::string& directory : directories) {
+    if (directory.size() != 2) continue;
+    TRY(const auto names, empty_if_absent(list_folder(records_root(root) + "/" + directory)));
+    for (const std::string& name : names) {
+      if (!is_digest(name)) continue;
+      const std::string path = fmt::format("{}/{}/{}", records_root(root), directory, name);
+      TRY(const std::string text, empty_if_absent(read_small(path, kRecordBytesMax)));
+      ModelRecord record = decode_record(text);
+      survey.records.push_back({path, digests_in_record(record)});
+      if (!record.names && now - modified_at(path) >= kUnnamedServedLasts) record.served.clear();
+      add_uses(record, survey.uses);
     }
   }
-  std::ranges::sort(adapters, std::greater(), [&served](const CachedAdapter& adapter) {
-    const auto found = served.find(adapter.digest);
-    if (found == served.end()) return std::pair(false, adapter.used);
-    return std::pair(true, std::max(adapter.used, found->second));
-  });
-  const auto digests = std::views::keys(served);
-  return {digests.begin(), digests.end()};
+  for (std::string& path : deleted_record_paths(root)) {
+    const ModelRecord record = record_at(path);
+    add_uses_of_deleted(record, survey.uses);
+    survey.deleted.push_back({std::move(path), digests_in_record(record)});
+  }
+  return survey;
+}
+
+void prune_records(const std::string& root, const RecordSurvey& survey,
+                   const std::set<std::string>& cached) {
+  const auto is_cached = [&cached](const std::string& digest) { return cached.contains(digest); };
+  for (const RecordSurvey::File& file : survey.records) {
+    if (std::ranges::any_of(file.digests, is_cached)) continue;
+    const Result<DiskFile> lock = lock_records(root);
+    if (lock && digests_in_record(record_at(file.path)) == file.digests)
+      (void)remove_tree(file.path);
+  }
 }
 
 }  // namespace dynamod::adapter

@@ -2,22 +2,20 @@
 // XX its start. Like the adapters, they are replaced atomically and not synced. Blocking.
 #pragma once
 
-#include <chrono>
 #include <cstddef>
 #include <functional>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "adapter/cache/cache.h"
+#include "adapter/cache/copy_use.h"
 #include "adapter/copies/model_record.h"
+#include "base/result.h"
 
 namespace dynamod::adapter {
 
 // Each of the 256 directories keeps this many records, and then drops the least recently used.
 inline constexpr std::size_t kRecordsPerDirectoryMax = 256;
-// A model that has not been loaded for this long may be deleted, so its files lose their priority.
-inline constexpr Duration kServedPriorityLasts = std::chrono::days(30);
 
 // `root` is the cache's directory. A record that cannot be read is empty.
 [[nodiscard]] ModelRecord load_record(const std::string& root, const std::string& uid);
@@ -26,13 +24,25 @@ inline constexpr Duration kServedPriorityLasts = std::chrono::days(30);
 [[nodiscard]] Result<> update_record(const std::string& root, const std::string& uid,
                                      const std::function<void(ModelRecord&)>& change);
 
-// Returns when update_record() has last changed a record, by the file system's clock.
-[[nodiscard]] WallTime records_changed_at(const std::string& root);
+// Moves the model's record, if there is one, to trash/*.deleted, where it grants nothing.
+[[nodiscard]] Result<> mark_record_deleted(const std::string& root, const std::string& uid);
+[[nodiscard]] bool has_deleted_records(const std::string& root);
 
-// Sorts all adapters of the cache so that the last is evicted first: the models' current and
-// previous versions come before the rest, and each group is ordered by its last use. Removes the
-// records that name none of the adapters. Returns the digests of those versions.
-std::set<std::string> sort_for_eviction(const std::string& root,
-                                        std::vector<CachedAdapter>& adapters);
+struct RecordSurvey {
+  struct File {
+    std::string path;
+    std::set<std::string> digests;  // as digests_in_record()
+  };
+
+  std::vector<File> records = {};
+  std::vector<File> deleted = {};
+  CopyUses uses = {};
+};
+
+// Reads all records. It fails if one cannot be read, because that one may name an only copy.
+[[nodiscard]] Result<RecordSurvey> survey_records(const std::string& root);
+// Removes the records that mention none of the `cached` digests. Call it under the cache's lock.
+void prune_records(const std::string& root, const RecordSurvey& survey,
+                   const std::set<std::string>& cached);
 
 }  // namespace dynamod::adapter

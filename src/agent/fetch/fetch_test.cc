@@ -214,28 +214,33 @@ TEST(PeerHints, ReachTheAgentOrAreRefused) {
   EXPECT_FALSE(carry());
 }
 
-TEST_F(FetchTest, TheCacheEvictsTheCurrentAndThePreviousVersionLast) {
-  const auto is_cached = [this](const std::string& digest) {
-    return std::filesystem::exists(store->cache().folder_of(digest.substr(7)));
-  };
-  const std::string first = acquire(model("a", "v1"))->digest();
-  const std::string second = acquire(model("a", "v2"))->digest();
-  CarriedRequest promoted = model("a", "v3");
-  promoted.is_canary = true;
-  const std::string third = acquire(promoted)->digest();
-  promoted.is_canary = false;
-  ASSERT_EQ(ask(promoted), "hit");
-  CarriedRequest aborted = model("a", "v4");
-  aborted.is_canary = true;
-  const std::string canary = acquire(aborted)->digest();
-  loop.run_for(1s);
-  ASSERT_TRUE(loop.await(storage->hold_only({})));
+TEST_F(FetchTest, AnIdleCopyGivesWayWhenTheCacheIsSmallerThanTheSlots) {
+  ASSERT_EQ(ask(model("first")), "fetch");
+  cache_bytes = 2 * store->cache().list()->front().bytes;
+  configure(Naming::kVersioned, 8);
+  ASSERT_TRUE(acquire(model("first")));
+  const LeaseResult busy = acquire(model("busy"));
+  EXPECT_EQ(ask(model("third")), "fetch");
+  EXPECT_THAT(in_engine(), ElementsAre("busy", "third"));
+  EXPECT_THAT(keep(model("kept")), HasSubstr("success"));
+  EXPECT_THAT(in_engine(), ElementsAre("busy", "kept"));
+  EXPECT_NE(ask(model("fifth")), "fetch");
+}
 
-  const std::uint64_t size = store->cache().list()->front().bytes;
-  ASSERT_TRUE(adapter::Cache({store->cache().root(), 2 * size}).make_room(0));
-  EXPECT_THAT(
-      (std::vector{is_cached(first), is_cached(second), is_cached(third), is_cached(canary)}),
-      ElementsAre(false, true, true, false));
+TEST_F(FetchTest, ACopyThatGivesWayKeepsItsFilesWhileTheEngineMayReadThem) {
+  engine.lingering = 1min;
+  const std::string files_of_first =
+      store->cache().folder_of(adapter::hex_of_digest(acquire(model("first"))->digest()));
+  cache_bytes = store->cache().list()->front().bytes;
+  configure(Naming::kVersioned, 8);
+  ASSERT_TRUE(acquire(model("first")));
+  loop.run_for(2min);
+  EXPECT_NE(ask(model("second")), "fetch");
+  loop.run_for(50s);
+  EXPECT_THAT(in_engine(), ElementsAre());
+  EXPECT_TRUE(std::filesystem::exists(files_of_first));
+  loop.run_for(20s);
+  EXPECT_EQ(ask(model("second")), "fetch");
 }
 
 }  // namespace

@@ -9,6 +9,28 @@
 
 namespace dynamod::agent {
 
+// An adapter that is larger than the cache must not empty the engine.
+constexpr int kGiveWaysMax = 4;
+
+// The files of evicted copies are otherwise released only every few seconds.
+template <class T>
+Async<T> Fetcher::making_room(std::function<Async<T>()> start) {
+  for (int attempt = 0;; ++attempt) {
+    Result<T> result = co_await start();
+    if (!lacks_cache_room(result) || attempt > kGiveWaysMax) co_return result;
+    if (attempt > 0) {
+      const bool has_given_way = co_await give_way_();
+      if (!has_given_way) co_return result;
+    }
+    (void)co_await holds_.update();
+  }
+}
+
+Async<adapter::Resolved> Fetcher::resolve(std::string uri, adapter::Pin pin) {
+  return making_room<adapter::Resolved>(
+      [this, uri = std::move(uri), pin = std::move(pin)] { return storage_.resolve(uri, pin); });
+}
+
 bool supersedes(const FetchRequest& later, const FetchRequest& earlier) {
   const bool is_same = later.uri == earlier.uri && later.pin.revision == earlier.pin.revision &&
                        later.pin.terms == earlier.pin.terms;
@@ -62,8 +84,9 @@ Async<adapter::Fetched> Fetcher::Fetch::leave_to_next_worker(adapter::RoomReques
 Async<adapter::Fetched> Fetcher::Fetch::fetch_and_hold() {
   for (int attempt = 0; attempt < 3; ++attempt) {
     const std::uint64_t updates_before = fetcher_.holds_.finished_updates();
+    auto start = [this] { return fetcher_.storage_.fetch(request_.uri, request_.pin, watch_); };
     CO_TRY(adapter::Fetched fetched,
-           co_await fetcher_.storage_.fetch(request_.uri, request_.pin, watch_));
+           co_await fetcher_.making_room<adapter::Fetched>(std::move(start)));
     digest_ = fetched.adapter.digest;
     if (!fetched.report.problems.empty()) co_return fetched;
     const bool is_held = co_await fetcher_.holds_.confirm(digest_, updates_before);

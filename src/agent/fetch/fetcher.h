@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "agent/fetch/file_holds.h"
 #include "base/interruptible.h"
@@ -78,8 +79,15 @@ class Fetcher {
     bool is_superseded_ = false;
   };
 
+  // As EngineSlots::give_way().
+  using GiveWay = std::function<Task<bool>()>;
+
   // The arguments must outlive the fetcher.
-  Fetcher(Storage& storage, FileHolds& holds) : storage_(storage), holds_(holds) {}
+  Fetcher(Storage& storage, FileHolds& holds, GiveWay give_way)
+      : storage_(storage), holds_(holds), give_way_(std::move(give_way)) {}
+
+  // As Storage::resolve(). Like a fetch, it unloads idle adapters if the cache has no room.
+  [[nodiscard]] Async<adapter::Resolved> resolve(std::string uri, adapter::Pin pin);
 
   // Returns the digests that running loads have fetched, which must stay in the cache.
   [[nodiscard]] FileHolds::Digests digests() const;
@@ -94,9 +102,12 @@ class Fetcher {
   using Filter = std::function<bool(const FetchRequest&)>;
 
   static void supersede(Fetches::iterator first, Fetches::iterator last, const Filter& matches);
+  template <class T>
+  Async<T> making_room(std::function<Async<T>()> start);
 
   Storage& storage_;
   FileHolds& holds_;
+  GiveWay give_way_;
   Fetches fetches_;
 };
 

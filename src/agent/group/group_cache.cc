@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "adapter/cache/private_content.h"
+#include "adapter/copies/record_files.h"
 
 namespace dynamod::agent {
 
@@ -65,6 +66,22 @@ Result<std::vector<std::string>> apply_sync_plan(adapter::Cache& cache, Folders&
     if (!cached) missing.push_back(digest);
   }
   return missing;
+}
+
+Result<> erase_stale_copies(adapter::Cache& cache, const std::string& origin,
+                            const std::set<std::string>& leaders) {
+  TRY(const std::vector<std::string> digests, cache.digests());
+  adapter::Cache::LastUses stale;
+  for (const std::string& digest : digests) {
+    const auto copy =
+        leaders.contains(digest) ? std::nullopt : cache.read(digest).value_or(std::nullopt);
+    if (copy && copy->uri.starts_with(origin + "/")) stale.emplace(digest, copy->used);
+  }
+  if (stale.empty()) return {};
+  TRY(const adapter::RecordSurvey survey, adapter::survey_records(cache.root()));
+  std::erase_if(stale, [&survey](const auto& copy) { return survey.uses.contains(copy.first); });
+  CHECK_OK(cache.remove_unused(stale));
+  return {};
 }
 
 }  // namespace dynamod::agent

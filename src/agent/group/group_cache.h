@@ -26,4 +26,9 @@ namespace dynamod::agent {
                                                                const SyncPlan& plan,
                                                                const std::set<std::string>& spared);
 
+// Erases what was copied from the leader at `origin` and has left its cache, unless an engine holds
+// it or a model of this cache has it.
+[[nodiscard]] Result<> erase_stale_copies(adapter::Cache& cache, const std::string& origin,
+                                          const std::set<std::string>& leaders);
+
 }  // namespace dynamod::agent

@@ -120,6 +120,8 @@ Async<std::vector<std::string>> GroupFollower::apply(SyncPlan plan, std::uint64_
                  spared = std::move(spared)] -> Result<std::vector<std::string>> {
     if (!is_open_) CHECK_OK(services_.store.open());
     auto missing = apply_sync_plan(services_.store.cache(), services_.folders, plan, spared);
+    if (missing && plan.held && plan.cached)
+      (void)erase_stale_copies(services_.store.cache(), leader_.origin(), *plan.cached);
     is_open_ = missing.has_value();  // its directories may be gone
     return missing;
   };

@@ -222,6 +222,8 @@ Async<http::Response> GroupLeader::serve_plan(std::shared_ptr<Grant> grant) {
     auto read = [this, &plan] {
       const adapter::Cache& cache = services_.store.cache();
       plan.links.merge(engine::SglangLinks(sglang_paths_in(cache, services_.folders)).entries());
+      if (const auto digests = cache.digests())
+        plan.cached.emplace(digests->begin(), digests->end());
       return cache.holds();
     };
     CO_TRY(std::set<std::string> held, co_await offload(services_.offload, std::move(read)));

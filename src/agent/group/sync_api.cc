@@ -32,6 +32,7 @@ std::string encode_sync_plan(const SyncPlan& plan) {
   object["needed"] = json::array(plan.needed.begin(), plan.needed.end());
   object["links"] = json::array(plan.links.begin(), plan.links.end());
   if (plan.held) object["held"] = json::array(plan.held->begin(), plan.held->end());
+  if (plan.cached) object["cached"] = json::array(plan.cached->begin(), plan.cached->end());
   return encode_json(object);
 }
 
@@ -50,6 +51,9 @@ Result<SyncPlan> parse_sync_plan(std::string_view text) {
                 set_in("needed"), set_in("links")};
   if (const json::value* held = value_in(*object, "held"); held != nullptr && held->is_array())
     plan.held = set_in("held");
+  if (const json::value* cached = value_in(*object, "cached");
+      cached != nullptr && cached->is_array())
+    plan.cached = set_in("cached");
   if (!is_agent_name(plan.leader) || !std::ranges::all_of(plan.needed, adapter::is_digest) ||
       !std::ranges::all_of(plan.links, is_link_entry)) {
     return fail(Error::Kind::kBadRequest, "its plan has an invalid name, digest or link");

@@ -38,6 +38,8 @@ struct SyncPlan {
   std::set<std::string> links = {};   // entries of SglangLinks that it must have
   // All that the leader holds. If it is set, the follower drops its other holds and links.
   std::optional<std::set<std::string>> held = {};
+  // All that the leader's cache has. If it is set, the follower erases its other copies from there.
+  std::optional<std::set<std::string>> cached = {};
 
   friend bool operator==(const SyncPlan&, const SyncPlan&) = default;
 };

@@ -1,10 +1,14 @@
 // Short blocking work in a process of its own: no loop.
 #include "cli/adapters/cache_command.h"
 
+#include <filesystem>
+#include <system_error>
+
 #include <fmt/format.h>
 
 #include "adapter/cache/cache.h"
 #include "adapter/cache/sharing.h"
+#include "adapter/copies/record_files.h"
 #include "base/text/timestamp.h"
 #include "cli/adapters/adapter_argument.h"
 #include "cli/adapters/adapter_world.h"
@@ -20,13 +24,40 @@ namespace {
 
 constexpr std::size_t kDigitsShown = 12;
 
+std::string_view role_word(adapter::CopyRole role) {
+  if (role == adapter::CopyRole::kServing) return "serving";
+  if (role == adapter::CopyRole::kPrevious) return "previous";
+  return role == adapter::CopyRole::kHistory ? "history" : "-";
+}
+
 Result<> list(const adapter::Cache& cache) {
   TRY(const auto adapters, cache.list());
-  fmt::print("{:<14}{:>10}  {:<21}{:<6}{}\n", "DIGEST", "SIZE", "USED", "HELD", "SOURCE");
+  TRY(const adapter::RecordSurvey survey, adapter::survey_records(cache.root()));
+  fmt::print("{:<14}{:>10}  {:<21}{:<6}{:<10}{}\n", "DIGEST", "SIZE", "USED", "HELD", "KEPT-AS",
+             "SOURCE");
   for (const adapter::CachedAdapter& one : adapters) {
-    fmt::print("{:<14}{:>10}  {:<21}{:<6}{}\n", one.digest.substr(0, kDigitsShown),
+    const adapter::CopyRole role =
+        adapter::strongest_role(adapter::uses_of(survey.uses, one.digest));
+    fmt::print("{:<14}{:>10}  {:<21}{:<6}{:<10}{}\n", one.digest.substr(0, kDigitsShown),
                size_text(one.bytes), format_time(one.used), one.held ? "yes" : "no",
-               report_line(one.uri));
+               role_word(role), report_line(one.uri));
+  }
+  return {};
+}
+
+std::vector<std::string> existing_caches(std::vector<std::string> roots) {
+  std::erase_if(roots, [](const std::string& root) {
+    std::error_code error;
+    return !std::filesystem::is_directory(root + "/adapters", error) ||
+           !std::filesystem::is_directory(root + "/holds", error);
+  });
+  return roots;
+}
+
+Result<> list_all(const std::vector<std::string>& roots) {
+  for (const std::string& root : roots) {
+    fmt::print("{}{}:\n", &root == &roots.front() ? "" : "\n", report_line(root));
+    CHECK_OK(list(adapter::Cache({.root = root})));
   }
   return {};
 }
@@ -80,7 +111,7 @@ void add_cache_command_flags(Command& command, CacheCommandFlags& flags) {
     add_cache_flags(action, flags.cache);
     return action;
   };
-  add_option(add("ls", "list cached adapters, most recently used first"), "--share",
+  add_option(add("ls", "list cached adapters, also those of `serve`, `up` and `demo`"), "--share",
              flags.shared_dir,
              "as root: list nothing, but make this directory a cache that group 65532 may write")
       .from(std::string(placement::kShareCacheVariable));
@@ -90,13 +121,19 @@ void add_cache_command_flags(Command& command, CacheCommandFlags& flags) {
       .require();
   add("verify", "check every file against its digest, and remove damaged adapters");
   add_option(add("gc", "remove incomplete downloads and stale holds, and shrink to --cache-size"),
-             "--all", flags.all, "remove every adapter that no engine holds");
+             "--all", flags.all, "remove all that no engine holds, except the only copies of serving and previous versions");
 }
 
 Result<> run_cache(const CacheCommandFlags& flags, const Env& env) {
   if (flags.action == "add") return run_cache_add(flags, env);
   // Opening it would create directories as root, and a list would show other pods' sources.
   if (!flags.shared_dir.empty()) return adapter::share_cache(flags.shared_dir, placement::kSharedCacheGroup);
+  if (flags.action == "ls" && flags.cache.dir.empty()) {
+    std::vector<std::string> roots = existing_caches(flags.instance_caches);
+    const bool has_instance = !roots.empty();
+    roots.push_back(cache_root(flags.cache, env));
+    if (has_instance) return list_all(existing_caches(std::move(roots)));
+  }
   adapter::Cache cache(prepare_cache(flags.cache, env));
   CHECK_OK(cache.open());
   if (flags.action == "ls") return list(cache);

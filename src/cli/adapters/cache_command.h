@@ -13,6 +13,7 @@ struct CacheCommandFlags {
   bool all = false;               // of gc
   std::string shared_dir;         // of ls
   std::vector<std::string> uris;  // of add
+  std::vector<std::string> instance_caches;  // Without --cache-dir, ls lists those that exist.
   std::string action;             // ls, add, verify or gc
 };
 

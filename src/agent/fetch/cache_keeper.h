@@ -1,0 +1,73 @@
+// Takes the operator's messages for an agent's cache, and decides when that cache is swept.
+//
+// Stored names may be stale, so only deleted models' copies go unless an operator has sent its
+// whole log to this process, has called lately, and all that it said is on the disk. A sweep runs
+// after a change and when a copy is due, so a cache at rest is not read.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "adapter/cache/retention.h"
+#include "adapter/store.h"
+#include "agent/demand/revocations.h"
+#include "base/async_mutex.h"
+#include "base/system/offload.h"
+
+namespace dynamod::agent {
+
+class CacheKeeper {
+ public:
+  // Both must outlive the keeper.
+  CacheKeeper(adapter::Store& store, Offload& offload);
+
+  // What cannot be stored now is tried again by sweep(), which reports the error.
+  [[nodiscard]] Task<placement::RetentionAnswer> take(placement::RetentionUpdate update,
+                                                      SteadyTime now);
+  // Call after something was read for the model with this UID, which may be "".
+  [[nodiscard]] Task<> note_read(std::string uid, bool may_be_new);
+
+  void note_release() { is_due_ |= awaits_release_; }
+
+  // Asks the remote sources of the serving versions that evictions have wanted to remove; see
+  // adapter/cache/eviction_board.h. If that raises finished_checks(), there may be room now.
+  [[nodiscard]] Task<> check_sources();
+
+  [[nodiscard]] std::uint64_t finished_checks() const { return finished_checks_; }
+
+  // Call every few seconds. It returns at once unless there is work.
+  [[nodiscard]] Async<> sweep(SteadyTime now);
+
+ private:
+  Async<> store(placement::RetentionUpdate update);
+  Async<> sweep_if_due(SteadyTime now);
+  Async<> check_source(std::string digest, std::vector<std::string> uids);
+  Async<bool> source_has(std::string digest, std::string uid);
+
+  adapter::Store& store_;
+  adapter::Cache& cache_;
+  Offload& offload_;
+  adapter::Sweeper sweeper_;
+  AsyncMutex working_;
+  AsyncMutex checking_;
+  std::uint64_t finished_checks_ = 0;
+  SteadyTime now_ = {};                                   // of the last call that has told the time
+  std::map<std::string, placement::NamedDigests> names_;  // The key is the model's UID.
+  Revocations deleted_;
+  std::set<std::string> unstored_;  // the UIDs whose names or deletion are not on the disk
+  WallTime sent_at_ = {};           // of the last message
+  bool has_first_ = false;
+  bool knows_fleet_ = false;  // It has had the whole log.
+  std::optional<SteadyTime> current_at_;
+  bool is_due_ = true;  // The last process may have left work.
+  bool was_current_ = false;
+  bool awaits_release_ = false;
+  std::optional<SteadyTime> due_at_;
+  SteadyTime rests_until_ = SteadyTime::min();
+};
+
+}  // namespace dynamod::agent

@@ -1,0 +1,192 @@
+// When an agent sweeps its cache, and how it asks remote sources before it evicts.
+#include "agent/fetch/cache_keeper.h"
+
+#include <chrono>
+#include <filesystem>
+
+#include "adapter/copies/record_files.h"
+#include "agent/demand/demand_fixture.h"
+
+namespace dynamod::agent {
+namespace {
+
+using namespace std::chrono_literals;
+
+class CacheKeeperTest : public DemandTest {
+ protected:
+  placement::RetentionAnswer tell(const placement::RetentionUpdate& update) {
+    const auto [status, body] =
+        call("POST", "/v1/revocations", placement::encode_retention(update));
+    EXPECT_EQ(status, 200) << body;
+    return placement::parse_retention_answer(body);
+  }
+
+  static placement::RetentionUpdate whole_log(const std::string& serving) {
+    return {
+        .named = {{.uid = "uid-a", .serving = {serving}}}, .is_first = true, .is_current = true};
+  }
+
+  // Reads the directory for the model `a`. No engine holds the copy.
+  std::string read_version(const std::string& directory) {
+    adapter::Pin pin;
+    pin.owner = "uid-a";
+    const auto fetched =
+        loop.await(storage->fetch(uri(directory), pin, std::make_shared<adapter::Watch>()));
+    EXPECT_TRUE(store->cache().release(fetched.value().adapter.digest));
+    return "sha256:" + fetched.value().adapter.digest;
+  }
+
+  bool is_cached(const std::string& digest) {
+    return std::filesystem::exists(storage->folder_of(adapter::hex_of_digest(digest)));
+  }
+};
+
+TEST_F(CacheKeeperTest, SweepsOnlyWhileAnOperatorHasToldEverything) {
+  const std::string first = read_version("one");
+  tell(whole_log(first));
+  const std::string second = read_version("two");
+  tell(whole_log(second));
+  stop();
+  start();
+  loop.run_for(1h);
+  EXPECT_TRUE(tell({.is_current = true}).needs_all);
+  loop.run_for(1min);
+  tell({.is_first = true});
+  loop.run_for(1min);
+  EXPECT_TRUE(is_cached(first));
+
+  EXPECT_FALSE(tell({.is_current = true}).needs_all);
+  loop.run_for(30s);
+  EXPECT_FALSE(is_cached(first));
+  EXPECT_TRUE(is_cached(second));
+}
+
+TEST_F(CacheKeeperTest, KeepsAnUnnamedCopyWhileTheOperatorIsSilent) {
+  tell(whole_log(read_version("one")));
+  const std::string accepted_unheard = read_version("two");
+  loop.run_for(1h);
+  EXPECT_TRUE(is_cached(accepted_unheard));
+}
+
+TEST_F(CacheKeeperTest, StoresNamesThatCameBeforeTheFiles) {
+  const std::string digest = read_version("one");
+  ASSERT_TRUE(store->cache().clear());
+  ASSERT_TRUE(adapter::remove_tree(store->cache().root() + "/reads-1"));
+  tell(whole_log(digest));
+  read_version("one");
+  EXPECT_TRUE(adapter::load_record(store->cache().root(), "uid-a").names);
+}
+
+TEST_F(CacheKeeperTest, ErasesADeletedModelOnceTheEngineHasLetGo) {
+  engine.lingering = 1min;
+  const std::string earlier = read_version("one");
+  const std::string loaded = acquire(model("a"))->digest();
+  EXPECT_EQ(call("POST", "/v1/revocations", R"({"uids":["uid-a"]})").first, 200);
+  loop.run_for(5s);
+  EXPECT_TRUE(is_cached(earlier));
+
+  tell({.deleted = {"uid-a"}});
+  EXPECT_FALSE(is_cached(earlier));
+  loop.run_for(45s);
+  EXPECT_TRUE(is_cached(loaded));
+  loop.run_for(30s);
+  EXPECT_FALSE(is_cached(loaded));
+
+  const std::string late = read_version("two");
+  loop.run_for(5s);
+  EXPECT_FALSE(is_cached(late));
+}
+
+TEST_F(CacheKeeperTest, AVersionWhoseDirectoryHasMovedCanStillBeEvicted) {
+  const std::string digest = read_version("one");
+  std::filesystem::rename(folder.path() + "/one", folder.path() + "/moved");
+  cache_bytes = store->cache().list()->front().bytes;
+  stop();
+  ASSERT_TRUE(adapter::remove_tree(folder.path() + "/cache/reads-1"));
+  start();
+  tell({.named = {{.uid = "uid-a",
+                   .serving = {digest},
+                   .source = sha256_hex(uri("moved")),
+                   .probe = {.uri = uri("moved")}}},
+        .is_first = true,
+        .is_current = true});
+  EXPECT_FALSE(adapter::Cache({store->cache().root(), cache_bytes}).make_room(1));
+  EXPECT_EQ(ask(model("b")), "fetch");
+  EXPECT_FALSE(is_cached(digest));
+}
+
+// The cache has room for two adapters. Its web server is played by a directory.
+class RemoteEvictionTest : public ::testing::Test {
+ protected:
+  RemoteEvictionTest() {
+    for (const char name : {'a', 'b', 'c'})
+      adapter::write_adapter(path_of(name), {.content = name});
+    EXPECT_TRUE(store_.open());
+  }
+
+  ~RemoteEvictionTest() override { loop_.await(store_.stop()); }
+
+  [[nodiscard]] std::string path_of(char name) const { return folder_.path() + "/" + name; }
+
+  static std::uint64_t adapter_bytes() {
+    const adapter::TemporaryFolder sample;
+    adapter::write_adapter(sample.path());
+    return std::filesystem::file_size(sample.path() + "/adapter_config.json") +
+           std::filesystem::file_size(sample.path() + "/adapter_model.safetensors");
+  }
+
+  // Fetches the model's version, and names it. Returns its directory, or "".
+  std::string serve(char name) {
+    const std::string uri = "https://store.test" + path_of(name);
+    adapter::Pin pin;
+    pin.owner = std::string(1, name);
+    const auto fetched = loop_.await(storage_->fetch(uri, pin, std::make_shared<adapter::Watch>()));
+    if (!fetched) return "";
+    placement::RetentionUpdate update{.named = {{.uid = pin.owner,
+                                                 .serving = {"sha256:" + fetched->adapter.digest},
+                                                 .source = sha256_hex(uri),
+                                                 .probe = {.uri = uri}}},
+                                      .is_first = true,
+                                      .is_current = true};
+    (void)loop_.await(storage_->retain(std::move(update), loop_.now()));
+    EXPECT_TRUE(loop_.await(storage_->hold_only({})));
+    return fetched->adapter.folder;
+  }
+
+  testing::SimLoop loop_;
+  adapter::TemporaryFolder folder_;
+  adapter::Store store_{
+      {loop_.executor(), loop_, loop_.rng(), loop_},
+      {{lora::SourceScheme::kHttps, std::make_shared<CountedFiles>(loop_)}},
+      {.cache = {
+           .root = folder_.path() + "/cache", .bytes_max = 2 * adapter_bytes(), .agent = "a"}}};
+  std::unique_ptr<Storage> storage_ = make_disk_storage(store_, loop_);
+};
+
+TEST_F(RemoteEvictionTest, TakesOnlyWhatItsSourceStillHas) {
+  const std::string overwritten = serve('a');
+  const std::string intact = serve('b');
+  adapter::write_adapter(path_of('a'), {.rank = 4});
+  EXPECT_NE(serve('c'), "");
+  EXPECT_TRUE(std::filesystem::exists(overwritten));
+  EXPECT_FALSE(std::filesystem::exists(intact));
+}
+
+TEST_F(RemoteEvictionTest, RefusesADownloadRatherThanLoseAServingVersion) {
+  ASSERT_NE(serve('a'), "");
+  ASSERT_NE(serve('b'), "");
+  adapter::write_adapter(path_of('a'), {.rank = 4});
+  std::filesystem::remove_all(path_of('b'));
+  EXPECT_EQ(serve('c'), "");
+  EXPECT_EQ(store_.cache().list().value().size(), 2U);
+}
+
+TEST_F(RemoteEvictionTest, TakesNoServingVersionBeforeAnOperatorHasSpoken) {
+  ASSERT_NE(serve('a'), "");
+  ASSERT_NE(serve('b'), "");
+  storage_ = make_disk_storage(store_, loop_);
+  EXPECT_EQ(serve('c'), "");
+}
+
+}  // namespace
+}  // namespace dynamod::agent

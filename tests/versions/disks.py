@@ -7,7 +7,8 @@ from histories import Setting
 from sources import Version
 
 # These are in seconds, and count while the workers are in order.
-SWEEP_LIMIT, COPY_LIMIT = 600, 120
+SWEEP_LIMIT, COPY_LIMIT = 300, 120
+_REFUSED_SWEEP_LIMIT = 900  # for files that have never served
 
 type Disks = dict[str, set[Version]]
 
@@ -18,6 +19,7 @@ class DiskRules:
     may_lose_disks: bool = False  # A step has taken disks away, and has given no worker a chance to copy from them.
     _last: Disks = field(default_factory=dict)
     _dead_since: dict[int, float] = field(default_factory=dict)
+    _served: set[int] = field(default_factory=set)
     _single_since: dict[Version, float] = field(default_factory=dict)
 
     def find_loss(self, disks: Disks, models: list[Expectation], world: World) -> str | None:
@@ -43,8 +45,11 @@ class DiskRules:
         on_disk = {version.weights for version in world.stored}
         dead = on_disk - {weights for model in models for weights in model.may_keep()}
         self._dead_since = {weights: self._dead_since.get(weights, world.now) for weights in dead}
+        for model in models:
+            self._served |= {one.weights for one in set.intersection(*map(_serving, model.states))}
         for weights, since in self._dead_since.items():
-            if world.now > max(since, world.calm_since) + SWEEP_LIMIT and self.setting.idling == "awake":
+            limit = SWEEP_LIMIT if weights in self._served else _REFUSED_SWEEP_LIMIT
+            if world.now > max(since, world.calm_since) + limit and self.setting.idling == "awake":
                 return f"a version has left the history and is still on the disk: v{weights}"
         single = self._find_single(disks, models) if len(disks) > 1 and self.setting.room == "ample" else set()
         self._single_since = {version: self._single_since.get(version, world.now) for version in single}
@@ -71,4 +76,4 @@ def find_unerased(deleted: Expectation, models: list[Expectation], world: World)
 
 
 def _serving(state: State) -> set[Version]:
-    return {one.version for one in (state.stable, state.canary) if one}
+    return {one.version for one in (state.stable, state.canary) if one and not state.is_gone}

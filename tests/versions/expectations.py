@@ -65,6 +65,7 @@ class State:
     has_failed: bool = False  # The last proposal was not accepted.
     is_retried: bool = False  # That proposal may still succeed, with the files that its source has then.
     is_gone: bool = False
+    has_unread_past: bool = False  # An earlier URI never got a digest, so an undo can only go back to that URI.
 
     def accept(self, release: Release) -> State:
         """Rule 2: every update takes this path."""

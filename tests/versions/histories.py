@@ -54,7 +54,9 @@ def draw(fleet: str, seed: int, length: int, waits: bool = True) -> History:
     steps: list[str] = []
     while len(steps) < length:
         steps += drawing.next_steps()
-    return History(seed, setting, tuple(steps))
+    # The last step leaves time for an update that is due, or for the sweep of a long history.
+    needs_sweep = fleet == "simulation" and any(step.startswith("churn") for step in steps)
+    return History(seed, setting, (*steps, "recover", f"finish {360 if needs_sweep else 80 if waits else 0}"))
 
 
 class _Drawing:

@@ -1,5 +1,6 @@
 """Compares a fleet with the expectations: which digest answers, what an undo would give, and what is on the disks."""
 
+import threading
 from collections.abc import Callable
 from dataclasses import replace
 
@@ -9,6 +10,10 @@ from sources import Version
 
 from fleet import Fault, Fleet
 
+# Histories run in threads, and must each stop their own processes after a signal.
+INTERRUPTED = threading.Event()
+
+_UNREAD = "files without a digest"
 _POLL_SECONDS = 0.25
 _AFTERMATH_SECONDS = 60  # Requests may fail for this long after a worker has died, even if some succeed in between.
 
@@ -26,6 +31,8 @@ class Observer:
 
     def refresh(self) -> None:
         """Reads the time and the disks, and brings the expectations up to them. Call it before any change."""
+        if INTERRUPTED.is_set():
+            raise KeyboardInterrupt
         disks, models = self.fleet.disks(), list(self.models.values())
         before = replace(self.world, now=self.fleet.now())
         self.world.now, self.world.stored = before.now, frozenset().union(*disks.values())
@@ -115,13 +122,14 @@ class Observer:
             return
         target: Version | str | None = None
 
-        def targets(state: State) -> set[Version | None]:
-            return {one and one.version for one in state.undo_targets()}
+        def targets(state: State) -> set[Version | str | None]:
+            unread = {_UNREAD} if state.has_unread_past and not state.previous else set()
+            return {one and one.version for one in state.undo_targets()} | unread
 
         def is_explained() -> bool:
             nonlocal target
             digest = self.fleet.undo_target(self.called(model))
-            target = None if digest is None else self.versions.get(digest, digest or "files without a digest")
+            target = None if digest is None else self.versions.get(digest, digest or _UNREAD)
             self.refresh()
             explaining = {state for state in model.states if target in targets(state)}
             model.states = explaining or model.states

@@ -10,7 +10,7 @@ from sources import CONFIG, Source, Version
 from fleet import BASE, Fault, Fleet
 from harness.folder_fleet import WEIGHTS
 
-_ERASE_SECONDS = 5  # A trainer's unload and a worker that was away do not wait for the erasure.
+_ERASE_SECONDS = 70  # An engine may read an adapter's files for a minute after it has unloaded it.
 _WAIT_STEP_SECONDS = 5
 
 
@@ -146,7 +146,12 @@ class Player:
             is_retried = not was_refused or not self.world.can_read(source)
             return replace(state, source=source, has_failed=True, is_retried=is_retried)
 
-        model.change(lambda state: [state.accept(release) if release else fail(state)])
+        def propose(state: State) -> list[State]:
+            if not state.stable and state.source is not source:
+                state = replace(state, has_unread_past=True)
+            return [state.accept(release) if release else fail(state)]
+
+        model.change(propose)
 
     def _publish(self, model: Expectation, source: Source) -> None:
         """The trainer deletes each step's files at once. A call that fails leaves everything as it was."""

@@ -1,4 +1,5 @@
 # deployments.json has the annotations that release c286421 wrote on this graph's Deployments.
+# The gateway's source hash is the one that release 0.5.0 writes in its place, while it keeps the pods.
 apiVersion: nvidia.com/v1beta1
 kind: DynamoGraphDeployment
 metadata:

@@ -39,7 +39,6 @@ data:
       if not transient[ready.reason] then return health("Degraded", ready) end
     end
     if conditions.FetchFailed then return health("Degraded", conditions.FetchFailed) end
-    if conditions.ContentDiffers then return health("Degraded", conditions.ContentDiffers) end
     if ready.status ~= "True" then return health("Progressing", ready) end
     if canary and canary.status ~= "True" then
       return health(transient[canary.reason] and "Progressing" or "Degraded", canary)

@@ -3,9 +3,10 @@ dynamod_layer(adapter
   LIBRARIES OpenSSL::Crypto LibArchive::LibArchive pugixml::pugixml ZLIB::ZLIB isal::isal
   SOURCES
     copies/copy_rules.cc copies/file_server.cc copies/model_record.cc copies/peer_api.cc copies/peer_source.cc
-    copies/record_files.cc store_copies.cc local_files.cc cache/snapshot_list.cc cache/room_request.cc
+    copies/record_files.cc store_copies.cc local_files.cc cache/cache_eviction.cc cache/copy_use.cc cache/retention.cc cache/scratch_cache.cc cache/room_request.cc
     weights/file_choice.cc weights/model_listing.cc weights/model_transfer.cc weights/shard_index.cc weights/model_store.cc
     source_access.cc weights/model_failure.cc weights/further_files.cc weights/model_check.cc weights/model_volume.cc
+    listing.cc store_listing.cc
     store_revisions.cc cache/private_content.cc cache/sharing.cc secrets/secret_cache.cc secrets/source_pool.cc
     secrets/source_secret.cc secrets/source_setup.cc
     revision.cc store.cc cache/cache.cc cache/cache_room.cc cache/digest.cc cache/disk.cc cache/disk_space.cc
@@ -39,7 +40,7 @@ dynamod_layer(adapter
     sources/quoted_secrets_test.cc
     sources/address_range_test.cc sources/confined_tree_test.cc sources/source_guard_test.cc secrets/source_setup_test.cc
     cache/sharing_test.cc download/archive_signs_test.cc download/layers_test.cc
-    revision_test.cc store_test.cc cache/cache_test.cc cache/disk_space_test.cc download/archive_layout_test.cc
+    listing_test.cc revision_test.cc store_test.cc cache/cache_test.cc cache/disk_space_test.cc download/archive_layout_test.cc
     download/archive_test.cc download/block_buffer_test.cc download/part_layout_test.cc download/stream_count_test.cc
     sources/oci/oci_parsers_test.cc sources/oci/oci_source_test.cc
     sources/aws/aws_credentials_test.cc sources/aws/aws_endpoints_test.cc sources/aws/config_file_test.cc
@@ -47,7 +48,7 @@ dynamod_layer(adapter
     sources/aws/sigv4_test.cc sources/hf_source_test.cc sources/offered_digest_test.cc sources/source_faults_test.cc
     sources/sources_test.cc verify/adapter_config_test.cc verify/engine_verdicts_test.cc verify/inspector_test.cc
     verify/chat_template_test.cc store_warnings_test.cc verify/judge_test.cc verify/lora_options_test.cc verify/python_json_test.cc verify/safetensors_test.cc
-    verify/base_name_test.cc local_files_test.cc cache/snapshot_list_test.cc
+    verify/base_name_test.cc local_files_test.cc cache/retention_test.cc
     verify/slot_use_test.cc sources/cloud/cloud_identity_test.cc sources/cloud/cloud_source_test.cc
     secrets/source_secret_test.cc store_secrets_test.cc store_terms_test.cc store_cloud_secrets_test.cc
   TEST_USES testing)

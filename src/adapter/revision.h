@@ -27,6 +27,7 @@ struct Pin {
   std::optional<Duration> listing_limit = {};  // applies to a resolve; see worker::ResolveHints
   bool wants_digest = false;                   // a resolve then reads all files
   bool only_lists = false;                     // A resolve then reads no file, and checks none.
+  bool follows = false;  // The operator's listing also downloads files that have no stated version.
 };
 
 // Returns the source's own revision, such as the hub's commit, or else a hash of the files' names,

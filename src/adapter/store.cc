@@ -243,14 +243,18 @@ Async<Fetched> Store::fetch_here(Candidate candidate, Pin pin, std::shared_ptr<W
 Async<Resolved> Store::resolve_here(std::string uri, Pin pin) {
   CO_TRY(Job job, co_await access_.admit(std::move(uri), pin.terms));
   job.owner = pin.owner;
-  const CopyResult found = co_await fetch_copy(job, pin, std::make_shared<Watch>());
+  CopyResult found;
+  // No copy can stand in for the source's present files.
+  if (!pin.only_lists && (!pin.wants_digest || !job.terms.digest.empty()))
+    found = co_await fetch_copy(job, pin, std::make_shared<Watch>());
   if (const std::optional<Fetched>& copy = found.copy) {
     const bool is_checked = !lora::integrity_hash(job.terms).empty();
     Resolved cached{copy->adapter.revision, {}, is_checked ? "sha256:" + copy->adapter.digest : ""};
     add_report(copy->report, cached);
     co_return cached;
   }
-  Result<Resolved> resolved = co_await resolve_job(job, pin);
+  auto work = pin.only_lists ? list_job(job, pin) : resolve_job(job, pin);
+  Result<Resolved> resolved = co_await std::move(work);
   if (!resolved) co_return job.explain(std::move(resolved).error());
   co_return resolved;
 }

@@ -23,6 +23,7 @@
 #include "adapter/verify/inspector.h"
 #include "base/broadcast.h"
 #include "base/lru_map.h"
+#include "protocol/lora/listing.h"
 
 namespace dynamod::adapter {
 
@@ -55,6 +56,7 @@ struct Resolved {
   std::vector<std::string> notes = {};
   std::set<std::string> targets = {};  // as in AdapterReport
   lora::AdapterSummary summary = {};
+  lora::Listing listing = {};  // It is set with Pin::only_lists.
 };
 
 // Whether the content fails its terms. Such a problem is the first one.
@@ -81,7 +83,8 @@ class Store {
   // any loop, which outlives the call's end.
   [[nodiscard]] Async<Fetched> fetch(std::string uri, std::shared_ptr<Watch> watch);
   // As above, for exactly the pinned revision. If the cache has it, the source is not contacted.
-  // Error kGone if the source has another revision and the terms have no digest.
+  // Error kGone if the source has another revision, and not the digest of the terms either. The
+  // first load of a model's local directory takes the files that are there.
   //
   // Errors of the terms are those of SourcePool::acquire(). Content that fails them is cached, and
   // returned with that problem. What was read with a Secret is returned only for the same Secret,
@@ -157,11 +160,15 @@ class Store {
 
   // store_revisions.cc
   Async<Fetched> fetch_pinned(Job job, Pin pin, std::shared_ptr<Watch> watch);
-  Async<Fetched> fetch_revision(Job job, std::string revision, std::shared_ptr<Watch> watch);
+  Async<Fetched> fetch_revision(Job job, Pin pin, std::shared_ptr<Watch> watch);
   Async<Resolved> resolve_job(Job job, Pin pin);
   Async<Resolved> check_listed(Job job, Snapshot snapshot);
 
+  // store_listing.cc
+  Async<Resolved> list_job(Job job, Pin pin);
+
   // store_copies.cc
+  Task<std::optional<ContentRead>> adopt_local_copy(Job job);
   Task<CopyResult> fetch_copy(Job job, Pin pin, std::shared_ptr<Watch> watch);
   Task<ContentRead> with_current_template(Job job, ContentRead read,
                                           std::optional<Snapshot> snapshot);

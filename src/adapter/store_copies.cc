@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "adapter/cache/private_content.h"
 #include "adapter/copies/record_files.h"
 #include "adapter/store.h"
 #include "base/text/hash.h"
@@ -16,6 +17,8 @@
 namespace dynamod::adapter {
 
 namespace {
+
+constexpr Duration kDirectoryLimit = std::chrono::seconds(2);
 
 // The digits of the content that a pin or its hint names; "" if it names none.
 std::string named_digest(const Pin& pin) {
@@ -41,8 +44,12 @@ Task<Store::CopyResult> Store::fetch_copy(Job job, Pin pin, std::shared_ptr<Watc
   CopyCase facts{.is_pinned = has_digest || !pin.revision.empty()};
   ContentRead like = job.read_of(named_digest(pin), has_digest ? "" : pin.revision);
   like.had_secret = true;
-  const ModelRecord record = co_await access_.record_of(job);
+  ModelRecord record = co_await access_.record_of(job);
   std::optional<ContentRead> own = find_own(record, like);
+  if (!own && has_digest && job.parsed.scheme == lora::SourceScheme::kFile) {
+    own = co_await adopt_local_copy(job);
+    if (own) add_read(record, *own);
+  }
   if (options_.peers.transport == nullptr) pin.peers.clear();
   if (!own && pin.peers.empty()) co_return result;
 
@@ -76,13 +83,39 @@ Task<Store::CopyResult> Store::fetch_copy(Job job, Pin pin, std::shared_ptr<Watc
   co_return result;
 }
 
+// Another process may have read a directory into this cache before its model existed. A model that
+// may read any path could name that copy itself, so it needs no record. Returns the new record.
+Task<std::optional<ContentRead>> Store::adopt_local_copy(Job job) {
+  const std::string digest = job.terms.digest.substr(job.terms.digest.find(':') + 1);
+  ContentRead read = job.read_of(digest, content_revision(digest));
+  if (!read.trust.empty() || !read.bounds.empty()) co_return std::nullopt;
+  auto check = [this, digest, uri = lora::redact_uri(job.uri)] {
+    const std::optional<CachedAdapter> cached = cache_.read(digest).value_or(std::nullopt);
+    return cached && (cached->uri == uri ||
+                      check_outside_private_cache(cache_.root(), {cached->folder}).has_value());
+  };
+  const bool may_take = co_await offload(services_.offload, std::move(check));
+  if (!may_take) co_return std::nullopt;
+  auto listing = access_.look(job);
+  const Result<Snapshot> seen =
+      co_await with_timeout(services_.clock, kDirectoryLimit, "the source", std::move(listing));
+  if (seen) {
+    auto find = [this, fingerprint = fingerprint_of(job.parsed, *seen)] {
+      return cache_.digest_for(fingerprint);
+    };
+    const Result<std::string> present = co_await offload(services_.offload, std::move(find));
+    if (present.value_or("") == digest) read.revision = revision_of(job.parsed.scheme, *seen);
+  }
+  co_await access_.record_read(job, read);
+  co_return read;
+}
+
 // The chat template is no part of the content, so it may have changed by itself, and a read that
 // another process has recorded may lack it. It is read again while the source still has this
 // content. A local directory is listed for that, and another source only if it has been listed
 // anyway.
 Task<ContentRead> Store::with_current_template(Job job, ContentRead read,
                                                std::optional<Snapshot> snapshot) {
-  constexpr Duration kDirectoryLimit = std::chrono::seconds(2);
   if (!inspector_.compares_templates()) co_return read;
   if (!snapshot && job.parsed.scheme == lora::SourceScheme::kFile) {
     auto listing = access_.look(job);

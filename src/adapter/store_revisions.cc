@@ -85,7 +85,7 @@ Async<Fetched> Store::fetch_pinned(Job job, Pin pin, std::shared_ptr<Watch> watc
     const std::string revision = job.terms.digest.empty() ? pin.revision : "";
     co_await access_.record_read(job, job.read_of(fetched->adapter.digest, revision));
   } else {
-    CO_TRY(fetched, co_await fetch_revision(job, pin.revision, std::move(watch)));
+    CO_TRY(fetched, co_await fetch_revision(job, pin, std::move(watch)));
     if (breaks_integrity(fetched->report.problems)) co_return *std::move(fetched);
     const bool is_of_revision = job.terms.digest.empty() && verified != pinned;
     auto alias = [=, this, digest = fetched->adapter.digest] -> Result<> {
@@ -100,31 +100,39 @@ Async<Fetched> Store::fetch_pinned(Job job, Pin pin, std::shared_ptr<Watch> watc
 }
 
 // With a digest, the content decides: the same bytes may have been uploaded again.
-Async<Fetched> Store::fetch_revision(Job job, std::string revision, std::shared_ptr<Watch> watch) {
-  CO_TRY(Snapshot snapshot, co_await access_.look_for(job, revision));
-  std::string found =
-      job.terms.digest.empty() ? revision_of(job.parsed.scheme, snapshot) : revision;
-  const bool has_changed = !found.empty() && found != revision;
-  // Under `serve`, the first load decides which content a revision of a local directory has. Later
-  // loads find it in the cache, which keeps it once the directory is overwritten.
-  const bool is_first_load = has_changed && job.parsed.scheme == lora::SourceScheme::kFile &&
-                             has_snapshot_lists(options_.cache.root);
-  if (has_changed && !is_first_load) co_return source_changed(job.uri, revision, found);
-  CO_TRY(Fetched fetched, co_await fetch_listed(job, std::move(snapshot), std::move(watch)));
-  if (is_first_load) {
-    if (!breaks_integrity(fetched.report.problems))
-      co_await access_.record_read(job, job.read_of(fetched.adapter.digest, revision));
-    co_return fetched;
+Async<Fetched> Store::fetch_revision(Job job, Pin pin, std::shared_ptr<Watch> watch) {
+  CO_TRY(Snapshot snapshot, co_await access_.look_for(job, pin.revision));
+  std::string found = revision_of(job.parsed.scheme, snapshot);
+  const bool has_changed = !found.empty() && found != pin.revision;
+  std::string required = job.terms.digest;
+  // The revision of a directory differs between machines, and changes with a mere copy. So the
+  // first load decides which content it stands for, and later loads must find the same.
+  const bool may_be_first = has_changed && required.empty() && !job.owner.empty() &&
+                            job.parsed.scheme == lora::SourceScheme::kFile;
+  if (may_be_first) {
+    const ModelRecord record = co_await access_.record_of(job);
+    const std::optional<ContentRead> earlier = find_read(record, job.read_of("", pin.revision));
+    required = earlier ? "sha256:" + earlier->digest : pin.known_digest;
+  } else if (has_changed && required.empty()) {
+    co_return source_changed(job.uri, pin.revision, found);
   }
-  if (found.empty()) found = content_revision(fetched.adapter.digest);
-  if (found != revision) co_return source_changed(job.uri, revision, found);
+  Result<Fetched> fetched = co_await fetch_listed(job, std::move(snapshot), std::move(watch));
+  // Other workers may have the files, so bad new ones must not count as this version's fault.
+  if (!fetched && has_changed && !required.empty() && fetched.error().kind == Error::Kind::kInvalid)
+    co_return source_changed(job.uri, pin.revision, found);
+  if (!fetched) co_return fetched;
+  const std::string& digest = fetched->adapter.digest;
+  if (found.empty()) found = content_revision(digest);
+  const bool is_wanted = required.empty() ? may_be_first : required == "sha256:" + digest;
+  if (found != pin.revision && !is_wanted) co_return source_changed(job.uri, pin.revision, found);
+  if (may_be_first && !breaks_integrity(fetched->report.problems))
+    co_await access_.record_read(job, job.read_of(digest, pin.revision));
   co_return fetched;
 }
 
 // Reads as little as it can, usually the listing, the config and the weights' header. It downloads
 // everything only if the revision or a required digest has to be computed from the files.
 Async<Resolved> Store::resolve_job(Job job, Pin pin) {
-  if (pin.only_lists && !job.terms.within.empty()) job.folder = job.terms.within.front();
   const std::optional<Duration> listing_limit = pin.listing_limit;
   if (listing_limit == Duration::zero())
     co_return fail(Error::Kind::kUnavailable, "this agent's cache does not have the content");
@@ -133,7 +141,6 @@ Async<Resolved> Store::resolve_job(Job job, Pin pin) {
                     : access_.look(job);
   CO_TRY(Snapshot snapshot, co_await std::move(listing));
   Resolved resolved{revision_of(job.parsed.scheme, snapshot)};
-  if (pin.only_lists) co_return resolved;
   const bool is_checked = has_integrity_terms(job.terms) || pin.wants_digest;
   if (resolved.revision.empty() || pin.wants_digest ||
       (is_checked && !can_skip_weights(snapshot))) {

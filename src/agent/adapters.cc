@@ -73,6 +73,7 @@ Async<> Adapters::start() {
   }
   CO_CHECK(co_await slots_.start());
   tasks_.spawn("poll the engine", watch_engine());
+  tasks_.spawn("sweep the cache", sweep_cache());
   co_return Result<>();
 }
 
@@ -186,11 +187,9 @@ Task<Reply> Adapters::serve(std::string name, std::shared_ptr<Request> request) 
       set_readiness(Readiness::kStarting, health.message);
   }
   const std::optional<Version>& held = entries_.at(name).record.held;
-  if (held && !held->uid.empty() && !is_failure(change.outcome)) {
-    services_.storage.note_served(held->uid, held->digest);
-    if (change.outcome != Outcome::kAlreadyLoaded)
-      failures_.clear({held->uid, held->source, held->revision, "sha256:" + held->digest});
-  }
+  if (held && !held->uid.empty() && !is_failure(change.outcome) &&
+      change.outcome != Outcome::kAlreadyLoaded)
+    failures_.clear({held->uid, held->source, held->revision, "sha256:" + held->digest});
   const std::string warning = is_failure(change.outcome) ? "" : slots_.warning(name);
   if (warning.empty()) co_return reply_of(name, change);
   services_.log.warning("Loaded LoRA with a warning", {{"lora", name}, {"warning", warning}});
@@ -356,7 +355,7 @@ std::vector<std::string> Adapters::listed_names() const {
   return names;
 }
 
-Reply Adapters::list(json::array demand_loads) const {
+Reply Adapters::list(json::array demand_loads, json::array first_loads) const {
   if (readiness_ != Readiness::kReady) return unavailable("list_loras", std::nullopt);
   std::vector<worker::AdapterReport> reports;
   for (const auto& [name, entry] : entries_) {
@@ -380,7 +379,7 @@ Reply Adapters::list(json::array demand_loads) const {
   return listed(listed_names(), reports,
                 {services_.engine.kind(), capabilities(), options_.slots, has_gateway,
                  spares_as_json(slots_.table()), std::move(demand_loads), progress().state,
-                 failures_.list()});
+                 failures_.list(), std::move(first_loads)});
 }
 
 std::vector<std::string> Adapters::capabilities() const {

@@ -61,7 +61,7 @@ class Adapters {
   // Cancelling leaves the work running.
   [[nodiscard]] Task<Reply> load(worker::LoadRequest wanted, Wait wait);
   [[nodiscard]] Task<Reply> unload(std::string name);
-  [[nodiscard]] Reply list(json::array demand_loads) const;
+  [[nodiscard]] Reply list(json::array demand_loads, json::array first_loads = {}) const;
 
   [[nodiscard]] Readiness readiness() const { return readiness_; }
 
@@ -195,6 +195,7 @@ class Adapters {
 
   // The engine's state: engine_watch.cc
   Async<> watch_engine();
+  Async<> sweep_cache();
   Task<> poll_engine();
   Task<engine::EngineHealth> check_health();
   [[nodiscard]] bool tolerate_failed_poll(engine::HealthCause cause);
@@ -211,7 +212,7 @@ class Adapters {
   AdaptersOptions options_;
   JournalFile journal_;
   FileHolds holds_;
-  Fetcher fetcher_{services_.storage, holds_};
+  Fetcher fetcher_{services_.storage, holds_, [this] { return slots_.give_way(); }};
   FailureLog failures_{services_.clock};
   EngineSlots slots_;  // the engine, as the records see it
   WorkTracker work_{services_.clock, services_.storage, slots_.table().copies()};

@@ -127,19 +127,21 @@ Reply listed(const std::vector<std::string>& served,
   json::object loras;
   json::array capabilities(extras.capabilities.begin(), extras.capabilities.end());
   for (const std::string& name : served) loras[name] = lora::lora_id(name);
-  return {200, encode_json(json::object{{"status", "success"},
-                                        {"loras", std::move(loras)},
-                                        {"count", served.size()},
-                                        {"adapters", worker::encode_adapters(adapters)},
-                                        {"engine", extras.engine},
-                                        {"capabilities", std::move(capabilities)},
-                                        {"hostSlots", extras.slots.host},
-                                        {"batchSlots", extras.slots.batch},
-                                        {"gateway", extras.has_gateway},
-                                        {"resident", std::move(extras.resident)},
-                                        {"loading", std::move(extras.loading)},
-                                        {"progress", to_string(extras.progress)},
-                                        {"failures", worker::encode_failures(extras.failures)}})};
+  json::object answer{{"status", "success"},
+                      {"loras", std::move(loras)},
+                      {"count", served.size()},
+                      {"adapters", worker::encode_adapters(adapters)},
+                      {"engine", extras.engine},
+                      {"capabilities", std::move(capabilities)},
+                      {"hostSlots", extras.slots.host},
+                      {"batchSlots", extras.slots.batch},
+                      {"gateway", extras.has_gateway},
+                      {"resident", std::move(extras.resident)},
+                      {"loading", std::move(extras.loading)},
+                      {"progress", to_string(extras.progress)},
+                      {"failures", worker::encode_failures(extras.failures)}};
+  if (!extras.first_loads.empty()) answer["firstLoads"] = std::move(extras.first_loads);
+  return {200, encode_json(answer)};
 }
 
 Reply health(Readiness readiness, Duration uptime, const std::optional<Refusal>& denial) {

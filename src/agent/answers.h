@@ -55,6 +55,7 @@ struct ListExtras {
   json::array loading = {};   // the loads on demand that have not ended
   placement::EngineProgress progress = placement::EngineProgress::kNormal;
   std::vector<worker::VersionFailure> failures = {};
+  json::array first_loads = {};  // See FirstLoads.
 };
 
 // `served` are the kept names that the engine answers to.

@@ -9,6 +9,7 @@
 #include "base/text/url.h"
 #include "base/text/utf8.h"
 #include "protocol/placement/peers.h"
+#include "protocol/placement/replacement.h"
 
 namespace dynamod::agent {
 
@@ -80,6 +81,8 @@ Result<CarriedRequest> read_carried_request(const http::Headers& headers) {
   request.version.digest = request.terms.digest;
   request.is_canary = headers.find(placement::kVersionHeader) == placement::kCanaryVersion;
   request.is_check = headers.find(placement::kCheckHeader).has_value();
+  const std::string_view generation = headers.find(placement::kGenerationHeader).value_or("");
+  std::from_chars(generation.data(), generation.data() + generation.size(), request.generation);
   auto peers = placement::parse_peers(headers.find(placement::kPeersHeader).value_or(""));
   if (!peers) return bad_header(placement::kPeersHeader, peers.error().message);
   request.peers = *std::move(peers);

@@ -50,6 +50,7 @@ struct CarriedRequest {
   // outlive the wait for the lease.
   WaitingRequest* waiting = nullptr;
   bool has_waited = false;  // It has lost an earlier lease in this agent's queue.
+  std::int64_t generation = 0;  // See placement::kGenerationHeader.
 
   friend bool operator==(const CarriedRequest&, const CarriedRequest&) = default;
 };

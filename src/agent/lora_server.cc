@@ -35,7 +35,8 @@ Async<Reply> LoraServer::answer(http::Request request) {
     co_return reply;
   }
   if (request.method == "POST" && !name) co_return co_await load(std::move(request));
-  if (request.method == "GET" && !name) co_return adapters_.list(loader_.loads_as_json());
+  if (request.method == "GET" && !name)
+    co_return adapters_.list(loader_.loads_as_json(), loader_.first_loads().as_json(clock_.now()));
   co_return Reply{405, "", ""};
 }
 

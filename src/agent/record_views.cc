@@ -57,7 +57,7 @@ Claim claim_of(const AdapterRecord& record, const Storage& storage) {
   if (record.held && phase != Phase::kUnloading && record.presence != Presence::kLeaving) {
     claim.held = weights_of(*record.held);
     claim.version = {record.held->uid, record.held->source, record.held->revision};
-    if (!record.held->integrity.empty()) claim.version.digest = "sha256:" + record.held->digest;
+    if (!record.held->digest.empty()) claim.version.digest = "sha256:" + record.held->digest;
     claim.moves = record.held->moves;
   }
   if (record.next) claim.next = weights_of(*record.next);

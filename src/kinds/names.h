@@ -26,17 +26,26 @@ inline constexpr std::string_view kAgentContainer = "dynamod-agent";
 inline constexpr std::string_view kFinalizer = "nvidia.com/finalizer";
 // On the model: which adapter names it may have left on workers, and from which source.
 inline constexpr std::string_view kAppliedAnnotation = "dynamod.dev/applied";
-// On a DynamoModel: "GENERATION DIGEST". The unpinned source of that generation is rolled out with
-// this content, from the source or from an agent's cache.
-inline constexpr std::string_view kExpectedDigestAnnotation = "dynamod.dev/expected-digest";
 // On a DynamoModel: the source that the operator saw last, and the last good one.
 inline constexpr std::string_view kHistoryAnnotation = "dynamod.dev/history";
 // On a base DynamoModel: the source, revision and digest that it is pinned to. The finalizer keeps
 // it while a pod or a workload names it.
 inline constexpr std::string_view kPinAnnotation = "dynamod.dev/pin";
 inline constexpr std::string_view kWeightsFinalizer = "dynamod.dev/weights";
-// On a DynamoModel: a new value resolves the source again and retries failed loads.
+// On a DynamoModel: a new value proposes a version; see model/proposal.h.
 inline constexpr std::string_view kReconcileAnnotation = "dynamod.dev/reconcile";
+// On a DynamoModel: a new value repeats what has failed, and checks a version that loads on demand.
+inline constexpr std::string_view kRetryAnnotation = "dynamod.dev/retry";
+// On a DynamoModel: the files that its sources had last, where those are not the wanted version.
+inline constexpr std::string_view kSeenAnnotation = "dynamod.dev/seen";
+// On a DynamoModel: with this value, the source's present files never replace a lost version.
+inline constexpr std::string_view kIfLostAnnotation = "dynamod.dev/if-lost";
+inline constexpr std::string_view kIfLostFails = "fail";
+// On a DynamoModel: since when it is kept with its version and its history, but not served.
+inline constexpr std::string_view kParkedAnnotation = "dynamod.dev/parked";
+// "true" on a DynamoModel: `serve` has just started, and waits for the model's outcome. Until it
+// removes this, /health of a gateway with --await-models waits too.
+inline constexpr std::string_view kRestoringAnnotation = "dynamod.dev/restoring";
 // On a DynamoModel that a gateway has created: who has published it, and when it was last
 // published or, if it may expire, used. The label is "true".
 inline constexpr std::string_view kPublisherAnnotation = "dynamod.dev/publisher";
@@ -70,7 +79,6 @@ inline constexpr std::string_view kServicesFoundCondition = "ServicesFound";
 inline constexpr std::string_view kReadyCondition = "Ready";
 inline constexpr std::string_view kStalledCondition = "Stalled";
 inline constexpr std::string_view kFetchFailedCondition = "FetchFailed";
-inline constexpr std::string_view kContentDiffersCondition = "ContentDiffers";
 inline constexpr std::string_view kCanaryReadyCondition = "CanaryReady";
 
 }  // namespace dynamod::kinds

@@ -228,6 +228,7 @@ TEST_P(HistorySim, ANewWorkerGetsTheAcceptedRevisionOfASourceThatMovedToBadConte
   start(R"({"source":{"interval":"5s"}})");
   script.engine_refuses = true;
   script.revision = "r2";
+  script.digest = "sha256:" + std::string(64, '2');
   cluster.run_for(8s);
   add_workers(1, true);
   const auto is_asked = [&] { return string_at(agents.back().loads["m"], "revision") == "r1"; };

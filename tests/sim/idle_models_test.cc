@@ -202,6 +202,7 @@ TEST_P(IdleModelsSim, AnIntervalLooksAsSoonAsAWorkerHasWoken) {
   cluster.run_for(1min);
   stop_workers();
   script.revision = "r2";
+  script.digest = "sha256:" + std::string(64, '2');
   const std::size_t earlier = warnings();
   watch_statuses();
   wake_workers();

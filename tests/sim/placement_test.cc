@@ -488,16 +488,47 @@ TEST_P(PlacementSim, AnAgentThatMissedADeletionDropsItsCopyUnderTheNextOperator)
   EXPECT_EQ(agent.revocation_calls, 1U);
 }
 
-TEST_P(PlacementSim, AnAllModelIsRevokedOnlyBehindAGateway) {
+TEST_P(PlacementSim, AgentsLearnOfAModelsVersionsAndOfItsDeletion) {
   script.has_gateway = cluster.toss();
+  script.enforces_terms = true;
   add_agents(1);
   start();
   cluster.apply_lora("everywhere");
-  cluster.run_for(5s);
+  cluster.run_for(15s);
+  const std::string uid = cluster.model("everywhere")->metadata.uid;
+  ScriptedAgent& agent = agents.front();
+  EXPECT_EQ(agent.named[uid].serving, std::vector{script.digest});
+  EXPECT_EQ(agent.fleet_pods.size(), 1U);
+
+  agent.named.clear();
+  agent.next_retention_answer = {.needs_all = true, .evicted = {{uid, script.digest}}};
+  cluster.run_for(35s);
+  EXPECT_TRUE(agent.named.contains(uid));
+  EXPECT_TRUE(cluster.has_event("everywhere", "PreviousVersionEvicted"));
+
   cluster.delete_model("everywhere");
   cluster.run_for(5s);
   ASSERT_FALSE(cluster.model("everywhere"));
-  EXPECT_EQ(agents.front().revocation_calls, script.has_gateway ? 1U : 0U);
+  EXPECT_EQ(agent.revoked, std::set<std::string>{uid});
+  EXPECT_FALSE(cluster.has_event("everywhere", "CopiesNotErased"));
+}
+
+TEST_P(PlacementSim, AWorkerThatMissedADeletionIsNamedAndIsToldLater) {
+  add_agents(2);
+  start();
+  declare_many(1, "OnDemand", 0);
+  cluster.run_for(2s);
+  const std::string uid = cluster.model("m-0")->metadata.uid;
+  const std::string address = cluster.nodes.pod("a-1").address();
+  cluster.net.set_fault(address, {.kind = testing::SimFault::Kind::kRefuse});
+  cluster.delete_model("m-0");
+  cluster.run_for(6min);
+  ASSERT_FALSE(cluster.model("m-0"));
+  EXPECT_TRUE(cluster.has_event("m-0", "CopiesNotErased"));
+  cluster.run_for(80min);
+  cluster.net.set_fault(address, {});
+  cluster.run_for(60s);
+  EXPECT_TRUE(agents.back().revoked.contains(uid));
 }
 
 TEST_P(PlacementSim, ARestartWritesNothingWhileOnlyAWorkerWithoutAgentHasAnswered) {

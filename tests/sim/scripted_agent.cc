@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/document/json_fields.h"
+#include "protocol/lora/listing.h"
 #include "protocol/placement/capabilities.h"
 #include "protocol/worker/lora_api.h"
 
@@ -51,12 +52,16 @@ Async<http::Response> ScriptedAgent::handle(http::Request request) {
   CO_TRY(const json::value body, decode_json(text));
   if (request.path() == placement::kResolvePath) co_return co_await resolve(body);
   if (request.path() == placement::kRevocationsPath) {
-    ++revocation_calls;
-    for (std::string& uid : texts_in(body.as_object(), "uids")) {
-      demand_copies.erase(uid);
-      revoked.insert(std::move(uid));
-    }
-    co_return agent_response({{"status", "success"}});
+    const std::vector<std::string> uids = texts_in(body.as_object(), "uids");
+    if (!uids.empty()) ++revocation_calls;
+    for (const std::string& uid : uids) demand_copies.erase(uid);
+    revoked.insert(uids.begin(), uids.end());
+    CO_TRY(const auto update, placement::read_retention(body.as_object()));
+    if (!update) co_return agent_response({{"status", "success"}});
+    for (const placement::NamedDigests& model : update->named) named[model.uid] = model;
+    if (update->is_current) fleet_pods = update->pods;
+    co_return http::json_response(
+        200, placement::encode_retention_answer(std::exchange(next_retention_answer, {})));
   }
   loads[string_at(body, "lora_name")] = body.as_object();
   request.body = http::text_body(std::move(text));
@@ -66,11 +71,13 @@ Async<http::Response> ScriptedAgent::handle(http::Request request) {
 }
 
 Async<http::Response> ScriptedAgent::load_under_terms(json::value body, http::Request request) {
-  const Copy copy{string_at(body, "source.uri"), string_at(body, "revision"), script_.digest,
-                  lora::integrity_hash(terms_in(body))};
-  if (auto refused = check_terms(script_, body)) co_return *std::move(refused);
-  if (!copy.revision.empty() && copy.revision != script_.revision)
+  const std::string revision = string_at(body, "revision");
+  const lora::SourceTerms terms = terms_in(body);
+  const Copy copy{string_at(body, "source.uri"), revision.empty() ? script_.revision : revision,
+                  script_.digest, lora::integrity_hash(terms)};
+  if (copy.revision != script_.revision && terms.digest != script_.digest)
     co_return refusal("SourceChanged");
+  if (auto refused = check_terms(script_, body)) co_return *std::move(refused);
   if (script_.engine_refuses) co_return refusal("LoadFailed");
   const std::string name = string_at(body, "lora_name");
   if (!copies.contains(name) || copies.at(name).uri != copy.uri) {
@@ -85,13 +92,21 @@ Async<http::Response> ScriptedAgent::load_under_terms(json::value body, http::Re
 }
 
 Async<http::Response> ScriptedAgent::resolve(json::value body) {
-  ++resolves;
+  // The calls that keep a second copy name their digest, and ask for the files or only for a cache.
+  const bool is_for_copy =
+      !terms_in(body).digest.empty() &&
+      (true_in(body.as_object(), "wantsDigest") || body.as_object().contains("listingLimitMs"));
+  if (!is_for_copy) ++resolves;
   resolves_at_once_max = std::max(resolves_at_once_max, ++resolving_);
   co_await clock_.sleep_for(script_.resolve_time);
   --resolving_;
   if (auto refused = check_terms(script_, body)) co_return *std::move(refused);
   json::object answer{{"status", "success"}, {"revision", script_.revision}};
-  if (!lora::integrity_hash(terms_in(body)).empty()) answer["digest"] = script_.digest;
+  const bool tells_digest = script_.enforces_terms && true_in(body.as_object(), "wantsDigest");
+  if (tells_digest || !lora::integrity_hash(terms_in(body)).empty())
+    answer["digest"] = script_.digest;
+  // As in a registry, a version appears whole, so no update waits for its files to settle.
+  if (true_in(body.as_object(), "listOnly")) lora::put_listing({.age = lora::kListedAgeMax}, answer);
   if (!script_.missing_uris.contains(string_at(body, "source.uri")))
     co_return agent_response(answer);
   co_return agent_response(

@@ -9,6 +9,7 @@
 #include "base/document/json.h"
 #include "base/system/clock.h"
 #include "http/handler.h"
+#include "protocol/placement/retention.h"
 
 namespace dynamod::sim {
 
@@ -37,8 +38,11 @@ class ScriptedAgent final : public http::Handler {
 
   std::size_t resolves = 0;
   std::size_t resolves_at_once_max = 0;
-  std::size_t revocation_calls = 0;
+  std::size_t revocation_calls = 0;  // those that have a UID
   std::set<std::string> revoked;
+  std::map<std::string, placement::NamedDigests> named;  // by model UID
+  std::vector<std::string> fleet_pods;
+  placement::RetentionAnswer next_retention_answer;
   std::set<std::string> demand_copies;        // model UIDs; a revocation removes them
   std::map<std::string, json::object> loads;  // the last body of POST /v1/loras, by name
 

@@ -16,7 +16,6 @@ namespace dynamod::sim {
 namespace {
 
 using namespace std::chrono_literals;
-using ::testing::AllOf;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
@@ -159,7 +158,7 @@ TEST_P(SourceTermsSim, ANewPinIsRolledOutAndAMismatchKeepsTheLastGoodVersion) {
 
   edit(pin('9'));
   cluster.run_for(10s);
-  EXPECT_THAT(cluster.message("m", "Ready"), HasSubstr("paused: a-0: DigestMismatch"));
+  EXPECT_THAT(cluster.message("m", "Ready"), ::testing::ContainsRegex("paused: a-.: DigestMismatch"));
   EXPECT_EQ(versions(), "11111111");
   EXPECT_EQ(accepted().digest, digest_number('1'));
 
@@ -201,11 +200,11 @@ TEST_P(SourceTermsSim, ContentThatNeverMetItsTermsIsNeverAccepted) {
 TEST_P(SourceTermsSim, ASignedModelKeepsItsRevisionAcrossRestarts) {
   declare({verify(), kOnDemandSpec}, "demand");
   start(2, {verify()});
-  EXPECT_EQ(resolves(), 2U);
+  EXPECT_EQ(resolves(), 1U);
   publish('2');
   restart_with_pruned_status();
   cluster.run_for(1min);
-  EXPECT_EQ(resolves(), 2U);
+  EXPECT_EQ(resolves(), 1U);
   EXPECT_EQ(loads(), 2U);
   EXPECT_EQ(accepted().revision, "r1");
   EXPECT_EQ(accepted().digest, digest_number('1'));
@@ -295,30 +294,41 @@ TEST_P(SourceTermsSim, APolicyChangeReachesModelsAtABoundedRate) {
   EXPECT_EQ(cluster.status_writes() - before, 101U);
 }
 
-TEST_P(SourceTermsSim, WorkersThatDifferAreReportedAndConvergeOnRequest) {
+TEST_P(SourceTermsSim, AnOverwriteReachesNoWorkerUntilItIsProposed) {
   start(2, {});
   publish('2');
   add_agents(1);
   cluster.run_for(5s);
-  EXPECT_EQ(ready(), "True EndpointsDiscovered");
-  EXPECT_THAT(cluster.message("m", "ContentDiffers"),
-              AllOf(HasSubstr(digest_number('1') + " on a-0, a-1"),
-                    HasSubstr(digest_number('2') + " on a-2"), HasSubstr("dynamod.dev/reconcile")));
-  EXPECT_TRUE(cluster.has_event("m", "ContentDiffers"));
+  EXPECT_EQ(versions(), "11.");
+  EXPECT_EQ(cluster.endpoint_reason("m", "a-2"), "SourceChanged");
 
   request("now");
   EXPECT_EQ(replacements_at_once(10s), 1U);
   EXPECT_EQ(versions(), "222");
-  EXPECT_EQ(cluster.condition("m", "ContentDiffers"), "");
+  EXPECT_EQ(accepted().digest, digest_number('2'));
   EXPECT_EQ(status().last_handled_reconcile_at, "now");
 
-  // The request is not repeated, and its revision does not bind later workers.
+  // The request is not repeated, and its digest binds later workers.
   publish('3');
   restart_with_pruned_status();
   add_agents(1);
   cluster.run_for(5s);
-  EXPECT_EQ(versions(), "2223");
+  EXPECT_EQ(versions(), "222.");
   EXPECT_EQ(status().last_handled_reconcile_at, "now");
+}
+
+TEST_P(SourceTermsSim, AManifestTakesThePresentFilesOnlyWhenItsLastCopyIsGone) {
+  start(1, {});
+  publish('2');
+  add_agents(2);
+  cluster.run_for(1min);
+  EXPECT_EQ(versions(), "1..");
+  EXPECT_FALSE(cluster.has_event("m", "VersionLost"));
+  cluster.nodes.delete_pod("a-0");
+  cluster.run_for(1min);
+  EXPECT_EQ(versions().substr(1), "22");
+  EXPECT_EQ(accepted().digest, digest_number('2'));
+  EXPECT_TRUE(cluster.has_event("m", "VersionLost"));
 }
 
 TEST_P(SourceTermsSim, ARequestRetriesFailedLoadsAtOnce) {
@@ -349,12 +359,12 @@ TEST_P(SourceTermsSim, ARequestMovesAnOnDemandModelToTheCurrentRevision) {
   EXPECT_EQ(accepted().revision, "r2");
 }
 
-TEST_P(SourceTermsSim, AnIntervalCostsOneResolveUntilTheSourceMoves) {
+TEST_P(SourceTermsSim, AnIntervalCostsOneListingUntilTheSourceMoves) {
   start(8, {R"({"source":{"interval":"20s"}})"});
   EXPECT_EQ(accepted().revision, "r1");
   const std::size_t before = writes();
   cluster.run_for(200s);
-  EXPECT_NEAR(static_cast<double>(resolves()), 11, 1);
+  EXPECT_NEAR(static_cast<double>(resolves()), 12, 1);
   EXPECT_EQ(writes(), before);
   EXPECT_EQ(loads(), 8U);
 
@@ -385,6 +395,25 @@ TEST_P(SourceTermsSim, AFailedResolveOrBadNewContentKeepsTheOldVersion) {
   publish('3');
   cluster.run_for(30s);
   EXPECT_EQ(versions(), "3333");
+}
+
+TEST_P(SourceTermsSim, ASourceThatIsGoneStopsServingUntilItReturns) {
+  start(3, {R"({"source":{"interval":"20s"}})"});
+  script.missing_uris = {"s3://adapters/m"};
+  cluster.run_for(1min);
+  EXPECT_EQ(ready(), "False SourceGone");
+  EXPECT_TRUE(cluster.has_event("m", "SourceGone"));
+  EXPECT_EQ(versions(), "...");
+  cluster.stop_operator();
+  cluster.start_operator();
+  cluster.run_for(1min);
+  EXPECT_EQ(ready(), "False SourceGone");
+  EXPECT_EQ(accepted().revision, "r1");
+
+  script.missing_uris.clear();
+  cluster.run_for(30s);
+  EXPECT_EQ(ready(), "True EndpointsDiscovered");
+  EXPECT_EQ(versions(), "111");
 }
 
 TEST_P(SourceTermsSim, ARestartGoesOnWithARolloutOfANewRevision) {

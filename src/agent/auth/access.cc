@@ -11,6 +11,7 @@
 #include "protocol/inference/routes.h"
 #include "protocol/placement/capabilities.h"
 #include "protocol/placement/holdings.h"
+#include "protocol/placement/replacement.h"
 #include "protocol/placement/window_shares.h"
 #include "protocol/weights/orders.h"
 #include "protocol/weights/pod_contract.h"
@@ -43,6 +44,7 @@ constexpr auto kFixedRoutes = std::to_array<FixedRoute>({
     {"POST", placement::kRevocationsPath, Route::kControl},
     {"GET", placement::kHoldingsPath, Route::kPlacement},
     {"POST", placement::kSharesPath, Route::kPlacement},
+    {"POST", placement::kReplacementsPath, Route::kPlacement},
     {"POST", placement::kMovesPath, Route::kPlacement},
     {"POST", placement::kDigestPath, Route::kPlacement},
     {"GET", placement::kEngineSettingsPath, Route::kPlacement},

@@ -23,7 +23,8 @@ bool is_offered(const Resident& resident, RequestPath path) {
 
 placement::Copy view_of(const CopyEntry& copy, RequestPath path) {
   using placement::CopyState;
-  const bool is_loaded = copy.resident && is_offered(*copy.resident, path);
+  const bool is_loaded = copy.resident && is_offered(*copy.resident, path) &&
+                         (!copy.is_withdrawn || is_kept_copy(copy));
   const CopyState otherwise = copy.loads > 0 ? CopyState::kLoading : CopyState::kGone;
   const std::string digest = is_loaded ? copy.resident->weights.digest : "";
   return {.version = copy.version,
@@ -56,7 +57,8 @@ CopyPtr CopyIndex::find(const placement::Version& version,
        next != copies_.end() && any_digest.is_served_by(next->first); ++next) {
     const CopyPtr& copy = next->second;
     if (!version.is_served_by(copy->version)) continue;
-    const bool is_identified = placement::accepts_canary_copy(version) || copy->version == version;
+    const bool is_identified = placement::accepts_canary_copy(version) ||
+                               copy->version.revision == version.revision;
     if (copy->is_canary && !is_identified) continue;
     if (copy->is_overwritten && !placement::accepts_canary_copy(version)) continue;
     if (!copy->resident || !is_usable(*copy->resident)) continue;
@@ -86,6 +88,7 @@ void CopyIndex::bind(const placement::Version& version, const ResidentPtr& resid
     unbind_all(*resident);
   }
   const CopyPtr copy = entry(version, resident->name);
+  copy->is_withdrawn = false;
   copy->is_canary = track == Track::kCanary && resident->kept_version != version;
   if (copy->resident != resident) {
     if (copy->resident) std::erase(copy->resident->versions, version);
@@ -126,6 +129,13 @@ void CopyIndex::unbind(const CopyPtr& copy) {
 
 void CopyIndex::unbind_all(Resident& resident) {
   while (!resident.versions.empty()) unbind(CopyPtr(copies_.at(resident.versions.back())));
+}
+
+void CopyIndex::withdraw_others(const std::string& uid, const std::string& digest) {
+  for (const CopyPtr& copy : copies_of(uid)) {
+    copy->is_withdrawn = copy->version.digest != digest;
+    changed(copy, Urgency::kHoldings);
+  }
 }
 
 void CopyIndex::report(const Resident& resident) {

@@ -23,6 +23,7 @@ struct CopyEntry {
   ResidentPtr resident = {};
   std::uint32_t loads = 0;     // Counts the loads in progress.
   std::uint32_t requests = 0;  // Counts the requests that are in flight or wait for a load.
+  bool is_withdrawn = false;   // See CopyIndex::withdraw_others().
   bool is_unreported = false;  // take_changes() has not yet returned its last change
   bool is_canary = false;      // it was loaded as one, and has not become the stable version
   // The agent has had newer weights from the same source. The copy then serves only requests for
@@ -69,6 +70,9 @@ class CopyIndex {
             Track track = Track::kStable);
   void unbind(const CopyPtr& copy);
   void unbind_all(Resident& resident);
+  // Reports the model's copies with another digest as gone, unless they are kept or until they are
+  // bound again. They stay in the engine, so that their requests can finish.
+  void withdraw_others(const std::string& uid, const std::string& digest);
 
   // `call` gets each version that loses its resident. It must not call the index.
   void on_unbind(std::function<void(const placement::Version&)> call) {

@@ -100,6 +100,10 @@ class EngineSlots {
   // waits; to free its name, a waiting trial is enough.
   [[nodiscard]] Task<PlaceResult> place(Demand demand);
 
+  // Unloads the idle spare that was used least recently, because the cache has no room. Returns
+  // whether its files can go now; otherwise the engine may read them for lingers().
+  [[nodiscard]] Task<bool> give_way();
+
   // Call when the engine has exited. Behind a frontend, this forgets the spares without waiting for
   // a list, because gateways hold a name's requests while another version of it is reported.
   void note_engine_ended();

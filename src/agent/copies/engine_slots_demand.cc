@@ -284,6 +284,25 @@ Task<EngineSlots::PlaceResult> EngineSlots::load_spare(Resident wanted,
   co_return std::unexpected(Unplaced{loaded.error()});
 }
 
+// If the room comes only later, a copy that is still in demand would be back by then.
+Task<bool> EngineSlots::give_way() {
+  const SteadyTime now = services_.clock.now();
+  const bool is_immediate = lingers() == Duration::zero();
+  ResidentPtr oldest;
+  for (const auto& [engine_name, spare] : table_.spares()) {
+    const bool is_unused = spare->is_open() && spare->leases == 0 && now >= spare->reserved_until &&
+                           (is_immediate || now - spare->last_used >= kReleasedIdleMax);
+    if (is_unused && spare->role != Role::kSuperseded && !spare->weights.digest.empty() &&
+        (!oldest || spare->use_order < oldest->use_order))
+      oldest = spare;
+  }
+  if (!oldest) co_return false;
+  table_.apply(oldest, ResidentEvent::kDismissed);
+  if (!is_immediate) co_return false;
+  const auto is_gone = [&oldest] { return oldest->state == ResidentState::kGone; };
+  co_return co_await wait_for(services_.clock, table_.changed(), kUnloadPatience, is_gone);
+}
+
 Async<> EngineSlots::sweep_forever() {
   while (!has_listed_) co_await table_.changed().wait();
   for (;;) {

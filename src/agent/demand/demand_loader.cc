@@ -34,10 +34,6 @@ constexpr std::string_view kDiskFull = "the cache's disk has no room for it";
 constexpr std::string_view kDiskFailedShown = "the worker cannot use its cache's disk";
 constexpr std::string_view kFollowerShown = "a follower could not get the files";
 
-bool lacks_disk_space(const Result<adapter::Fetched>& files) {
-  return !files && adapter::source_reason(files.error()) == lora::EndpointReason::kCapacityExceeded;
-}
-
 std::string_view result_word(const DemandLoad::Outcome& outcome) {
   if (outcome) return to_string(outcome->kind);
   return outcome.error().cause == RefusalCause::kSlotsBusy ? "slots_busy" : "error";
@@ -57,6 +53,11 @@ DemandLoad::DemandLoad(Fetcher& fetcher, CarriedRequest wanted)
 
 Duration DemandLoad::own_time(SteadyTime now) const {
   return awaits_turn() ? counted_time : counted_time + ((now - counted_at) / sharers);
+}
+
+placement::Version loaded_version(placement::Version requested, const Resident& resident) {
+  if (!resident.weights.digest.empty()) requested.digest = "sha256:" + resident.weights.digest;
+  return requested;
 }
 
 DemandLoader::DemandLoader(Services services)
@@ -269,14 +270,9 @@ Task<DemandLoad::Outcome> DemandLoader::fetch_and_place(std::shared_ptr<DemandLo
   const std::string& name = request.model;
   const SteadyTime begun = services_.clock.now();
   auto files = co_await load->fetch.run();
-  if (lacks_disk_space(files)) {
-    // The files of evicted copies are otherwise released only every few seconds.
-    (void)co_await services_.adapters.holds().update();
-    files = co_await load->fetch.run();
-  }
   // The other loads pin their files only until they have a slot.
   load->fed_at = services_.clock.now();
-  if (lacks_disk_space(files) && count_loads().active > 1 && load->waiters->requests > 0) {
+  if (lacks_cache_room(files) && count_loads().active > 1 && load->waiters->requests > 0) {
     load->needs_download = true;
     enter(*load, LoadPhase::kInLine);
     co_return std::unexpected(elsewhere(request, kDiskFull));
@@ -369,9 +365,9 @@ std::optional<placement::Refusal> DemandLoader::bind(const CarriedRequest& reque
   if (resident->role == Role::kUnwanted)
     return elsewhere(request, "another load has claimed its name", RefusalCause::kSlotsBusy);
   table_.apply(resident, ResidentEvent::kDemanded);
-  table_.bind(request.version, resident, request.is_canary ? Track::kCanary : Track::kStable);
-  if (!request.is_canary)
-    services_.storage.note_served(request.version.uid, resident->weights.digest);
+  const placement::Version version = loaded_version(request.version, *resident);
+  table_.bind(version, resident, request.is_canary ? Track::kCanary : Track::kStable);
+  if (request.version.digest.empty()) first_loads_.add(version, services_.clock.now());
   return std::nullopt;
 }
 

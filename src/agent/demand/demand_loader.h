@@ -14,6 +14,7 @@
 #include <string>
 
 #include "agent/adapters.h"
+#include "agent/demand/first_loads.h"
 #include "agent/demand/load_line.h"
 #include "agent/demand/revocations.h"
 #include "agent/lease.h"
@@ -62,6 +63,11 @@ struct DemandLoad {
   Broadcast changed;
 };
 
+// Returns the version to which a load binds `resident`. It has the digest even if the request has
+// none, so the copy still answers when the operator has accepted that digest.
+[[nodiscard]] placement::Version loaded_version(placement::Version requested,
+                                                const Resident& resident);
+
 class DemandLoader {
  public:
   // The services must outlive the loader.
@@ -95,6 +101,8 @@ class DemandLoader {
   // The member "loading" of GET /v1/loras.
   [[nodiscard]] json::array loads_as_json() const;
 
+  [[nodiscard]] const FirstLoads& first_loads() const { return first_loads_; }
+
  private:
   using LoadPtr = std::shared_ptr<DemandLoad>;
 
@@ -124,6 +132,7 @@ class DemandLoader {
   // Each of those loads is in one of these lists.
   std::list<LoadPtr> line_;
   std::list<LoadPtr> begun_;
+  FirstLoads first_loads_;
   SteadyTime advanced_at_ = {};
   bool is_disk_full_ = false;
   bool is_watching_ = false;

@@ -89,6 +89,13 @@ Leases::Leases(const Services& services)
       loader_({services.context(), services.storage, services.adapters, revocations_}) {}
 
 Task<LeaseResult> Leases::acquire(CarriedRequest request) {
+  const placement::Replacement* replacement =
+      request.generation > 0 ? replacements_.peek(request.version.uid) : nullptr;
+  if (replacement != nullptr && replacement->outdates(request.version.digest, request.generation)) {
+    LeaseResult refused = std::unexpected(elsewhere(request, "a trainer has replaced it"));
+    count(refused);
+    co_return refused;
+  }
   std::optional<LeaseResult> result =
       services_.drain.refuses_new_requests() && !request.has_waited
           ? std::optional<LeaseResult>(std::unexpected(elsewhere(request, "it is terminating")))
@@ -193,12 +200,20 @@ void Leases::revoke(const std::vector<std::string>& uids) {
   for (const std::string& uid : uids) {
     revocations_.add(uid);
     table_.drop_model(uid);
-    services_.storage.note_deleted(uid);
     services_.adapters.failures().clear_model(uid);
   }
   services_.adapters.fetcher().supersede_models(
       [this](const std::string& uid) { return revocations_.contains(uid); });
   wake_requests();
+}
+
+void Leases::replace(placement::Replacement replacement) {
+  const std::string uid = replacement.uid;
+  const placement::Replacement* known = replacements_.peek(uid);
+  if (known != nullptr && known->generation >= replacement.generation) return;
+  // A frontend's requests bypass the agent. A gateway that sees no copy asks it for one first.
+  if (services_.adapters.has_frontend()) table_.copies().withdraw_others(uid, replacement.digest);
+  replacements_.put(uid, std::move(replacement));
 }
 
 void Leases::wake_requests() {
@@ -246,10 +261,7 @@ std::optional<LeaseResult> Leases::answer_now(const CarriedRequest& request, Loa
   const bool is_reclaimed = resident->role == Role::kReleased || request.is_canary;
   if (is_reclaimed && !request.uri.empty()) table_.apply(resident, ResidentEvent::kDemanded);
   // The promotion of a model without kept copies reaches the agent only through its requests.
-  if (copy->is_canary && !request.is_canary) {
-    table_.bind(copy->version, resident);
-    services_.storage.note_served(copy->version.uid, resident->weights.digest);
-  }
+  if (copy->is_canary && !request.is_canary) table_.bind(copy->version, resident);
   if (!request.tenant.empty()) resident->tenant = request.tenant;
   return table_.lease(copy, resident, kind);
 }
@@ -414,8 +426,8 @@ std::optional<LeaseResult> Leases::lease_loaded(const CarriedRequest& request,
   // Even if the next load has already closed it: this request was there first.
   const ResidentPtr& resident = outcome->placed.resident;
   if (resident->state != ResidentState::kLoaded) return answer_now(request, outcome->kind);
-  Lease lease =
-      table_.lease(table_.copies().entry(request.version, request.model), resident, outcome->kind);
+  CopyPtr copy = table_.copies().entry(loaded_version(request.version, *resident), request.model);
+  Lease lease = table_.lease(std::move(copy), resident, outcome->kind);
   if (outcome->kind == LoadKind::kFetch)
     lease.set_downloaded_at(load.fetched_at.value_or(SteadyTime()));
   return lease;

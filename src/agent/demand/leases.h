@@ -10,7 +10,9 @@
 
 #include "agent/demand/demand_loader.h"
 #include "agent/demand/drain.h"
+#include "base/lru_map.h"
 #include "protocol/placement/queue/fair_queue.h"
+#include "protocol/placement/replacement.h"
 
 namespace dynamod::agent {
 
@@ -25,6 +27,9 @@ inline constexpr std::size_t kSmallTenantHeldMax = 16;
 inline constexpr Duration kEnsuredFor = std::chrono::seconds(3);
 // An engine that has not answered a check's request by then is busy. The operator waits longer.
 inline constexpr Duration kCheckLimit = std::chrono::seconds(3);
+
+// The last replacement of this many published models is remembered, until a restart.
+inline constexpr std::size_t kReplacementsMax = 10'000;
 
 enum class CheckResult : std::uint8_t { kPassed, kFailed, kDropped };
 
@@ -76,6 +81,8 @@ class Leases final : public LeaseSource {
   // Refuses requests for these models. Only the latest kRevocationsMax UIDs are remembered, and
   // only in memory. Kept copies stay until the operator releases them.
   void revoke(const std::vector<std::string>& uids);
+  // Refuses the new requests that the replacement outdates. Those that wait or run are not affected.
+  void replace(placement::Replacement replacement);
   // Makes held requests test whether they are now refused.
   void wake_requests();
 
@@ -105,6 +112,7 @@ class Leases final : public LeaseSource {
   Services services_;
   ResidentTable& table_;
   Revocations revocations_;
+  base::LruMap<std::string, placement::Replacement> replacements_{kReplacementsMax};  // by UID
   std::size_t held_ = 0;
   std::multiset<std::string> held_tenants_;
   GaugeMetric held_metric_;

@@ -13,6 +13,7 @@
 #include "agent/queue/waiting_requests.h"
 #include "base/count_guard.h"
 #include "base/document/json_fields.h"
+#include "base/text/hash.h"
 #include "protocol/inference/api_error.h"
 #include "protocol/placement/agent_token.h"
 #include "protocol/placement/capabilities.h"
@@ -80,6 +81,7 @@ Async<http::Response> PlacementServer::handle(http::Request request) {
       Route{placement::kResolvePath, "POST", &PlacementServer::resolve},
       Route{placement::kDigestPath, "POST", &PlacementServer::resolve},
       Route{placement::kRevocationsPath, "POST", &PlacementServer::revoke},
+      Route{placement::kReplacementsPath, "POST", &PlacementServer::replace},
       Route{placement::kSharesPath, "POST", &PlacementServer::share},
       Route{placement::kDrainPath, "GET", &PlacementServer::drain},
       Route{placement::kEngineLivePath, "GET", &PlacementServer::engine_live},
@@ -158,21 +160,28 @@ Async<http::Response> PlacementServer::resolve(http::Request request) {
   Result<adapter::Pin> pin = read_pin(*body);
   if (!pin) co_return error_of(422, pin.error().message);
   const bool is_from_gateway = request.path() == placement::kDigestPath;
-  pin->only_lists = is_from_gateway && true_in(*body, "listOnly");
-  pin->wants_digest = is_from_gateway && !pin->only_lists;
+  pin->only_lists = true_in(*body, "listOnly");
+  pin->follows = pin->only_lists && !is_from_gateway;
+  pin->wants_digest = !pin->only_lists && (is_from_gateway || true_in(*body, "wantsDigest"));
   // The checks need the engine's base model.
-  if (services_.adapters.readiness() != Readiness::kReady) {
+  if (!pin->only_lists && services_.adapters.readiness() != Readiness::kReady) {
     co_return response_of(services_.adapters.unavailable("load_lora", std::nullopt));
   }
   // Clients' wrong names must not keep the operator waiting.
-  std::size_t& open = pin->only_lists ? listing_ : resolving_;
+  std::size_t& open = pin->only_lists && is_from_gateway ? listing_ : resolving_;
   if (open >= kResolvesMax) {
     co_return error_of(429, fmt::format("{} sources are being resolved: try again", kResolvesMax));
   }
   const CountGuard running(open);
+  // These two leave the model's files in the cache, so gateways may prefer this worker.
+  const bool stores = pin->wants_digest || pin->listing_limit == Duration::zero();
+  placement::Version stored{.uid = stores ? pin->owner : "", .source = sha256_hex(uri)};
   const bool may_fetch = !pin->only_lists;
-  const Result<adapter::Resolved> resolved =
-      co_await services_.storage.resolve(std::move(uri), *std::move(pin));
+  // Files that peers have too are only a second copy, for which no adapter leaves the engine.
+  auto resolving = pin->peers.empty()
+                       ? services_.adapters.fetcher().resolve(std::move(uri), *std::move(pin))
+                       : services_.storage.resolve(std::move(uri), *std::move(pin));
+  const Result<adapter::Resolved> resolved = co_await std::move(resolving);
   if (may_fetch) services_.adapters.holds().note_change();  // it may have fetched the adapter
   if (!resolved) {
     const Error& error = resolved.error();
@@ -183,9 +192,15 @@ Async<http::Response> PlacementServer::resolve(http::Request request) {
     const adapter::Problem& problem = resolved->problems.front();
     co_return response_of(refused({problem.reason, problem.message}, {}));
   }
+  if (!stored.uid.empty() && !resolved->digest.empty()) {
+    stored.revision = resolved->revision;
+    stored.digest = resolved->digest;
+    services_.adapters.work().note_files(stored, stored.digest.substr(stored.digest.find(':') + 1));
+  }
   json::object answer{{"status", "success"}, {"revision", resolved->revision}};
   if (!resolved->digest.empty()) answer["digest"] = resolved->digest;
   lora::put_summary(resolved->summary, answer);
+  if (!may_fetch) lora::put_listing(resolved->listing, answer);
   co_return http::json_response(200, encode_json(answer));
 }
 
@@ -197,7 +212,26 @@ Async<http::Response> PlacementServer::revoke(http::Request request) {
   if (list == nullptr || !list->is_array() || list->get_array().size() != uids.size()) {
     co_return error_of(422, "uids is required and must be an array of strings");
   }
-  services_.leases.revoke(uids);
+  Result<std::optional<placement::RetentionUpdate>> update = placement::read_retention(*body);
+  if (!update) co_return error_of(422, update.error().message);
+  if (!uids.empty()) services_.leases.revoke(uids);
+  placement::RetentionAnswer answer;
+  if (*update)
+    answer = co_await services_.storage.retain(**std::move(update), services_.clock.now());
+  co_return http::json_response(200, placement::encode_retention_answer(answer));
+}
+
+Async<http::Response> PlacementServer::replace(http::Request request) {
+  const Result<json::object> body = co_await read_object(std::move(request.body));
+  if (!body) co_return bad_body(body.error());
+  placement::Replacement replacement{.uid = std::string(text_in(*body, "uid")),
+                                     .generation = integer_in(*body, "generation"),
+                                     .digest = std::string(text_in(*body, "digest"))};
+  if (replacement.uid.empty() || replacement.uid.size() > kIdentifierSizeMax ||
+      replacement.generation <= 0 || !lora::is_content_digest(replacement.digest)) {
+    co_return error_of(422, "uid, generation and digest are required");
+  }
+  services_.leases.replace(std::move(replacement));
   co_return http::json_response(200, R"({"status":"success"})");
 }
 

@@ -33,6 +33,7 @@ class PlacementServer final : public http::Handler {
   Task<http::Response> answer_ensure(CarriedRequest wanted);
   Async<http::Response> resolve(http::Request request);
   Async<http::Response> revoke(http::Request request);
+  Async<http::Response> replace(http::Request request);
   Async<http::Response> share(http::Request request);
   Async<http::Response> drain(http::Request request);
   Async<http::Response> engine_live(http::Request request);

@@ -49,12 +49,17 @@ void HistoryRecorder::forget(const kube::ObjectKey& key) {
   failures_.erase(key);
 }
 
-Async<> HistoryRecorder::record(ModelPtr model, std::optional<kinds::PastSource> replaced) {
-  const Result<> written = co_await write_revisions(model, std::move(replaced));
+Async<std::vector<std::string>> HistoryRecorder::record(ModelPtr model,
+                                                        std::optional<kinds::PastSource> replaced) {
+  Result<std::vector<std::string>> written = co_await write_revisions(model, replaced);
   const kube::ObjectKey key = model->metadata.key();
   if (!written) {
     if (written.error().kind == Error::Kind::kCancelled) co_return written;
     if (!is_refusal(written.error()) && ++failures_[key] < kRecordAttemptsMax) co_return written;
+  }
+  failures_.erase(key);
+  const std::optional<HistoryRecord> stored = history_of(*model);
+  if (!written && (replaced || !stored)) {
     // An admission webhook's refusal may quote the URI.
     std::string cause = lora::worker_text(written.error().message);
     if (written.error().kind == Error::Kind::kForbidden)
@@ -66,21 +71,21 @@ Async<> HistoryRecorder::record(ModelPtr model, std::optional<kinds::PastSource>
         "HistoryNotRecorded",
         "The update goes on, but a rollback may not find the previous source: " + cause);
   }
-  failures_.erase(key);
-  co_return Result<>{};
+  if (written) co_return written;
+  co_return stored && stored->digests ? *stored->digests : std::vector<std::string>();
 }
 
-Async<> HistoryRecorder::write_revisions(ModelPtr model,
-                                         std::optional<kinds::PastSource> replaced) {
+Async<std::vector<std::string>> HistoryRecorder::write_revisions(
+    ModelPtr model, std::optional<kinds::PastSource> replaced) {
   const kube::ObjectMeta& meta = model->metadata;
   const std::string uid =
       replaced ? meta.uid : annotated_history(*model).value_or(HistoryRecord()).uid;
-  if (uid.empty()) co_return Result<>{};
+  if (uid.empty()) co_return std::vector<std::string>();
   const client::ListQuery query{.ns = meta.ns,
                                 .label_selector = fmt::format("{}={}", kinds::kModelUidLabel, uid)};
   CO_TRY(auto existing, co_await services_.client.list<SourceRevision>(query));
-  const RevisionChanges changes = replaced ? plan_revisions(*model, *replaced, std::move(existing))
-                                           : plan_restore(meta, existing);
+  const RevisionChanges changes =
+      replaced ? plan_revisions(*model, *replaced, existing) : plan_restore(meta, existing);
   for (const SourceRevision& revision : changes.create) {
     json::value document = kube::to_json(revision);
     services_.faults.at("model.before_revision");
@@ -92,9 +97,10 @@ Async<> HistoryRecorder::write_revisions(ModelPtr model,
   for (const kube::ObjectKey& key : changes.remove) {
     const Result<> removed = co_await services_.client.remove(SourceRevision::kType, key, options);
     services_.faults.at("model.after_prune");
-    if (!removed && removed.error().kind != Error::Kind::kNotFound) co_return removed;
+    if (!removed && removed.error().kind != Error::Kind::kNotFound)
+      co_return std::unexpected(removed.error());
   }
-  co_return Result<>{};
+  co_return served_digests(std::move(existing), changes);
 }
 
 }  // namespace dynamod::controllers::model

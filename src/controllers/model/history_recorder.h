@@ -1,4 +1,4 @@
-// Stores each source that a model replaces as a ControllerRevision, so that a rollback can find it.
+// Stores each version that a model replaces as a ControllerRevision, so that a rollback can find it.
 // Revisions are listed when needed and not watched, so they cost no memory. For existing models
 // that lack the history annotation, the recorder also spreads the writes that add it over time.
 #pragma once
@@ -6,6 +6,8 @@
 #include <chrono>
 #include <map>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "base/context.h"
 #include "base/system/faults.h"
@@ -36,10 +38,12 @@ class HistoryRecorder {
   // Returns the value for world.history. The rest of `world` must already be observed.
   [[nodiscard]] HistoryView observe(const ModelWorld& world, const kinds::SourcePolicy& policy);
 
-  // Records `replaced`; call it before the annotation forgets that source. Repeating it is safe.
+  // Records `replaced`; call it before the annotations forget that version. Repeating it is safe.
   // Returns an error while a retry may help. Otherwise it warns and succeeds. Without `replaced`,
   // a model that a backup has restored takes over the revisions of the UID in its annotation.
-  [[nodiscard]] Async<> record(ModelPtr model, std::optional<kinds::PastSource> replaced);
+  // The result is the next HistoryRecord::digests.
+  [[nodiscard]] Async<std::vector<std::string>> record(ModelPtr model,
+                                                       std::optional<kinds::PastSource> replaced);
 
   // Drops the state of a model that no longer exists.
   void forget(const kube::ObjectKey& key);
@@ -50,7 +54,8 @@ class HistoryRecorder {
     SteadyTime at;
   };
 
-  Async<> write_revisions(ModelPtr model, std::optional<kinds::PastSource> replaced);
+  Async<std::vector<std::string>> write_revisions(ModelPtr model,
+                                                  std::optional<kinds::PastSource> replaced);
 
   Services services_;
   std::map<kube::ObjectKey, Adoption> adoptions_;

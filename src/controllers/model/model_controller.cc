@@ -25,6 +25,12 @@ bool has_ready_condition(const kinds::DynamoModelStatus& status) {
   return kube::is_condition_true(status.conditions, kinds::kReadyCondition);
 }
 
+std::size_t change_id(const ModelWorld& world) {
+  const SourceView& view = world.source;
+  return std::hash<std::string>()(view.request + view.read.answered_request) +
+         static_cast<std::size_t>(world.model->metadata.generation);
+}
+
 }  // namespace
 
 Async<runtime::Requeue> ModelController::reconcile(kube::ObjectKey key) {
@@ -38,20 +44,18 @@ Async<runtime::Requeue> ModelController::reconcile(kube::ObjectKey key) {
     co_return runtime::Requeue{};
   }
   ModelWorld world = observe(model);
-  if (memory_of(*model).listed_generation != model->metadata.generation &&
-      needs_fresh_lists(world)) {
+  if (needs_fresh_lists(world) && memory_of(*model).listed_change != change_id(world)) {
     co_await refresh_lists(&world);
     co_return runtime::Requeue{Duration::zero()};
   }
   world.known_since_creation = memory_of(*model).known_since_creation;
   services_.placer.record(world);
+  services_.placer.review_disks(world);
   const PlanTime now{services_.clock.now(), services_.clock.wall()};
   const ModelPlan plan = plan_model(world, now, options_.plan);
   services_.placer.resolve(*model, plan);
   services_.trials.apply(*model, plan.agenda.trials);
-  if (world.history.replaced || (plan.write_history && !world.history.stored))
-    CO_CHECK(co_await history_.record(model, world.history.replaced));
-  CO_CHECK(co_await write_intent(model, &plan));
+  CO_CHECK(co_await write_intent(&world, &plan));
   for (const Operation& action : plan.actions) submit(action);
 
   Memory& memory = memory_of(*model);
@@ -87,7 +91,7 @@ ModelWorld ModelController::observe(const ModelPtr& model) {
     const auto& good = history.last_good;
     return !good || load.uri != good->uri || !same_terms(load.terms.source, good->terms);
   };
-  const bool cancels_all = is_halted(world);
+  const bool cancels_all = is_halted(world) || mode_of(world) == Mode::kParked;
   bool has_cancelled = false;
   for (const EndpointView& endpoint : world.endpoints) {
     for (const std::string& name : world.owned_names) {
@@ -121,7 +125,7 @@ ModelController::Memory& ModelController::memory_of(const DynamoModel& model) {
 
 // Any worker may have loaded the model for a request since its last list.
 Task<> ModelController::refresh_lists(const ModelWorld* world) {
-  memory_of(*world->model).listed_generation = world->model->metadata.generation;
+  memory_of(*world->model).listed_change = change_id(*world);
   std::vector<Text> pod_uids;
   for (const WorkerView& worker : *world->workers) pod_uids.push_back(worker.pod_uid);
   co_await services_.pool.refresh(std::move(pod_uids), kListWait);
@@ -134,23 +138,40 @@ Async<json::value> ModelController::patch_metadata(ModelPtr model, json::value p
                                                   std::move(patch), options);
 }
 
-// The annotation and the finalizer are on the object before any worker gets an Operation for it.
-Async<> ModelController::write_intent(ModelPtr model, const ModelPlan* plan) {
-  if (!plan->write_applied && !plan->write_history && plan->finalizer != FinalizerChange::kAdd)
+// The annotations and the finalizer are on the object before any worker gets an Operation for it,
+// and a replaced version is in the history before the annotations forget it.
+Async<> ModelController::write_intent(const ModelWorld* world, const ModelPlan* plan) {
+  const ModelPtr model = world->model;
+  const HistoryView& view = world->history;
+  std::optional<HistoryRecord> history = plan->write_history;
+  if (plan->replaced || (history && !view.stored) || (view.stored && !view.stored->digests)) {
+    CO_TRY(std::vector<std::string> digests, co_await history_.record(model, plan->replaced));
+    if (!history && view.record && view.record->digests != digests) history = view.record;
+    if (history) history->digests = std::move(digests);
+  }
+  if (!plan->write_applied && !history && !plan->write_seen &&
+      plan->finalizer != FinalizerChange::kAdd)
     co_return Result<>{};
   services_.faults.at("model.before_intent");
   json::value patch =
-      intent_patch(*model, plan->write_applied, plan->finalizer, plan->write_history);
+      intent_patch(*model, plan->write_applied, plan->finalizer, history, plan->write_seen);
   CO_TRY(const json::value written, co_await patch_metadata(model, std::move(patch)));
   services_.faults.at("model.after_intent");
   services_.caches.models.note_write(written);
+  if (const Versions& versions = plan->goal.versions; versions.replaces_lost) {
+    services_.events.record(
+        kube::reference_to(DynamoModel::kType, model->metadata), runtime::EventType::kWarning,
+        "VersionLost",
+        "No worker has " + versions.accepted->digest +
+            " any more, so the source's present files replace it");
+  }
   co_return Result<>{};
 }
 
 // The operations of one model are alike on all workers, so they share their texts.
 void ModelController::submit(Operation operation) {
   for (Text* text : {&operation.name, &operation.uri, &operation.source, &operation.terms.uid,
-                     &operation.terms.revision})
+                     &operation.terms.revision, &operation.terms.digest})
     *text = services_.client.texts().get(*text);
   services_.pool.submit(std::move(operation));
 }

@@ -73,14 +73,14 @@ class ModelController final : public runtime::Reconciler {
     std::optional<Announced> announced = {};
     bool known_since_creation = false;  // see ModelWorld
     std::int64_t ready_generation = 0;  // the last one whose stored status was Ready
-    std::int64_t listed_generation = 0;  // the last one for which all workers were listed
+    std::size_t listed_change = 0;      // It identifies the last change that had all workers listed.
     StatusPacer::Ticket ticket = {};
   };
 
   ModelPtr current(const kube::ObjectKey& key);
   Task<> refresh_lists(const ModelWorld* world);
   Async<json::value> patch_metadata(ModelPtr model, json::value patch);
-  Async<> write_intent(ModelPtr model, const ModelPlan* plan);
+  Async<> write_intent(const ModelWorld* world, const ModelPlan* plan);
   [[nodiscard]] SteadyTime status_due(const kinds::DynamoModel& model, const ModelPlan& plan,
                                       const ModelReport& report, SteadyTime now);
   void status_is_current(const kinds::DynamoModel& model);

@@ -48,7 +48,7 @@ ModelOperator::ModelOperator(Services services, ModelOperatorOptions options)
               worker_changed(worker, names);
             }),
       placer_({services.context(), caches_, pool_, services.workers, services.events,
-               options_.observe.worker_port},
+               options_.observe.worker_port, services.local_cache},
               [this](const kube::ObjectKey& model, Priority priority) { enqueue(model, priority); }),
       policy_(services.context(), caches_, options_.source_policy,
               [this](const kube::ObjectKey& model) { enqueue(model, Priority::kBackground); }),
@@ -219,12 +219,15 @@ void ModelOperator::pod_changed(const PodPtr& before, const PodPtr& now) {
 }
 
 // A spare copy may be all that answers for a model with kept copies, so the status depends on it.
-// The copies of a model that is served on demand come and go all the time, and change no condition.
+// The copies of a model that is served on demand come and go all the time. Only the first
+// matters, for its digest.
 void ModelOperator::demand_changed(const DemandChange& change) {
   for (const ModelPtr& model : caches_.models.by_index(kByUid, change.model_uid)) {
+    if (placer_.lacks_holder(*model)) enqueue(model->metadata.key(), Priority::kBackground);
     if (change.has_other_failures) {
       models_.queue().add(model->metadata.key());
-    } else if (!kinds::is_served_on_demand(model->spec, model->status.accepted)) {
+    } else if (!kinds::is_served_on_demand(model->spec, model->status.accepted) ||
+               model->status.accepted->digest.empty()) {
       models_.queue().add_after(model->metadata.key(), kPartialNewsPause);
     }
   }

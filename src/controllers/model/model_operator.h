@@ -39,6 +39,7 @@ class ModelOperator {
     client::KubeClient& client;
     runtime::EventRecorder& events;
     worker::WorkerClient& workers;
+    LocalCache local_cache = {};
   };
 
   ModelOperator(Services services, ModelOperatorOptions options);

@@ -82,6 +82,7 @@ void Observer::observe_names(const PlacedBase& base, const std::vector<std::stri
                              ModelWorld& world) const {
   const auto& models = services_.caches.models;
   const DynamoModel& model = *world.model;
+  const bool is_parked = kinds::is_parked(model.metadata);
   for (const ModelPtr& other : models.by_index(kByName, model.metadata.ns + "/" + world.name())) {
     if (other->spec.base_model_name != base.name && !world.same_name_elsewhere)
       world.same_name_elsewhere = other->metadata.name;
@@ -89,7 +90,7 @@ void Observer::observe_names(const PlacedBase& base, const std::vector<std::stri
   for (const std::string& name : names) {
     const ModelPtr owner =
         other_owner(model, name, models.by_index(kBySlug, slug_key(base.key, name)), exact_text);
-    if (owner && name == world.name()) world.conflict_owner = owner->metadata.name;
+    if (owner && name == world.name() && !is_parked) world.conflict_owner = owner->metadata.name;
     if (!owner && (world.applied ? world.applied->holds(name) : model.metadata.deleting()))
       world.owned_names.push_back(name);
   }
@@ -98,7 +99,7 @@ void Observer::observe_names(const PlacedBase& base, const std::vector<std::stri
   // holds its name keeps it, and one that does not waits.
   const bool may_lose =
       base.summary.has_dynamo || (world.may_have_dynamo && !world.owns(world.name()));
-  if (world.conflict_owner || model.metadata.deleting() || !may_lose) return;
+  if (world.conflict_owner || model.metadata.deleting() || is_parked || !may_lose) return;
   const std::string& name = world.name();
   ModelPtr owner = other_owner(model, name, models.by_index(kBySlug, slug_key(base.key, name)),
                                lora::discovery_slug);
@@ -117,7 +118,9 @@ void Observer::observe_names(const PlacedBase& base, const std::vector<std::stri
 void Observer::observe_endpoints(const std::vector<std::string>& names, ModelWorld& world) const {
   // A copy under a name that another model owns is that model's.
   std::vector<std::string> ours = world.owned_names;
-  if (!world.conflict_owner && !world.model->metadata.deleting()) ours.push_back(world.name());
+  const kube::ObjectMeta& metadata = world.model->metadata;
+  if (!world.conflict_owner && !metadata.deleting() && !kinds::is_parked(metadata))
+    ours.push_back(world.name());
   world.endpoints = services_.placer.assign(world, ours);
   const ListedNames::Counts colliding = services_.pool.listed_names().with_id_of(world.name());
   for (EndpointView& view : world.endpoints) {

@@ -73,7 +73,8 @@ OperatorControllers::OperatorControllers(Services services, const OperatorOption
       worker_connections_(services.worker_connections),
       events_({services.context(), services.client},
               {.controller = "dynamod.dev/operator", .instance = instance}),
-      models_({services.context(), services.faults, services.client, events_, services.workers},
+      models_({services.context(), services.faults, services.client, events_, services.workers,
+               services.local_cache},
               model_options(options, services.source_policy)),
       tasks_(services.executor) {
   if (options.controllers == ControllerSet::kModel) return;

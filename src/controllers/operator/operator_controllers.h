@@ -27,6 +27,7 @@ class OperatorControllers {
     worker::WorkerClient& workers;
     http::CurlTransport& worker_connections;  // below `workers`: one is kept for each of them
     kinds::CurrentSourcePolicy& source_policy;
+    controllers::model::LocalCache local_cache = {};
   };
 
   // `instance` tells this process from others in the events it writes.

@@ -86,6 +86,7 @@ bool answers_requests(const DynamoModel& model, const DynamoModelStatus& status,
   const Availability availability = serving_of(model.spec, status).availability;
   if (found.ready == nullptr || availability == Availability::kScaledToZero) return false;
   if (found.is_ready()) return true;
+  if (status.gone) return false;
   if (failed_check(status) != nullptr || is_outage(found.reason)) return false;
   if (is_idle_or_waking(found.ready->reason)) return status.accepted.has_value();
   // Its requests pass a gateway, which uses only copies of an accepted version.
@@ -123,7 +124,7 @@ bool accepts_other_secret(const DynamoModel& model, const DynamoModelStatus& sta
 }
 
 Health assess_ready(const DynamoModel& model, const DynamoModelStatus& status, Assessment& found) {
-  for (const auto type : {kDegradedCondition, kFetchFailedCondition, kContentDiffersCondition}) {
+  for (const auto type : {kDegradedCondition, kFetchFailedCondition}) {
     if (const kube::Condition* condition = true_condition(status, type)) {
       take_cause(*condition, found);
       return Health::kDegraded;
@@ -169,7 +170,13 @@ Assessment assess(const DynamoModel& model, const DynamoModelStatus& status) {
     found.ready = kube::find_condition(status.conditions, kEndpointsReadyCondition);
   if (model.metadata.deleting())
     return {.reason = to_string(Reason::kDeleting), .ready = found.ready};
+  if (!model.metadata.annotation(kParkedAnnotation).empty()) {
+    return {.health = Health::kSuspended, .reason = to_string(Reason::kKept), .ready = found.ready};
+  }
   if (found.ready != nullptr && !found.is_ready()) take_unready_cause(status, found);
+  // The operator has not seen yet that the model is no longer parked.
+  if (found.reason == Reason::kKept)
+    return {.reason = to_string(Reason::kPending), .ready = found.ready};
   found.serves = answers_requests(model, status, found);
 
   const kube::Condition* stalled = true_condition(status, kStalledCondition);

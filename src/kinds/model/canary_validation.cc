@@ -48,16 +48,16 @@ void check_canary(const DynamoModelSpec& spec, kube::Verdict& verdict) {
         "spec.canary.source.interval: applies only after the promotion: a canary keeps to one "
         "revision");
   }
-  if (spec.source && is_same_source(*spec.source, canary.source)) {
+  if (spec.source && !canary.source.digest.empty() && spec.source->uri == canary.source.uri &&
+      spec.source->digest == canary.source.digest) {
     verdict.warnings.emplace_back(
         "spec.canary.source: is the same as spec.source, so it has no effect: remove spec.canary, "
-        "use another URI, or pin both sources to different digests");
+        "or use another URI or digest");
   }
 }
 
 bool is_same_source(const ModelSource& stable, const ModelSource& canary) {
-  return stable.uri == canary.uri &&
-         (stable.digest.empty() || canary.digest.empty() || stable.digest == canary.digest);
+  return stable.uri == canary.uri && (canary.digest.empty() || stable.digest == canary.digest);
 }
 
 std::string with_canary_paths(std::string text) {

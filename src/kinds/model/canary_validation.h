@@ -13,8 +13,8 @@ namespace dynamod::kinds {
 // spec.source.
 void check_canary(const DynamoModelSpec& spec, kube::Verdict& verdict);
 
-// Whether workers could not distinguish copies of the two sources: they have the same URI, and are
-// not pinned to two different digests.
+// Whether the spec alone does not distinguish the canary: it has the stable version's URI, and no
+// digest of its own.
 [[nodiscard]] bool is_same_source(const ModelSource& stable, const ModelSource& canary);
 
 // Rewrites a message about spec.source so that it names the fields of spec.canary.source.

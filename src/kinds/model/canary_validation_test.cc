@@ -55,7 +55,7 @@ TEST(CanaryValidation, AllowsACanaryOnlyForALora) {
   EXPECT_THAT(kube::problems_text(validate_create(model).problems), StartsWith("spec.canary:"));
 }
 
-TEST(CanaryValidation, WarnsOfAnIntervalAndOfTheStableSource) {
+TEST(CanaryValidation, WarnsOfAnIntervalButNotOfTheStableUri) {
   const auto warnings = [](ModelSource source) {
     const kube::Verdict verdict = validate_create(model_with_canary({.source = std::move(source)}));
     EXPECT_TRUE(verdict.ok());
@@ -64,11 +64,11 @@ TEST(CanaryValidation, WarnsOfAnIntervalAndOfTheStableSource) {
   EXPECT_THAT(warnings({.uri = "https://h/v2.tar"}), IsEmpty());
   EXPECT_THAT(warnings({.uri = "s3://b/v2", .interval = "1m"}),
               ElementsAre(HasSubstr("only after the promotion")));
-  EXPECT_THAT(warnings({.uri = "s3://b/v1"}), ElementsAre(HasSubstr("same as spec.source")));
+  EXPECT_THAT(warnings({.uri = "s3://b/v1"}), IsEmpty());
 }
 
-TEST(CanaryValidation, OneUriIsTwoSourcesOnlyWithTwoDigests) {
-  EXPECT_TRUE(is_same_source({.uri = "u"}, {.uri = "u", .digest = "b"}));
+TEST(CanaryValidation, OneUriIsTwoSourcesIfTheCanaryHasItsOwnDigest) {
+  EXPECT_FALSE(is_same_source({.uri = "u"}, {.uri = "u", .digest = "b"}));
   EXPECT_TRUE(is_same_source({.uri = "u", .digest = "a"}, {.uri = "u"}));
   EXPECT_TRUE(is_same_source({.uri = "u", .digest = "a"}, {.uri = "u", .digest = "a"}));
   EXPECT_FALSE(is_same_source({.uri = "u", .digest = "a"}, {.uri = "u", .digest = "b"}));

@@ -11,6 +11,7 @@
 
 #include "base/text/text.h"
 #include "kinds/model/canary.h"
+#include "kinds/model/following.h"
 #include "kinds/model/placement.h"
 #include "kinds/model/source.h"
 #include "kinds/model/weights_status.h"
@@ -142,6 +143,9 @@ struct DynamoModelStatus {
   Text source_cause = {};
   bool served_by_spares = false;
   std::optional<AdapterStatus> adapter = {};
+  Text last_handled_retry = {};
+  Text declined_revision = {};
+  std::optional<GoneSource> gone = {};
 
   static constexpr void fields(auto&& field) {
     field("accepted", &DynamoModelStatus::accepted, kube::kOptional,
@@ -152,12 +156,19 @@ struct DynamoModelStatus {
           "The canary; it stays after a promotion until its version is the accepted one.");
     field("conditions", &DynamoModelStatus::conditions, kube::kOptional,
           "EndpointsReady, ServicesFound and Ready; CanaryReady with a canary; while they are "
-          "true, also Stalled, Degraded, FetchFailed and ContentDiffers.");
+          "true, also Stalled, Degraded and FetchFailed.");
+    field("declinedRevision", &DynamoModelStatus::declined_revision, kube::kOptional,
+          "With an interval: the source's newest revision, if it was refused or rolled back, or "
+          "has the accepted content.");
     field("endpoints", &DynamoModelStatus::endpoints, kube::kOptional,
           "One entry for each worker pod of the base model, by pod name. With Replicas and "
           "OnDemand: for each copy that the operator keeps.");
+    field("gone", &DynamoModelStatus::gone, kube::kOptional,
+          "With an interval: set while the model is not served because its source was deleted.");
     field("lastHandledReconcileAt", &DynamoModelStatus::last_handled_reconcile_at, kube::kOptional,
           "The last value of the annotation dynamod.dev/reconcile that was acted on.");
+    field("lastHandledRetry", &DynamoModelStatus::last_handled_retry, kube::kOptional,
+          "The last value of the annotation dynamod.dev/retry that was acted on.");
     field("loraFallbackCoveredEndpoints", &DynamoModelStatus::lora_fallback_covered_endpoints,
           kube::kOptional, "How many endpoints are covered by a sibling.");
     field("observedGeneration", &DynamoModelStatus::observed_generation, kube::kOptional,

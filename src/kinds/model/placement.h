@@ -84,7 +84,7 @@ struct AcceptedVersion {
           "The part of the allow-list that binds the source's redirects, symbolic links and "
           "addresses.");
     field("digest", &AcceptedVersion::digest, kube::kOptional,
-          "The content that every worker loads, if it is pinned or its signature was verified.");
+          "The content that every agent loads. It is absent until an agent has read the files.");
     field("integrity", &AcceptedVersion::integrity, kube::kOptional,
           "A hash of the pinned digest and the keys that the content was checked against.");
     field("loadsDenied", &AcceptedVersion::loads_denied, kube::kOptional,
@@ -98,9 +98,8 @@ struct AcceptedVersion {
           "The placement policy in force. Where it is absent, as for a canary, that of the spec "
           "applies.");
     field("revision", &AcceptedVersion::revision, kube::kOptional,
-          "The revision that every worker loads: the hub's commit, or a hash of the source's file "
-          "list. Set for OnDemand, for an interval, for a signature without a digest, and while a "
-          "change of name or placement is rolled out.");
+          "What the source had when this version was read: the hub's commit, or a hash of the "
+          "source's file list.");
     field("secretName", &AcceptedVersion::secret_name, kube::kOptional,
           "The Secret with which agents read the source.");
     field("signersHash", &AcceptedVersion::signers_hash, kube::kOptional,

@@ -40,6 +40,7 @@ struct ReasonTable {
 
       {to_string(Reason::kSuspended), kIntended, kSpec, "it is suspended, and a change is waiting"},
       {to_string(Reason::kScaledToZero), kIntended, kSpec, "it is scaled to zero replicas"},
+      {to_string(Reason::kKept), kIntended, kSpec, "it is kept, and not served"},
 
       {to_string(Reason::kPending), kProgress, kNone, "it is waiting for the operator"},
       {to_string(Reason::kDeleting), kProgress, kNone, "it is being unloaded and deleted"},
@@ -82,7 +83,7 @@ struct ReasonTable {
       {to_string(Reason::kInvalidSpec), kNeedsChange, kSpec, "the spec is invalid"},
       {to_string(Reason::kNameConflict), kNeedsChange, kSpec, "its model name is taken"},
       {to_string(Reason::kSameSource), kNeedsChange, kSpec,
-       "it has the same source as the stable version"},
+       "it has the same files as the stable version"},
       {to_string(Reason::kPinConflict), kNeedsChange, kSpec,
        "its spec or its running workers differ from its pin"},
       {to_string(Reason::kWeightsNotFound), kNeedsChange, kSpec,
@@ -105,8 +106,8 @@ struct ReasonTable {
       {to_string(Reason::kSourceDenied), kNeedsChange, kSource, "access to the source is denied"},
       {to_string(Reason::kSourceChanged), kNeedsChange, kSource,
        "the source's files have changed since they were accepted"},
-      {to_string(Reason::kDigestsDiffer), kNeedsChange, kSource,
-       "workers have loaded different content from one source"},
+      {to_string(Reason::kSourceGone), kNeedsChange, kSource,
+       "its source is gone, so it is not served"},
       {to_string(Reason::kDigestMismatch), kNeedsChange, kSource,
        "the content does not have the pinned digest"},
       {to_string(Reason::kSignatureInvalid), kNeedsChange, kSource,

@@ -14,7 +14,16 @@ struct KeyTable {
       {"probe", kModel, "Refuses a later load if the adapter does not change the engine's output.",
        kSwitch, "false"},
       {"reconcile", kModel,
-       "A new value [reads the source again](dynamomodel.md#changing-a-model).", kText},
+       "A new value [proposes the source's present files](dynamomodel.md#changing-a-model).",
+       kText},
+      {"retry", kModel,
+       "A new value repeats failed loads at once, and checks a version that loads on demand. It "
+       "never changes the version.",
+       kText},
+      {"if-lost", kModel,
+       "With `fail`, the source's present files never replace [a lost "
+       "version](dynamomodel.md#a-lost-version). `add` and `serve` set this.",
+       kText},
       {"awaited", kModel,
        "The `/health` of a gateway with [`--await-models`](gateway.md#routes) waits for the model. "
        "`serve` sets this.",
@@ -104,9 +113,10 @@ struct KeyTable {
        "Secret](../security.md#credentials-for-each-model).",
        kSwitch, "false"},
       {"allowed-sources", kSecret, "The URI prefixes for which it may be used.", kText},
-      {"expected-digest", kState,
-       "On a model, `GENERATION DIGEST` is the content that a rollback expects at its unpinned "
-       "source."},
+      {"seen", kState,
+       "On a model, the files that its sources had last, if they were rolled back or aborted."},
+      {"parked", kState, "Since when `serve` keeps a model without serving it."},
+      {"look", kState, "A gateway asks for a look at a followed source."},
       {"publisher", kState,
        "On a model, the tenant that [published](../publishing.md) it, or `(no key)`."},
       {"used-at", kState,

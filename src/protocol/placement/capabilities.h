@@ -9,10 +9,12 @@ namespace dynamod::placement {
 
 // It has kEnsurePath.
 inline constexpr std::string_view kCanEnsure = "ensure";
-// Every agent lists these. Gateways and operators of 0.5.0 test each of them.
+// It reports every copy with its digest, so that a request may require one that the load did not.
+inline constexpr std::string_view kCanFindDigests = "digests";
+// An agent always lists these. Gateways and operators of 0.5.0 test all but the last.
 inline constexpr auto kCommonCapabilities =
     std::to_array<std::string_view>({"holdings", "on-demand", "resolve", "revoke", kCanEnsure,
-                                     "terms", "peers", "supersede", "publish"});
+                                     "terms", "peers", "supersede", "publish", kCanFindDigests});
 
 // It forwards inference requests that have the headers of version.h to its engine.
 inline constexpr std::string_view kCanCarry = "carry";
@@ -28,7 +30,8 @@ inline constexpr std::string_view kCanShedLoad = "shedding";
 inline constexpr std::string_view kCanRecall = "recall";
 
 // POST {"source":{"uri":"..."}}: resolves and checks a source without downloading its weights.
-// Answers as POST /v1/loras does, with "revision" on success and "reason" on failure.
+// Answers as POST /v1/loras does, with "revision" on success and "reason" on failure. With
+// "wantsDigest", it works like kDigestPath.
 inline constexpr std::string_view kResolvePath = "/v1/resolve";
 // Gateways call this. It works like kResolvePath, but reads all files into the cache, and also
 // answers "digest".

@@ -101,9 +101,9 @@ std::uint32_t slots_of(const json::object& object, std::string_view name) {
   return static_cast<std::uint32_t>(std::min<std::uint64_t>(slots, UINT32_MAX));
 }
 
-std::vector<ResidentCopy> resident_of(const json::object& object) {
+std::vector<ResidentCopy> copies_in(const json::object& object, std::string_view member) {
   std::vector<ResidentCopy> copies;
-  for (const json::value& copy : array_in(object, "resident")) {
+  for (const json::value& copy : array_in(object, member)) {
     std::string uid = string_at(copy, "uid");
     if (uid.empty()) continue;
     copies.push_back({std::move(uid), string_at(copy, "revision"), string_at(copy, "digest"),
@@ -145,6 +145,8 @@ std::string encode_resolve_request(const std::string& uri, const lora::SourceTer
   add_hints(hints.peers, hints.known_digest, body);
   if (hints.listing_limit)
     body["listingLimitMs"] = *hints.listing_limit / std::chrono::milliseconds(1);
+  if (hints.only_lists) body["listOnly"] = true;
+  if (hints.wants_digest) body["wantsDigest"] = true;
   return encode_json(body);
 }
 
@@ -184,10 +186,12 @@ Result<LoraAnswer> parse_lora_answer(std::string_view body) {
                     .has_gateway = true_in(object, "gateway"),
                     .revision = text_of(object, "revision"),
                     .digest = text_of(object, "digest"),
-                    .resident = resident_of(object),
+                    .resident = copies_in(object, "resident"),
                     .progress = placement::parse_progress(text_of(object, "progress")),
                     .failures = read_failures(object),
-                    .summary = lora::read_summary(object)};
+                    .summary = lora::read_summary(object),
+                    .listing = lora::read_listing(object),
+                    .first_loads = copies_in(object, "firstLoads")};
 }
 
 Result<Health> parse_health(std::string_view body) {

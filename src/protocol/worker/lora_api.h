@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "protocol/lora/listing.h"
 #include "protocol/lora/source_terms.h"
 #include "protocol/placement/holdings.h"
 #include "protocol/placement/slots.h"
@@ -58,6 +59,8 @@ struct ResolveHints {
   // For a caller that has other agents to ask: how long the source may take to list its files. With
   // zero, only a cache answers.
   std::optional<Duration> listing_limit = {};
+  bool only_lists = false;    // The agent checks no file, and answers a lora::Listing.
+  bool wants_digest = false;  // The agent reads all files into its cache, and answers their digest.
 };
 
 // {"lora_name":"...","source":{"uri":"..."}}, and the other fields when they are set.
@@ -106,6 +109,9 @@ struct LoraAnswer {
   placement::EngineProgress progress = placement::EngineProgress::kNormal;  // likewise
   std::vector<VersionFailure> failures = {};  // likewise; sorted by version
   lora::AdapterSummary summary = {};          // of POST /v1/resolve
+  lora::Listing listing = {};                 // likewise
+  // An agent's list has the versions that requests have lately loaded without naming a digest.
+  std::vector<ResidentCopy> first_loads = {};
 };
 
 // Error kBadRequest when it is no JSON object.

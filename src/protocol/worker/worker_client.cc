@@ -70,6 +70,7 @@ Task<ListOutcome> WorkerClient::list(WorkerAddress worker) {
     list.traits = traits_of(*answer->said);
     list.resident = std::move(answer->said->resident);
     list.failures = std::move(answer->said->failures);
+    list.first_loads = std::move(answer->said->first_loads);
   }
   Outcome outcome = co_await outcome_of(std::move(worker), std::move(question), std::move(answer));
   if (!outcome.ok()) co_return ListOutcome{std::move(outcome), {}, {}};
@@ -84,7 +85,9 @@ Task<ResolveOutcome> WorkerClient::resolve(WorkerAddress worker, std::string uri
   Result<Answer> answer = co_await call(worker, std::move(request), limits_.resolve);
   std::string revision = answer && answer->said ? answer->said->revision : "";
   const bool is_checked = !terms.digest.empty() || !terms.trust.empty();
-  std::string digest = is_checked && answer && answer->said ? answer->said->digest : "";
+  std::string digest =
+      (is_checked || hints.wants_digest) && answer && answer->said ? answer->said->digest : "";
+  lora::Listing listing = answer && answer->said ? answer->said->listing : lora::Listing();
   lora::AdapterSummary summary;
   if (answer && answer->said) summary = answer->said->summary;
   const bool has_digest =
@@ -95,7 +98,8 @@ Task<ResolveOutcome> WorkerClient::resolve(WorkerAddress worker, std::string uri
   if (outcome.ok() && is_checked && !has_digest)
     outcome = {.message = "the agent resolved the source, but did not confirm its digest"};
   if (!outcome.ok()) co_return ResolveOutcome{std::move(outcome), ""};
-  co_return ResolveOutcome{std::nullopt, std::move(revision), std::move(digest), std::move(summary)};
+  co_return ResolveOutcome{std::nullopt, std::move(revision), has_digest ? std::move(digest) : "",
+                           std::move(summary), std::move(listing)};
 }
 
 Task<EnsureOutcome> WorkerClient::ensure(WorkerAddress worker, EnsureRequest wanted) {
@@ -116,6 +120,16 @@ Task<Outcome> WorkerClient::revoke(WorkerAddress worker, std::vector<std::string
   Result<Answer> answer = co_await call(worker, std::move(request), limits_.list);
   Outcome outcome = co_await outcome_of(std::move(worker), question, std::move(answer));
   co_return outcome;
+}
+
+Async<placement::RetentionAnswer> WorkerClient::retain(WorkerAddress worker,
+                                                       placement::RetentionUpdate update) {
+  http::Request request =
+      post_request(placement::kRevocationsPath, placement::encode_retention(update));
+  CO_TRY(const Answer answer, co_await call(std::move(worker), std::move(request), limits_.list));
+  const Outcome outcome = meaning_of_answer({Call::kLoad, "", ""}, answer);
+  if (!outcome.ok()) co_return fail(Error::Kind::kUnavailable, outcome.message);
+  co_return placement::parse_retention_answer(answer.body);
 }
 
 Async<weights::Report> WorkerClient::order_weights(WorkerAddress worker, weights::Order order) {

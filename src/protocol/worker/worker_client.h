@@ -13,6 +13,7 @@
 #include "base/async.h"
 #include "base/text/url.h"
 #include "http/transport.h"
+#include "protocol/placement/retention.h"
 #include "protocol/weights/orders.h"
 #include "protocol/worker/ensure.h"
 #include "protocol/worker/frontend_api.h"
@@ -43,13 +44,16 @@ struct ListOutcome {
   WorkerTraits traits = {};
   std::vector<ResidentCopy> resident = {};
   std::vector<VersionFailure> failures = {};
+  std::vector<ResidentCopy> first_loads = {};
 };
 
 struct ResolveOutcome {
   std::optional<Outcome> failure;
   std::string revision;     // not empty unless it failed
-  std::string digest = {};  // likewise, if the terms have a digest or trust
+  // Likewise, if the terms have a digest or trust. An agent of release 0.5.0 gives no other.
+  std::string digest = {};
   lora::AdapterSummary summary = {};
+  lora::Listing listing = {};
 };
 
 struct HealthOutcome {
@@ -87,7 +91,10 @@ class WorkerClient {
   [[nodiscard]] Task<ResolveOutcome> resolve(WorkerAddress worker, std::string uri,
                                              lora::SourceTerms terms = {}, ResolveHints hints = {});
   [[nodiscard]] Task<EnsureOutcome> ensure(WorkerAddress worker, EnsureRequest wanted);
+  // Unlike retain(), this erases nothing from the agent's cache.
   [[nodiscard]] Task<Outcome> revoke(WorkerAddress worker, std::vector<std::string> uids);
+  [[nodiscard]] Async<placement::RetentionAnswer> retain(WorkerAddress worker,
+                                                         placement::RetentionUpdate update);
   // Errors: kForbidden if the agent refuses the operator, kNotFound if it lacks the route, else
   // those of the connection.
   [[nodiscard]] Async<weights::Report> order_weights(WorkerAddress worker, weights::Order order);

@@ -14,7 +14,8 @@ WorkerTraits traits_of(const LoraAnswer& list) {
           .has_gateway = list.has_gateway,
           .is_sick = list.progress == placement::EngineProgress::kStalled ||
                      list.progress == placement::EngineProgress::kPaused,
-          .is_paused = list.progress == placement::EngineProgress::kPaused};
+          .is_paused = list.progress == placement::EngineProgress::kPaused,
+          .finds_digests = std::ranges::contains(list.capabilities, placement::kCanFindDigests)};
 }
 
 }  // namespace dynamod::worker

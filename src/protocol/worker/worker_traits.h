@@ -17,6 +17,7 @@ struct WorkerTraits {
   bool has_gateway = false;
   bool is_sick = false;  // its engine is stalled or paused
   bool is_paused = false;
+  bool finds_digests = false;  // See placement::kCanFindDigests.
 
   friend bool operator==(const WorkerTraits&, const WorkerTraits&) = default;
 };

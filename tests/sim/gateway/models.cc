@@ -122,6 +122,15 @@ void Models::edit(const std::string& name,
                                           kube::to_json(spec).get_object()));
 }
 
+// No simulated time passes between the two patches, so the operator reconciles them together.
+void Models::propose(const std::string& name, const kinds::DynamoModelSpec& spec,
+                     const std::optional<kinds::Proposal>& proposal) {
+  edit(name, [&](kinds::DynamoModelSpec& stored) { stored = spec; });
+  if (!proposal) return;
+  annotate(name, kinds::kReconcileAnnotation,
+           kinds::encode_proposal(*proposal, std::to_string(++reconcile_requests_)));
+}
+
 void Models::request_reconcile(const std::string& name) {
   environment_.note("request a reconcile of " + name);
   annotate(name, kinds::kReconcileAnnotation, std::to_string(++reconcile_requests_));

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "kinds/model/dynamo_model.h"
+#include "kinds/model/proposal.h"
 #include "kinds/model/source_history.h"
 #include "sim/gateway/environment.h"
 #include "sim/gateway/source.h"
@@ -58,6 +59,9 @@ class Models {
   void edit(const std::string& name, const std::function<void(kinds::DynamoModelSpec&)>& change);
   // Sets the reconcile annotation to a new value.
   void annotate(const std::string& name, std::string_view key, const std::string& value);
+  // Makes the edit and the proposal in one write, as the commands do.
+  void propose(const std::string& name, const kinds::DynamoModelSpec& spec,
+               const std::optional<kinds::Proposal>& proposal);
   void request_reconcile(const std::string& name);
 
   // Of a live model.

@@ -30,7 +30,7 @@ void ObjectStore::upload(const std::string& uri, Content content) {
   const std::string revision = fmt::format("upload-{}", uploads_.size());
   const std::string digest = sha256_hex(revision);
   if (current_.contains(uri)) uploads_.at(current_.at(uri)).replaced_at = clock_.now();
-  uploads_.emplace(digest, Upload{uri, revision, digest, content});
+  uploads_.emplace(digest, Upload{uri, revision, digest, content, clock_.now()});
   current_[uri] = digest;
 }
 
@@ -105,10 +105,12 @@ Async<const Upload*> SimStorage::choose(std::string uri, adapter::Pin pin) {
   const bool is_pinned = !pin.revision.empty() || !pin.terms.digest.empty();
   const Upload* recorded = find_recorded(uri, pin);
   if (recorded != nullptr && is_pinned && pin.terms.secret.empty()) co_return recorded;
+  if (recorded == nullptr && pin.listing_limit == Duration::zero())
+    co_return fail(Error::Kind::kUnavailable, "this agent's cache does not have the content");
   // A checkpoint is first read before its model exists, so only --publish-from limits that.
   // The same holds for a folder's adapter and --adapters-from.
-  const bool is_limited =
-      pin.wants_digest || pin.only_lists ? !pin.terms.within.empty() : !pin.terms.allowed.empty();
+  const bool is_from_gateway = pin.owner.empty() && (pin.wants_digest || pin.only_lists) && !pin.follows;
+  const bool is_limited = !(is_from_gateway ? pin.terms.within : pin.terms.allowed).empty();
   if (environment_.options.is_strict && !is_limited)
     environment_.violate(uri + " is read without the allow-list");
   const Result<const Upload*> current = co_await read_source(uri, pin.terms);
@@ -127,7 +129,8 @@ Async<adapter::Fetched> SimStorage::fetch(std::string uri, adapter::Pin pin,
   if (upload == nullptr) {
     CO_TRY(upload, co_await choose(uri, pin));
   }
-  if (!pin.revision.empty() && pin.terms.digest.empty() && upload->revision != pin.revision) {
+  if (!pin.revision.empty() && upload->revision != pin.revision &&
+      pin.terms.digest != "sha256:" + upload->digest) {
     co_return adapter::source_changed(uri, pin.revision, upload->revision);
   }
   adapter::Fetched fetched;
@@ -157,9 +160,17 @@ Async<adapter::Fetched> SimStorage::fetch(std::string uri, adapter::Pin pin,
 }
 
 Async<adapter::Resolved> SimStorage::resolve(std::string uri, adapter::Pin pin) {
+  // A gateway's read is for no model, and the simulation leaves its files out of the cache.
+  if (pin.wants_digest && !pin.owner.empty()) {
+    CO_TRY(adapter::Fetched fetched, co_await fetch(uri, pin, nullptr));
+    co_return adapter::Resolved{fetched.adapter.revision, std::move(fetched.report.problems),
+                                "sha256:" + fetched.adapter.digest};
+  }
   CO_TRY(const Upload* const upload, co_await choose(uri, pin));
   adapter::Resolved resolved{upload->revision, pin_problems(*upload, pin.terms)};
   if (pin.wants_digest || !pin.terms.digest.empty()) resolved.digest = "sha256:" + upload->digest;
+  const Duration age = environment_.loop.now() - upload->uploaded_at;
+  resolved.listing = {.weights = upload->revision, .age = age, .weights_age = age};
   co_return resolved;
 }
 

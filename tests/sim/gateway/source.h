@@ -31,6 +31,7 @@ struct Upload {
   std::string revision;
   std::string digest;
   Content content = Content::kGood;
+  SteadyTime uploaded_at = {};
   SteadyTime replaced_at = SteadyTime::max();
 };
 

@@ -72,14 +72,11 @@ Result<kinds::PastSource> VersionTest::undo(const std::string& name) {
   if (!wait_for(rollout::observed_progress))
     return fail(Error::Kind::kTimeout, "the operator has not seen the last change");
   TRY(const rollout::Undo plan, rollout::plan_undo(models.get(name), models.history(name), 0, {}));
-  const kinds::PastSource& past = plan.past.data;
-  if (!plan.expectation.empty())
-    models.annotate(name, kinds::kExpectedDigestAnnotation, plan.expectation);
-  models.edit(name, [&](kinds::DynamoModelSpec& spec) { spec.source = plan.source; });
+  kinds::DynamoModelSpec spec = models.get(name).spec;
+  spec.source = plan.source;
+  models.propose(name, spec, plan.proposal);
   (void)wait_for(rollout::source_progress);
-  if (rollout::needs_pin(models.get(name), past))
-    models.edit(name, [&](kinds::DynamoModelSpec& spec) { spec.source->digest = past.digest; });
-  return past;
+  return plan.past.data;
 }
 
 void VersionTest::replace_workers() {
@@ -100,7 +97,7 @@ void VersionTest::kill_operator() {
 bool VersionTest::is_ready_with(const std::string& name, const std::string& weights) const {
   const kinds::DynamoModel model = models.get(name);
   return kinds::assess(model).health == kinds::Health::kReady && !is_degraded(model) &&
-         !kinds::accepts_other_source(model, model.status) && probes.last_weights(name) == weights;
+         !kinds::is_update_pending(model) && probes.last_weights(name) == weights;
 }
 
 void VersionTest::expect_served(const std::string& name, SteadyTime since,

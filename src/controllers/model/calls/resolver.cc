@@ -1,6 +1,7 @@
 #include "controllers/model/calls/resolver.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 namespace dynamod::controllers::model {
@@ -9,14 +10,12 @@ namespace {
 
 constexpr std::size_t kResolvesPerAgent = 8;    // an agent also serves requests
 constexpr std::size_t kResolvesPerFleet = 128;  // all of them may read one store
-// Polls leave room for new models, because a store that is down keeps each call for seconds.
-constexpr std::size_t kPollsPerAgent = kResolvesPerAgent * 3 / 4;
-constexpr std::size_t kPollsPerFleet = kResolvesPerFleet * 3 / 4;
+// Unattended calls leave room for new models, because a download keeps each of them for long.
+constexpr std::size_t kUnattendedPerAgent = kResolvesPerAgent * 3 / 4;
+constexpr std::size_t kUnattendedPerFleet = kResolvesPerFleet * 3 / 4;
 // A failure of the agent is reported only if the next agents fail too.
 constexpr unsigned kQuietAgentFailures = 2;
 constexpr double kResolveJitter = 0.1;
-// A rollback asks the source before the caches, and must not wait long for one that hangs.
-constexpr Duration kRollbackListingLimit = std::chrono::seconds(20);
 constexpr Duration kAgentRetryFirst = std::chrono::seconds(1);
 constexpr Duration kAgentRetryMax = std::chrono::seconds(30);
 // Thousands of models may name a store that is gone.
@@ -92,10 +91,9 @@ std::shared_ptr<Resolver::Job> Resolver::find_job(const kinds::DynamoModel& mode
                                                   const ModelVersion& version) {
   const auto found = jobs_.find({model.metadata.key(), track});
   if (found == jobs_.end()) return nullptr;
-  // The integrity tells a pin from an expected digest.
   const ModelVersion& asked = found->second->call.version;
   if (found->second->uid == model.metadata.uid && asked.uri == version.uri &&
-      asked.integrity == version.integrity && same_terms(asked.terms, version.terms))
+      same_terms(asked.terms, version.terms))
     return found->second;
   jobs_.erase(found);
   return nullptr;
@@ -107,15 +105,16 @@ std::shared_ptr<Resolver::Job> Resolver::add_job(const kinds::DynamoModel& model
              Job{model.metadata.key(), model.metadata.uid, {.track = track, .version = version}});
 }
 
-Resolution Resolver::find(const kinds::DynamoModel& model, Track track, const ModelVersion& version,
-                          std::optional<Duration> interval) {
-  std::shared_ptr<Job> job = find_job(model, track, version);
-  if (!job && interval) {
-    job = add_job(model, track, version);
-    job->resolution.generation = model.status.observed_generation;
-    job->resolution.next_at = context_.clock.now() + context_.rng.jitter(*interval / 2, 1.0);
-  }
+Resolution Resolver::find(const kinds::DynamoModel& model, Track track,
+                          const ModelVersion& version) {
+  const std::shared_ptr<Job> job = jobs_.empty() ? nullptr : find_job(model, track, version);
   return job ? job->resolution : Resolution{};
+}
+
+void Resolver::forget(const kube::ObjectKey& model, std::span<const Track> kept) {
+  auto job = jobs_.lower_bound({model, Track::kWanted});
+  while (job != jobs_.end() && job->first.first == model)
+    job = std::ranges::contains(kept, job->first.second) ? std::next(job) : jobs_.erase(job);
 }
 
 void Resolver::submit(const std::string& fleet, const kinds::DynamoModel& model,
@@ -124,23 +123,21 @@ void Resolver::submit(const std::string& fleet, const kinds::DynamoModel& model,
   if (!job) job = add_job(model, call.track, call.version);
   Resolution& resolution = job->resolution;
   if (std::exchange(resolution.is_running, true)) return;
-  job->is_poll =
-      call.interval && call.request.empty() && resolution.generation == model.metadata.generation;
   if (!resolution.since) resolution.since = context_.clock.now();
   resolution.generation = model.metadata.generation;
   resolution.asked_request = call.request;
   job->call = call;
-  // If no cache has a pinned digest, the likeliest agent reads the source.
+  // If no cache has a required digest, the likeliest agent reads the source.
   auto& caches = job->call.caches;
-  if (call.version.terms && !call.version.terms->digest.empty() && caches.size() > 1)
+  if ((call.version.is_pinned() || !call.digest.empty()) && caches.size() > 1)
     caches.push_back(call.caches.front());
   const QueuePtr queue = queue_of(fleet);
   // Without agents nothing leaves the queue, so the jobs of edited models are dropped here.
   if (queue->waiting.size() > 2 * jobs_.size())
     std::erase_if(queue->waiting, [](const auto& waiting) { return waiting.expired(); });
-  const auto is_passed = [&job](const std::weak_ptr<Job>& waiting) {
+  const auto is_passed = [&call](const std::weak_ptr<Job>& waiting) {
     const std::shared_ptr<Job> other = waiting.lock();
-    return !job->is_poll && (!other || other->is_poll);
+    return !call.is_unattended && (!other || other->call.is_unattended);
   };
   const auto last = std::find_if_not(queue->waiting.rbegin(), queue->waiting.rend(), is_passed);
   queue->waiting.emplace(last.base(), job);
@@ -151,10 +148,12 @@ void Resolver::submit(const std::string& fleet, const kinds::DynamoModel& model,
 // take turns, so a retry goes to another agent. Null if the job has to wait.
 std::shared_ptr<Resolver::Agent> Resolver::choose_agent(Queue& queue, Job& job) {
   const auto& agents = queue.agents;
-  while (!job.call.caches.empty() && !job.call.asks_source_first) {
+  if (job.call.is_unattended && queue.calls >= kUnattendedPerFleet) return nullptr;
+  const std::size_t calls_max = job.call.is_unattended ? kUnattendedPerAgent : kResolvesPerAgent;
+  while (!job.call.caches.empty()) {
     const auto found = std::ranges::find(agents, job.call.caches.front(),
                                          [](const auto& agent) { return agent->address.origin(); });
-    if (found != agents.end() && (*found)->calls >= kResolvesPerAgent) return nullptr;
+    if (found != agents.end() && (*found)->calls >= calls_max) return nullptr;
     job.call.caches.erase(job.call.caches.begin());
     if (found != agents.end()) return *found;
   }
@@ -163,9 +162,7 @@ std::shared_ptr<Resolver::Agent> Resolver::choose_agent(Queue& queue, Job& job) 
     const std::size_t other = (queue.next_agent + step) % agents.size();
     if (agents[other]->calls < agents[best]->calls) best = other;
   }
-  if (agents[best]->calls >= (job.is_poll ? kPollsPerAgent : kResolvesPerAgent) ||
-      (job.is_poll && queue.calls >= kPollsPerFleet))
-    return nullptr;
+  if (agents[best]->calls >= calls_max) return nullptr;
   queue.next_agent = best + 1;
   return agents[best];
 }
@@ -186,12 +183,13 @@ void Resolver::start_calls(const QueuePtr& queue) {
 Async<> Resolver::call(QueuePtr queue, std::shared_ptr<Agent> agent, std::shared_ptr<Job> job) {
   const ModelVersion version = job->call.version;
   const worker::WorkerAddress address(agent->address, job->model.ns);
-  const lora::SourceTerms terms = version.terms ? *version.terms : lora::SourceTerms();
-  const bool names_model = !job->call.asks_source_first && job->call.takes_cache;
-  worker::ResolveHints hints{.uid = names_model ? job->uid : ""};
+  lora::SourceTerms terms = version.terms ? *version.terms : lora::SourceTerms();
+  if (!job->call.digest.empty()) terms.digest = job->call.digest;
+  const bool names_model = job->call.takes_cache || job->call.reads_files;
+  worker::ResolveHints hints{.uid = names_model ? job->uid : "",
+                             .wants_digest = job->call.reads_files};
   // Only the last call waits for a slow source, so one that hangs hides no agent's cache.
-  if (!terms.digest.empty() && !job->call.caches.empty())
-    hints.listing_limit = job->call.asks_source_first ? kRollbackListingLimit : Duration::zero();
+  if (!terms.digest.empty() && !job->call.caches.empty()) hints.listing_limit = Duration::zero();
   const auto interruption = std::make_shared<Interruption>();
   agent->running.insert(interruption);
   auto asking = ask(address, version.uri, terms, hints);
@@ -205,12 +203,7 @@ Async<> Resolver::call(QueuePtr queue, std::shared_ptr<Agent> agent, std::shared
     co_return Result<>{};
   }
   worker::ResolveOutcome outcome = **std::move(answered);
-  const bool asked_source = std::exchange(job->call.asks_source_first, false);
-  const auto goes_on = [&](lora::EndpointReason reason) {
-    return asked_source ? reason == lora::EndpointReason::kSourceUnavailable
-                        : may_be_cached(reason);
-  };
-  if (outcome.failure && !job->call.caches.empty() && goes_on(outcome.failure->reason)) {
+  if (outcome.failure && !job->call.caches.empty() && may_be_cached(outcome.failure->reason)) {
     queue->waiting.emplace_front(job);
     start_calls(queue);
     co_return Result<>{};
@@ -220,6 +213,7 @@ Async<> Resolver::call(QueuePtr queue, std::shared_ptr<Agent> agent, std::shared
     record_failure(*job, *outcome.failure);
   } else {
     record_success(*job, std::move(outcome));
+    job->resolution.agent = agent->address.origin();
   }
   on_change_(job->model);
   start_calls(queue);
@@ -240,12 +234,14 @@ void Resolver::record_success(Job& job, worker::ResolveOutcome outcome) {
   resolution.failure.reset();
   resolution.answered_request = resolution.asked_request;
   job.failures = 0;
-  const Duration wait = job.call.interval.value_or(kSourceRetryFirst);
+  const Duration wait = std::min(job.call.interval.value_or(Duration::max()), kSourceRetryFirst);
   resolution.next_at = context_.clock.now() + context_.rng.jitter(wait, kResolveJitter);
 }
 
 void Resolver::record_failure(Job& job, const worker::Outcome& outcome) {
   const bool is_agents = is_agent_failure(outcome.reason);
+  // The agent goes on with a download that outlasts the call, and a later call gets its result.
+  if (job.call.reads_files && outcome.reason == lora::EndpointReason::kTimeout) job.failures = 0;
   Duration wait = backoff(kSourceRetryFirst, job.failures, kSourceRetryMax);
   if (is_agents) wait = backoff(kAgentRetryFirst, job.failures, kAgentRetryMax);
   if (outcome.reason == lora::EndpointReason::kSourceUnavailable && jobs_.size() <= kFewJobs)

@@ -1,6 +1,7 @@
-// Resolves sources: it asks one agent which revision a model's URI points to, so that all workers
-// then load the same content. Calls are queued for each fleet (the workers of one base model) and
-// spread over its agents. A failure is recorded with a retry time; the planner submits the retry.
+// Resolves sources: it asks one agent for the revision or the digest of a model's files, so that all
+// workers then load the same content. Calls are queued for each fleet (the workers of one base
+// model) and spread over its agents. A failure is recorded with a retry time; the planner submits
+// the retry.
 #pragma once
 
 #include <deque>
@@ -8,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -39,16 +41,16 @@ class Resolver {
   void forget_fleet(const std::string& fleet) { fleets_.erase(fleet); }
 
   // Returns the resolution of `version` on this track, which is empty if none was submitted. One
-  // for another version is discarded. When a source with an interval is first seen, it becomes due
-  // at a random time within that interval, so that a restart causes no burst of calls.
+  // for another version is discarded.
   [[nodiscard]] Resolution find(const kinds::DynamoModel& model, Track track,
-                                const ModelVersion& version, std::optional<Duration> interval = {});
+                                const ModelVersion& version);
 
   // Queues a resolve and returns at once. It replaces one for another version on the same track,
   // whose result is then ignored.
   void submit(const std::string& fleet, const kinds::DynamoModel& model, const ResolveCall& call);
 
-  void forget(const kube::ObjectKey& model, Track track) { jobs_.erase({model, track}); }
+  // Drops the model's results and queued calls, except on the tracks in `kept`.
+  void forget(const kube::ObjectKey& model, std::span<const Track> kept = {});
 
   Task<> stop() { return tasks_.stop(); }
 
@@ -59,7 +61,6 @@ class Resolver {
     ResolveCall call;  // its `caches` are those that are still to be asked
     Resolution resolution = {};
     unsigned failures = 0;
-    bool is_poll = false;  // Only its interval asks for the call, so others go first.
   };
 
   struct Agent {

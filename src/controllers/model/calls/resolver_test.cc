@@ -35,13 +35,11 @@ class ResolverTest : public ::testing::Test, public http::Handler {
     co_return http::json_response(200, R"({"status":"success","revision":"r1"})");
   }
 
-  void submit(const std::string& name, int observed_generation) {
+  void submit(const std::string& name, bool is_unattended) {
     kinds::DynamoModel model;
     model.metadata.name = model.metadata.uid = name;
     model.metadata.generation = 1;
-    model.status.observed_generation = observed_generation;
-    const ResolveCall call{.version = {.uri = name}, .interval = std::chrono::seconds(30)};
-    (void)resolver_.find(model, call.track, call.version, call.interval);
+    const ResolveCall call{.version = {.uri = name}, .is_unattended = is_unattended};
     resolver_.submit("fleet", model, call);
   }
 
@@ -55,11 +53,11 @@ class ResolverTest : public ::testing::Test, public http::Handler {
   std::vector<std::string> asked_;
 };
 
-TEST_F(ResolverTest, NewModelsDoNotWaitForPolls) {
-  for (int count = 0; count < 100; ++count) submit("polled-" + std::to_string(count), 1);
+TEST_F(ResolverTest, NewModelsDoNotWaitForFollowedSources) {
+  for (int count = 0; count < 100; ++count) submit("followed-" + std::to_string(count), true);
   loop_.run_for(std::chrono::seconds(1));
   asked_.clear();
-  for (const char* name : {"a", "b", "c"}) submit(name, 0);
+  for (const char* name : {"a", "b", "c"}) submit(name, false);
   loop_.run_for(std::chrono::seconds(1));
   EXPECT_THAT(asked_, ::testing::UnorderedElementsAre("a", "b"));
   loop_.run_for(std::chrono::minutes(2));

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "kinds/group_pod.h"
+#include "kinds/model/proposal.h"
 #include "kinds/model/reasons.h"
 #include "kinds/model/serving.h"
 #include "kinds/worker/dynamo_pod.h"
@@ -63,7 +64,8 @@ struct ServedAdapters::Finding {
 bool gets_no_loads(const kinds::DynamoModel& model) {
   const kube::Condition* stalled =
       kube::find_condition(model.status.conditions, kinds::kStalledCondition);
-  return model.spec.suspend || model.metadata.deleting() ||
+  return model.spec.suspend || model.metadata.deleting() || kinds::is_parked(model.metadata) ||
+         model.status.gone ||
          (stalled != nullptr && stalled->reason == lora::Reason::kSourceDenied);
 }
 

@@ -12,9 +12,9 @@
 #include "base/system/clock.h"
 #include "controllers/model/state/placement_view.h"
 #include "controllers/model/state/world.h"
-#include "controllers/model/status/status_parts.h"
 #include "kinds/model/assessment.h"
 #include "kinds/model/dynamo_model.h"
+#include "kinds/model/proposal.h"
 #include "kinds/model/reasons.h"
 #include "kinds/model/serving.h"
 #include "kinds/names.h"
@@ -73,12 +73,14 @@ kinds::ModelNeeds NeedsTracker::update(const NeedsScene& scene, SteadyTime now) 
     if (found.serves && model->spec.model_type == kinds::ModelType::kLora)
       note_kept_version(*model, needs);
     const bool is_resting = found.ready != nullptr && kinds::is_idle_or_waking(found.ready->reason);
-    const bool is_requested = has_unreported_request(*model) && !model->spec.suspend;
+    const bool is_requested = kinds::has_pending_request(*model) && !model->spec.suspend;
     const bool is_progressing = found.health == kinds::Health::kProgressing;
     if (!is_requested && !is_progressing && !(is_resting && awaits_reload(*model, scene))) continue;
 
-    const std::string key = fmt::format("{} {} {}", model->metadata.uid, model->metadata.generation,
-                                        model->metadata.annotation(kinds::kReconcileAnnotation));
+    const std::string key =
+        fmt::format("{} {} {} {}", model->metadata.uid, model->metadata.generation,
+                    model->metadata.annotation(kinds::kReconcileAnnotation),
+                    model->metadata.annotation(kinds::kRetryAnnotation));
     const auto earlier = known.find(key);
     Need need = earlier == known.end() ? Need{now} : earlier->second;
     if (scene.ready_workers == 0) need.since = now;

@@ -43,15 +43,18 @@ Placer::Placer(Services services, Enqueue enqueue)
       enqueue_(std::move(enqueue)),
       resolver_(services.context(), services.workers,
                 [this](const kube::ObjectKey& model) { enqueue_(model, Priority::kNormal); }),
-      revoker_(services.context(), services.workers,
-               [this](const kube::ObjectKey& model) {
-                 if (services_.caches.models.find(model)) enqueue_(model, Priority::kNormal);
-               }),
+      retention_({services.context(), services.caches, services.workers, services.events,
+                  services.local_cache},
+                 [this](const kube::ObjectKey& model) {
+                   if (services_.caches.models.find(model)) enqueue_(model, Priority::kNormal);
+                 }),
       frontend_lists_(services.context(), services.caches, services.workers,
                       [this](const kube::ObjectKey& model) { enqueue_(model, Priority::kNormal); }),
       tasks_(services.executor) {}
 
 void Placer::model_changed(const ModelPtr& before, const ModelPtr& now) {
+  if (before && (!now || now->metadata.uid != before->metadata.uid))
+    second_copies_.forget(before->metadata.key());
   const bool is_same = before && now && before->metadata.uid == now->metadata.uid &&
                        before->spec.base_model_name == now->spec.base_model_name;
   const bool was_placed = before && is_placed(*before);
@@ -59,21 +62,18 @@ void Placer::model_changed(const ModelPtr& before, const ModelPtr& now) {
   if (was_placed && !stays_placed) find_or_add(*before).ledger.set(before->metadata.key(), {});
   track_newcomer(before, now, is_same);
   if (before && !is_same) {
-    for (const Track track : {Track::kWanted, Track::kCanary})
-      resolver_.forget(before->metadata.key(), track);
+    resolver_.forget(before->metadata.key());
+    follower_.forget(before->metadata.key());
   }
   if (now && is_placed(*now) && !stays_placed) {
     find_or_add(*now).ledger.set(now->metadata.key(), stored_entry(*now));
     if (services_.caches.watch_frontends()) tasks_.spawn("await frontends", await_frontends());
   }
-  const auto revoke = [this](const kinds::DynamoModel& model) {
-    const auto has_gateway = [](const WorkerView& worker) { return worker.traits.has_gateway; };
-    if (is_placed(model) || (model.spec.model_type == kinds::ModelType::kLora &&
-                             std::ranges::any_of(base_of(model).fleet.workers(), has_gateway)))
-      revoker_.revoke(find_or_add(model).id, model.metadata.key(), model.metadata.uid);
-  };
-  if (before && (!now || before->metadata.uid != now->metadata.uid)) revoke(*before);
-  if (now && now->metadata.deleting()) revoke(*now);
+  if (before && before->spec.model_type == kinds::ModelType::kLora &&
+      (!now || before->metadata.uid != now->metadata.uid))
+    retention_.model_removed(find_or_add(*before).id, *before);
+  if (now && now->spec.model_type == kinds::ModelType::kLora)
+    retention_.model_changed(find_or_add(*now).id, *now);
   if (is_same && before->spec.policy() == now->spec.policy()) return;
   // The number of models of each policy decides how many slots are left for kept copies.
   for (PlacedBase* base : bases_with_prefix(base_key(now ? *now : *before) + "/"))
@@ -134,7 +134,7 @@ PlacementView Placer::view_of(const PlacedBase& base, const ModelWorld& world) {
     view.groups.push_back(group);
     if (is_published(model) && endpoints < view.copies) view.small_groups.emplace(group, endpoints);
   }
-  if (model.metadata.deleting()) view.unrevoked = revoker_.unconfirmed(base.id, model.metadata.uid);
+  if (model.metadata.deleting()) view.unrevoked = retention_.unconfirmed(base.id, model.metadata.uid);
   return view;
 }
 
@@ -143,20 +143,23 @@ void Placer::observe_resolution(ModelWorld& world) {
   SourceView& source = world.source;
   if (model.spec.canary && !world.canary.rejection)
     world.canary.resolution = resolver_.find(model, Track::kCanary, world.canary.version);
-  // Forgetting the model also takes its call out of the queue.
   if (model.metadata.deleting() || !world.problems.empty() || is_halted(world) ||
       world.conflict_owner)
-    return resolver_.forget(model.metadata.key(), Track::kWanted);
-  // Only an agent can tell the digest.
-  if (!source.expected_digest.empty() && base_of(model).summary.has_answer &&
-      !resolver_.has_agent(base_of(model).id))
-    source.expected_digest.clear();
-  source.resolution =
-      resolver_.find(model, Track::kWanted, source.version_to_resolve(), source.interval);
-  if (!keeps_resolution(world)) resolver_.forget(model.metadata.key(), Track::kWanted);
-  if (!source.request.empty() || changes_secret(world) ||
-      (source.version.needs_agent && is_on_demand(model)))
-    source.has_resolver = resolver_.has_agent(base_of(model).id);
+    return follower_.forget(model.metadata.key());
+  const PlacedBase& base = base_of(model);
+  source.has_resolver = resolver_.has_agent(base.id);
+  source.lacks_agents = !source.has_resolver && base.summary.has_answer &&
+                        std::ranges::none_of(base.fleet.workers(), [](const WorkerView& one) {
+                          return one.traits.has_agent || one.has_agent_container;
+                        });
+  source.resolution = resolver_.find(model, Track::kWanted, source.version);
+  source.read = resolver_.find(model, Track::kRead, source.version);
+  source.lookup = resolver_.find(model, Track::kAccepted, source.version);
+  if (source.interval) {
+    source.look = follower_.observe(base.id, world);
+  } else {
+    follower_.forget(model.metadata.key());
+  }
 }
 
 void Placer::observe_frontends(ModelWorld& world) {
@@ -173,8 +176,9 @@ void Placer::observe_frontends(ModelWorld& world) {
 void Placer::resolve(const kinds::DynamoModel& model, const ModelPlan& plan) {
   for (const std::string& pod : plan.listing.frontends)
     frontend_lists_.ask(model.metadata.key(), pod);
-  if (!plan.canary.is_active && (model.spec.canary || model.status.canary))
-    resolver_.forget(model.metadata.key(), Track::kCanary);
+  // Forgetting a track also takes its call out of the queue.
+  resolver_.forget(model.metadata.key(), plan.agenda.resolutions);
+  if (plan.agenda.wants_look) follower_.look_soon(model.metadata.key());
   for (const ResolveCall& call : plan.agenda.resolves)
     resolver_.submit(base_of(model).id, model, call);
 }
@@ -203,9 +207,11 @@ std::vector<EndpointView> Placer::assign(ModelWorld& world, const std::vector<st
     endpoints.back().should_hold = should_hold;
   };
   if (!is_placed(model)) {
-    world.refusal = admit(base, world, names);
+    const bool is_parked = mode_of(world) == Mode::kParked;
+    if (!is_parked) world.refusal = admit(base, world, names);
     endpoints.reserve(workers.size());
-    for (const WorkerView& worker : workers) add(worker, worker.is_in_service && !world.refusal);
+    for (const WorkerView& worker : workers)
+      add(worker, worker.is_in_service && !world.refusal && !is_parked);
     return endpoints;
   }
   world.placement = view_of(base, world);
@@ -214,7 +220,9 @@ std::vector<EndpointView> Placer::assign(ModelWorld& world, const std::vector<st
   std::map<std::size_t, bool> assigned;  // The key is the worker's index.
   for (const std::size_t index : own) assigned.emplace(index, false);
   // Copies stay where they are while the spec or the workers are unreliable, or no load may start.
-  const bool is_frozen = world.discovery_failure || !world.problems.empty() || is_halted(world);
+  const bool is_frozen =
+      (world.discovery_failure || !world.problems.empty() || is_halted(world)) &&
+      mode_of(world) != Mode::kParked;
   std::vector<AdapterView> published_copies;
   std::set<Text> unable_to_store;
   for (const KeptCopy& copy : base.ledger.find(model.metadata.key()).copies) {
@@ -327,7 +335,9 @@ Task<> Placer::stop() {
   if (timer_) services_.clock.cancel(std::exchange(timer_, std::nullopt)->second);
   co_await tasks_.stop();
   co_await resolver_.stop();
-  co_await revoker_.stop();
+  co_await follower_.stop();
+  co_await second_copies_.stop();
+  co_await retention_.stop();
   co_await frontend_lists_.stop();
 }
 

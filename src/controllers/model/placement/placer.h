@@ -3,7 +3,7 @@
 // chosen by rendezvous hashing so that a change of the fleet moves few copies.
 //
 // The Placer keeps a Fleet and a Ledger for each base model, and enqueues the models that a
-// worker's change affects. It also owns the Resolver, the Revoker and the FrontendLists.
+// worker's change affects. It also owns the Resolver, the RetentionLog and the FrontendLists.
 #pragma once
 
 #include <functional>
@@ -13,9 +13,11 @@
 #include <string>
 #include <vector>
 
+#include "controllers/model/calls/follower.h"
 #include "controllers/model/calls/frontend_lists.h"
 #include "controllers/model/calls/resolver.h"
-#include "controllers/model/calls/revoker.h"
+#include "controllers/model/calls/retention_log.h"
+#include "controllers/model/calls/second_copies.h"
 #include "controllers/model/idle/model_needs.h"
 #include "controllers/model/placement/fleet_summary.h"
 #include "controllers/model/planning/model_plan.h"
@@ -56,6 +58,7 @@ class Placer {
     worker::WorkerClient& workers;
     runtime::EventRecorder& events;
     PortOverride worker_port;
+    LocalCache local_cache = {};
   };
 
   using Enqueue = std::function<void(const kube::ObjectKey& model, Priority priority)>;
@@ -63,9 +66,8 @@ class Placer {
   Placer(Services services, Enqueue enqueue);
 
   // Call for every change of a model. It enters a newly seen placed model in the ledger from its
-  // stored status. It revokes a deleted model if that is placed, or if it is a LoRA model and one
-  // of its workers has a gateway. Only the deletion of a placed model waits for the agents to
-  // confirm that. One of the arguments may be null.
+  // stored status. It tells the agents of a LoRA model's versions and of its deletion. Only the
+  // deletion of a placed model waits for them to confirm that. One of the arguments may be null.
   void model_changed(const ModelPtr& before, const ModelPtr& now);
   // Marks a fleet as stale after a change of a pod, an EndpointSlice or a worker's traits. `base`
   // is a base key, or a namespace for all of its base models.
@@ -89,6 +91,15 @@ class Placer {
   // Adds the resolver's results to world.source and world.canary. Call it for every LoRA model,
   // before assign().
   void observe_resolution(ModelWorld& world);
+
+  // These call SecondCopies::review() and SecondCopies::lacks_holder().
+  void review_disks(ModelWorld& world) {
+    if (world.is_lora()) second_copies_.review(base_of(*world.model).id, world);
+  }
+
+  [[nodiscard]] bool lacks_holder(const kinds::DynamoModel& model) const {
+    return second_copies_.lacks_holder(model);
+  }
 
   // Sets world.frontends if the workers are Dynamo's and use versioned names.
   void observe_frontends(ModelWorld& world);
@@ -131,7 +142,12 @@ class Placer {
   bool knows_frontends_ = false;
   bool stopped_ = false;
   Resolver resolver_;
-  Revoker revoker_;
+  Follower follower_{services_.context(), services_.workers,
+                     [this](const kube::ObjectKey& model) { enqueue_(model, Priority::kNormal); }};
+  RetentionLog retention_;
+  SecondCopies second_copies_{
+      services_.context(), services_.workers,
+      [this](const kube::ObjectKey& model) { enqueue_(model, Priority::kBackground); }};
   FrontendLists frontend_lists_;
   TaskGroup tasks_;
 };

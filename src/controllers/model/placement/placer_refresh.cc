@@ -16,7 +16,7 @@ namespace {
 
 using kinds::PlacementPolicy;
 
-// A base model without models is kept until its revocations expire, which causes no event.
+// A base model without models is kept until its deletions expire, which causes no event.
 constexpr Duration kUnusedBaseRecheck = std::chrono::minutes(10);
 
 // A gateway pins each request to a prefill worker that holds its adapter.
@@ -107,11 +107,13 @@ void Placer::refresh_scheduled() {
     PlacedBase& base = bases_.at(id);
     refresh(base);
     if (services_.caches.models.count(kByBase, base.key) > 0) continue;
-    if (resolver_.is_busy(id) || !revoker_.forget_if_idle(id)) {
+    if (resolver_.is_busy(id) || !retention_.forget_if_idle(id)) {
       schedule(base, kUnusedBaseRecheck);
       continue;
     }
     resolver_.forget_fleet(id);
+    follower_.forget_fleet(id);
+    second_copies_.forget_fleet(id);
     bases_.erase(id);
   }
 }
@@ -184,7 +186,9 @@ std::vector<std::size_t> Placer::rebuild(PlacedBase& base) {
   base.has_one_batch_slot = members.has_one_batch_slot;
   report_warnings(base, std::move(members.warnings));
   resolver_.set_workers(base.id, base.fleet.workers());
-  revoker_.set_workers(base.id, base.fleet.workers());
+  follower_.set_workers(base.id, base.fleet.workers());
+  second_copies_.set_workers(base.id, base.fleet.workers());
+  retention_.set_workers(base.id, base.fleet.workers());
 
   const auto enqueue_models_on = [&](const Text& pod_uid) {
     for (const kube::ObjectKey& model : base.ledger.models_on(pod_uid))

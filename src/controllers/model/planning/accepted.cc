@@ -6,6 +6,7 @@
 //     generation, under a name that the frontend lists. An OnDemand
 //     model without kept copies waits for its trial, and one that is scaled to zero for the
 //     scale-up.
+// A first version gains its digest once gateways can find every kept copy by it.
 // If an update has failed and workers hold only the last good version, that one is accepted.
 // accepted.policy changes once the accepted version can be served under the new policy.
 // A model that is being deleted, has lost its name, or is not a lora has none.
@@ -15,6 +16,7 @@
 
 #include "controllers/model/planning/pairs.h"
 #include "controllers/model/planning/plan_parts.h"
+#include "controllers/model/state/loaded_content.h"
 #include "kinds/model/reasons.h"
 #include "kinds/model/serving.h"
 #include "kube/condition.h"
@@ -44,14 +46,16 @@ bool new_version_serves(const ModelWorld& world, const ModelPlan& plan,
     // A worker without the agent will never hold the new version.
     if (!one.view.is_endpoint || one.state == CopyState::kAgentRequired) continue;
     assigned += one.view.should_hold ? 1 : 0;
-    new_copies += one.is_ready() ? 1 : 0;
-    if (one.is_ready() && one.worker.traits.holds_versions) ready.add(one.worker);
+    const bool serves =
+        one.is_ready() && !is_mislabelled(plan.goal.versions.wanted, one.worker, one.adapter);
+    new_copies += serves ? 1 : 0;
+    if (serves && one.worker.traits.holds_versions) ready.add(one.worker);
     const bool holds_old = is_renamed
                                ? one.view.adapter(old.model_name).listed && !one.worker.contact
                                : one.remaining() == Loaded::kOther;
     old_copies += holds_old && one.worker.pod_ready ? 1 : 0;
     if (one.worker.traits.holds_versions && one.worker.is_usable() && one.view.should_hold)
-      is_in_group[one.worker.group] |= one.is_ready();
+      is_in_group[one.worker.group] |= serves;
   }
   if (is_in_group.size() > 1 && std::ranges::count(std::views::values(is_in_group), false) > 0)
     return false;
@@ -67,10 +71,24 @@ bool new_version_serves(const ModelWorld& world, const ModelPlan& plan,
   return new_copies >= std::max<std::size_t>(old_copies, 1);
 }
 
-// Returns the stored version, with its permissions updated to the current source policy.
-std::optional<kinds::AcceptedVersion> kept_version(const ModelWorld& world) {
+bool has_mislabelled_copy(const ModelWorld& world, const ModelVersion& version,
+                          const std::string& name) {
+  return std::ranges::any_of(world.endpoints, [&](const EndpointView& one) {
+    return one.should_hold && one.worker->is_reachable() &&
+           is_mislabelled(version, *one.worker, one.adapter(name));
+  });
+}
+
+// Returns the stored version, with the digest of its first load and with its permissions updated to
+// the current source policy.
+std::optional<kinds::AcceptedVersion> kept_version(const ModelWorld& world, const ModelPlan& plan) {
   std::optional<kinds::AcceptedVersion> kept = world.status().accepted;
   if (!kept) return kept;
+  if (const ModelVersion& loaded = *plan.goal.versions.accepted;
+      !has_mislabelled_copy(world, loaded, kept->model_name)) {
+    kept->revision = loaded.revision;
+    kept->digest = loaded.digest;
+  }
   kept->loads_denied = !world.source.permits_accepted;
   const ModelVersion& spec = world.source.version;
   if (!world.source.denial && kept->source_hash == spec.source)
@@ -81,9 +99,11 @@ std::optional<kinds::AcceptedVersion> kept_version(const ModelWorld& world) {
 kinds::AcceptedVersion next_version(const ModelWorld& world, const ModelPlan& plan) {
   const Versions& versions = plan.goal.versions;
   kinds::AcceptedVersion next = to_status(versions.wanted, world.model->spec.model_name);
-  // The next reconcile, or the next process, finds an inherited revision here.
-  if (!versions.tracks_revision && (!versions.inherits_revision || plan.is_rolled_out))
-    next.revision.clear();
+  if (!versions.is_update && has_mislabelled_copy(world, versions.wanted, world.name())) {
+    const auto& stored = world.status().accepted;
+    if (stored || !is_on_demand(*world.model)) next.revision = stored ? stored->revision : "";
+    if (stored || next.integrity.empty()) next.digest = stored ? stored->digest : "";
+  }
   // After an edit during the rollout, the copies may have been read with an earlier Secret.
   const auto& record = world.history.record;
   if (versions.is_update && record && record->generation != world.model->metadata.generation &&
@@ -108,7 +128,9 @@ std::optional<kinds::AcceptedVersion> restored_version(const ModelWorld& world,
     const AdapterView& adapter = view.adapter(stored->model_name);
     if (!adapter.listed || !view.worker->pod_ready || view.worker->contact) continue;
     const std::string integrity = adapter.told ? adapter.told->integrity : "";
-    if (adapter.source != good->source || integrity != good->integrity) return std::nullopt;
+    if (adapter.source != good->source ||
+        (integrity != good->integrity && integrity != integrity_with(*good, good->digest)))
+      return std::nullopt;
     if (!integrity.empty()) good->digest = adapter.told->digest;
     has_copy = true;
   }
@@ -131,21 +153,9 @@ std::optional<kinds::AcceptedVersion> choose_version(const ModelWorld& world,
       return next_version(world, plan);
   }
 
-  std::optional<kinds::AcceptedVersion> kept = kept_version(world);
+  std::optional<kinds::AcceptedVersion> kept = kept_version(world, plan);
   // An autoscaler scales up on the requests for the new name.
   if (kept && kinds::wants_no_copies(model.spec)) kept->model_name = world.name();
-  if (!kept || !kept->revision.empty()) return kept;
-  // The stored version has no revision, so gateways would take any content of its source. Where the
-  // source may have changed, pin the version to the revision that has been serving.
-  const auto& last_good = world.history.last_good;
-  if (versions.inherits_revision) {
-    kept->revision = versions.wanted.revision;
-  } else if (versions.tracks_revision && has_same_source(*versions.accepted, versions.wanted)) {
-    kept->revision = served_revision(model.status, versions.wanted.uri);  // it is the last good one
-  } else if (is_on_demand(model) && last_good && has_same_source(*versions.accepted, *last_good)) {
-    // Loads on demand need the revision.
-    kept->revision = served_revision(model.status, last_good->uri);
-  }
   return kept;
 }
 
@@ -200,7 +210,7 @@ std::optional<kinds::AcceptedVersion> accepted_version(const ModelWorld& world,
     if (!keeps_former_name) return std::nullopt;
   }
   const bool is_frozen = plan.goal.mode != Mode::kActive;
-  auto next = is_frozen ? kept_version(world) : choose_version(world, plan);
+  auto next = is_frozen ? kept_version(world, plan) : choose_version(world, plan);
   if (next)
     put_placement(model, !stored || (!is_frozen && can_follow_placement(world, plan, *next)),
                   *next);

@@ -11,7 +11,7 @@ bool is_routed_by_version(const WorkerView& worker) {
 }
 
 bool may_be_accepted(const DemandReport& spare, const kinds::AcceptedVersion& accepted) {
-  return !spare.failure && spare.source == accepted.source_hash &&
+  return !spare.failure && !spare.is_past && spare.source == accepted.source_hash &&
          (accepted.revision.empty() || spare.revision == accepted.revision);
 }
 

@@ -11,7 +11,8 @@ namespace {
 // A former name is forgotten when it is gone from every worker, or belongs to another model.
 std::vector<std::string> names_to_keep(const ModelWorld& world) {
   std::vector<std::string> names;
-  if (!world.conflict_owner) names.push_back(world.name());
+  if (!world.conflict_owner && !kinds::is_parked(world.model->metadata))
+    names.push_back(world.name());
   if (!world.applied) return names;
   for (const std::string& name : world.applied->names) {
     const auto is_absent = [&](const EndpointView& view) {
@@ -29,27 +30,41 @@ bool is_settled(const EndpointPlan& one) {
          (one.loaded == Loaded::kWanted && !one.adapter.running);
 }
 
+// A first version and a trial's are in the status as soon as they are known, which saves a write.
+// So does leaving the record of an accepted version as it is.
+void record_content(const ModelWorld& world, const Versions& versions, Applied& next) {
+  const ModelVersion& wanted = versions.wanted;
+  const bool is_rolled = versions.is_update && !wanted.digest.empty() && !wanted.is_pinned() &&
+                         world.has_assigned_copy();
+  if (!versions.is_recorded && !is_rolled) return;
+  next.revision = wanted.revision;
+  next.digest = wanted.digest;
+  if (!world.applied || versions.is_update || versions.begins_update) return;
+  const Applied& stored = *world.applied;
+  const ModelVersion recorded{stored.source, stored.integrity, stored.revision, stored.digest};
+  if (!recorded.names_content() || compare(recorded, wanted) != Match::kSame) return;
+  next.revision = stored.revision;
+  next.digest = stored.digest;
+}
+
 Applied record_rollout(const ModelWorld& world, const Goal& goal,
                        std::span<const EndpointPlan> endpoints) {
   const Versions& versions = goal.versions;
-  Applied next{.source = versions.wanted.source,
-               .from = goal.from,
-               .integrity = versions.wanted.integrity,
-               .revision = versions.rollout_revision};
-  if (world.applied) next.request = world.applied->request;
-  if (goal.handles_request) next.request = world.source.request;
+  Applied next{
+      .source = versions.wanted.source, .from = goal.from, .integrity = versions.wanted.integrity};
+  record_content(world, versions, next);
+  if (world.applied) {
+    next.request = world.applied->request;
+    next.retry = world.applied->retry;
+  }
+  if (goal.handles_request && !world.source.request.empty()) next.request = world.source.request;
+  if (goal.handles_request && !world.source.retry.empty()) next.retry = world.source.retry;
   const bool all_settled = std::ranges::all_of(endpoints, is_settled);
   if (std::ranges::any_of(endpoints, &EndpointPlan::needs_last_good)) {
     // No later process may take such a copy for the wanted one.
     next.from = goal.from.value_or(world.history.last_good->source);
   } else if (all_settled && world.applied && world.applied->from == goal.from) {
     next.from.reset();  // a change that is only written now cannot be finished yet
-  }
-  // The revision that a request has resolved binds only its own rollout, while that can succeed.
-  if (!next.revision.empty() && !versions.tracks_revision) {
-    const bool is_abandoned =
-        !goal.handles_request && !versions.promoted && is_gone_from_source(world, next.revision);
-    if (is_abandoned || (all_settled && !next.from)) next.revision.clear();
   }
   return next;
 }
@@ -75,10 +90,23 @@ std::optional<std::string> replaced_source(const ModelWorld& world, const Versio
   return takes_name_back && !stored.from ? "" : stored.from;
 }
 
+std::optional<std::vector<kinds::SeenFiles>> next_seen(const ModelWorld& world,
+                                                       const Versions& versions) {
+  const std::vector<kinds::SeenFiles> stored = kinds::seen_of(*world.model);
+  std::vector<kinds::SeenFiles> next;
+  if (versions.seen) next.push_back(*versions.seen);
+  for (const kinds::SeenFiles& files : stored) {
+    if (files.source != versions.wanted.source && next.size() < kinds::kSeenSourcesMax)
+      next.push_back(files);
+  }
+  return next == stored ? std::nullopt : std::optional(std::move(next));
+}
+
 std::optional<Applied> next_applied(const ModelWorld& world, const Goal& goal,
                                     std::span<const EndpointPlan> endpoints) {
   const bool withdraws =
-      goal.mode == Mode::kConflict && !world.model->spec.suspend && world.applied;
+      world.applied && (goal.mode == Mode::kParked ||
+                        (goal.mode == Mode::kConflict && !world.model->spec.suspend));
   if (goal.mode != Mode::kActive && !withdraws) return world.applied;
   Applied next = withdraws ? *world.applied : record_rollout(world, goal, endpoints);
   next.names = names_to_keep(world);

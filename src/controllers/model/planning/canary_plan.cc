@@ -77,12 +77,13 @@ CanaryResult active_result(const ModelWorld& world, const ModelPlan& plan,
   const bool is_lost = tally.none_can_load() && tally.failed > 0;
   if (tally.loaded > 0 || (canary.stored && !is_lost)) {
     kinds::CanaryStatus status = canary.stored ? *world.status().canary : kinds::CanaryStatus();
-    if (tally.loaded > 0) status.digest = tally.digest;
+    ModelVersion serving = tally.loaded > 0 ? canary.tried : *canary.stored;
+    if (serving.digest.empty()) serving.digest = tally.digest;
+    status.digest = serving.digest;
     status.ready_endpoints =
         std::clamp(status.ready_endpoints, tally.loaded, tally.loaded + tally.inherited);
     // A new revision replaces the accepted one when a worker has loaded it.
-    return serving_result(world, plan, tally.loaded > 0 ? canary.tried : *canary.stored,
-                          std::move(status));
+    return serving_result(world, plan, serving, std::move(status));
   }
   if (tally.asked == 0) return {CanaryState::kWaiting, CanaryCause::kNoWorker};
   if (canary.resolution.failure || tally.none_can_load()) return {CanaryState::kFailed};
@@ -96,11 +97,13 @@ std::optional<CanaryResult> inactive_result(const ModelWorld& world, const Model
   const kinds::DynamoModel& model = *world.model;
   const kinds::DynamoModelSpec& spec = model.spec;
   const std::optional<ModelVersion>& promoted = plan.goal.versions.promoted;
-  if (promoted && plan.accepted && !has_same_source(*promoted, from_status(*plan.accepted))) {
+  if (promoted && plan.accepted &&
+      compare(from_status(*plan.accepted), *promoted) != Match::kSame) {
     CanaryResult result{.state = CanaryState::kPromoting, .status = *model.status.canary};
     result.status.accepted = to_status(*promoted, plan.accepted->model_name);
     if (spec.canary && !kinds::is_same_source(*spec.source, spec.canary->source))
       result.cause = CanaryCause::kPredecessor;
+    result.owes_answer = !world.canary.request.empty();
     return result;
   }
   if (!spec.canary || model.metadata.deleting()) return CanaryResult();
@@ -108,8 +111,11 @@ std::optional<CanaryResult> inactive_result(const ModelWorld& world, const Model
   if (!plan.accepted) return {{CanaryState::kWaiting, CanaryCause::kNoStableVersion}};
   const std::optional<ModelVersion> stored = as_accepted_canary(model, world.canary.version);
   const bool follows_spec = !spec.suspend && plan.goal.mode != Mode::kIdle;
-  if (kinds::wants_no_copies(spec) && (follows_spec || model.status.ready_endpoints == 0)) {
-    CanaryResult result{CanaryState::kWaiting, CanaryCause::kScaledToZero};
+  const bool is_parked = plan.goal.mode == Mode::kParked;
+  if (is_parked ||
+      (kinds::wants_no_copies(spec) && (follows_spec || model.status.ready_endpoints == 0))) {
+    CanaryResult result{CanaryState::kWaiting,
+                        is_parked ? CanaryCause::kModelIdle : CanaryCause::kScaledToZero};
     // The accepted revision stays, so that the same weights serve after a scale-up.
     if (stored)
       result.status = {.accepted = model.status.canary->accepted,
@@ -122,12 +128,33 @@ std::optional<CanaryResult> inactive_result(const ModelWorld& world, const Model
       {CanaryState::kWaiting, spec.suspend ? CanaryCause::kSuspended : CanaryCause::kModelIdle}};
 }
 
-// Each edit is a fresh attempt for a canary that has not been accepted.
-bool starts_afresh(const ModelWorld& world, bool is_accepted) {
+// Each edit and each request is a fresh attempt for a canary that has not been accepted.
+bool starts_afresh(const ModelWorld& world, const Goal& goal, bool is_accepted) {
   const Resolution& resolution = world.canary.resolution;
-  const std::string& request = world.source.request;
-  return (!request.empty() && resolution.asked_request != request) ||
-         (!is_accepted && resolution.generation != world.model->metadata.generation);
+  const std::string& request = world.canary.request;
+  if (!request.empty()) {
+    if (resolution.asked_request != request) return true;
+  } else if (!is_accepted && goal.handles_request && !world.source.retry.empty()) {
+    return true;
+  }
+  return !is_accepted && resolution.generation != world.model->metadata.generation;
+}
+
+// Returns the version to load. The accepted canary stays as it is while its content does.
+ModelVersion version_to_try(const ModelWorld& world, const ActiveCanary& canary) {
+  if (canary.resolution.revision.empty()) return canary.stored.value_or(world.canary.version);
+  ModelVersion found = world.canary.version;
+  found.revision = canary.resolution.revision;
+  found.digest = canary.resolution.digest;
+  return canary.stored && compare(*canary.stored, found) == Match::kSame ? *canary.stored : found;
+}
+
+// A stable version that was never loaded would get the canary's files too.
+bool has_stable_files(const ModelVersion& canary, const kinds::AcceptedVersion& stable) {
+  if (canary.source != stable.source_hash || canary.revision.empty()) return false;
+  return stable.digest.empty() ||
+         (canary.digest.empty() ? canary.revision == stable.revision
+                                : canary.digest == stable.digest);
 }
 
 }  // namespace
@@ -136,14 +163,17 @@ CanaryResult plan_canary(const ModelWorld& world, const ModelPlan& plan, SteadyT
                          Agenda& agenda) {
   if (auto inactive = inactive_result(world, plan)) return *std::move(inactive);
   ActiveCanary canary{.stored = as_accepted_canary(*world.model, world.canary.version)};
-  const bool is_fresh = starts_afresh(world, canary.stored.has_value());
+  const std::string& request = world.canary.request;
+  const bool is_fresh = starts_afresh(world, plan.goal, canary.stored.has_value());
   if (!is_fresh) canary.resolution = world.canary.resolution;
   const Resolution& resolution = canary.resolution;
-  canary.tried = canary.stored.value_or(world.canary.version);
-  if (!resolution.revision.empty()) {
-    canary.tried.revision = resolution.revision;
-    canary.tried.digest = resolution.digest;
-  }
+  const bool is_unanswered = !request.empty() && resolution.answered_request != request;
+  canary.tried = version_to_try(world, canary);
+  // Files that are written later must not become the canary without a new request.
+  const bool stays_rejected = request.empty() && canary.tried.revision.empty() &&
+                              stored_reason(world) == kinds::Reason::kSameSource;
+  if (stays_rejected || (!is_unanswered && has_stable_files(canary.tried, *plan.accepted)))
+    return {.state = CanaryState::kRejected, .cause = CanaryCause::kSameFiles, .is_active = true};
 
   TrialRound round(world, Track::kCanary, canary.tried, plan.accepted->model_name, now);
   const auto earlier = world.trials.find(Track::kCanary);
@@ -170,16 +200,20 @@ CanaryResult plan_canary(const ModelWorld& world, const ModelPlan& plan, SteadyT
   result.load_failure = tally.failure;
   result.resolve_failure = resolution.failure;
   result.is_active = true;
+  result.owes_answer = is_unanswered || (!request.empty() && !resolution.failure &&
+                                         tally.loaded == 0 && !tally.none_can_load());
 
   // The source is resolved again until the canary is accepted, so corrected files are found.
-  const bool is_retried = !result.is_ready() && !tally.is_running && !resolution.is_running;
+  const bool is_retried =
+      (!result.is_ready() || is_unanswered) && !tally.is_running && !resolution.is_running;
   const bool resolves = tally.asked > 0 && (is_fresh || (is_retried && resolution.next_at <= now));
   if (resolves) {
     agenda.resolves.push_back({.track = Track::kCanary,
                                .version = world.canary.version,
                                .interval = kCanaryRoundPeriod,
-                               .request = world.source.request,
-                               .is_fresh = is_fresh});
+                               .request = request,
+                               .is_fresh = is_fresh,
+                               .reads_files = canary.tried.source == plan.accepted->source_hash});
   } else if (is_retried && tally.asked > 0) {
     wake_at(agenda.recheck_at, resolution.next_at);
   }

@@ -163,7 +163,7 @@ TEST(PlanCanary, CallsNoWorkerWhileSomethingForbidsIt) {
        },
        kRejected, "GatewayRequired 0% 0/0"},
       {"suspended", [](S& s) { s.model.spec.suspend = true; }, kWaiting, "Suspended 0% 0/0"},
-      {"no stable version", [](S& s) { s.accept(); s.model.status.accepted.reset(); s.model.spec.source->interval = "1m"; }, kWaiting, "Waiting 0% 0/0"},
+      {"no stable version", [](S& s) { s.accept(); s.model.status.accepted.reset(); s.model.spec.source->digest = "sha256:1"; }, kWaiting, "Waiting 0% 0/0"},
       {"no worker", [](S& s) { s.workers.clear(); }, kWaiting, "NoReadyEndpoints 0% 0/0"},
       {"deleted", [](S& s) { s.accept(); s.model.metadata.deletion_timestamp = kWall; },
        kNone, "none"}});

@@ -123,15 +123,16 @@ std::set<Text> failing_engines(const ModelWorld& world) {
 CheckResult plan_check(const ModelWorld& world,
                        const std::optional<kinds::AcceptedVersion>& accepted, SteadyTime now,
                        Agenda& agenda) {
-  if (!accepted || !is_suspected(world)) return {};
+  const bool is_on_demand = kinds::is_served_on_demand(world.model->spec, accepted);
+  const bool is_requested = is_on_demand && kinds::has_pending_retry(*world.model);
+  if (!accepted || (!is_requested && !is_suspected(world))) return {};
   if (world.discovery_failure) return {CheckResult::State::kUnknown};
   const std::optional<ModelVersion> version = version_to_check(world, *accepted);
   if (!version) return {};
 
   TrialRound round(world, Track::kAccepted, *version, accepted->model_name, now);
   const std::set<Text> suspected = suspects(world, *version, round.progress());
-  if (suspected.empty() && !is_reported(world.status())) return {};
-  const bool is_on_demand = kinds::is_served_on_demand(world.model->spec, accepted);
+  if (suspected.empty() && !is_requested && !is_reported(world.status())) return {};
   round.ask(suspected);
   if (is_on_demand) {
     round.ask_spares(true);
@@ -148,6 +149,7 @@ CheckResult plan_check(const ModelWorld& world,
   }
 
   CheckResult result = conclude(round.tally(), is_on_demand);
+  result.is_answered = round.tally().loaded > 0 || round.tally().none_can_load();
   const bool is_passing = result.state == CheckResult::State::kPassing;
   round.finish(agenda, [&](const WorkerView& worker, const TrialCopy& copy) {
     const bool may_fail = !copy.has_failed() && suspected.contains(worker.pod_uid);

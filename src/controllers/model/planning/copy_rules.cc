@@ -105,7 +105,7 @@ bool retry_is_disruptive(const AdapterView& adapter) {
 
 std::size_t update_id(const ModelWorld& world) {
   if (!world.history.record || !world.applied) return 0;
-  return std::hash<std::string>()(world.applied->request) +
+  return std::hash<std::string>()(world.applied->request + world.applied->retry) +
          static_cast<std::size_t>(world.history.record->generation);
 }
 
@@ -116,7 +116,8 @@ CopyTerms copy_terms(const ModelWorld& world, const ModelVersion& version,
   return {.uid = world.model->metadata.uid,
           .revision = version.revision,
           .moves = world.placement || worker.traits.has_gateway || worker.traits.holds_versions,
-          .source = version.terms};
+          .source = version.terms,
+          .digest = version.is_pinned() ? "" : version.digest};
 }
 
 CopyTerms amended_terms(const ModelWorld& world, const ModelVersion& version,

@@ -48,7 +48,7 @@ void await_handovers(const ModelWorld& world, const Goal& goal, std::span<Endpoi
 // Whether the worker got the last good version back after a failure, and a retry would unload it.
 [[nodiscard]] bool retry_is_disruptive(const AdapterView& adapter);
 
-// Returns an ID that changes with each new source and each handled dynamod.dev/reconcile. It
+// Returns an ID that changes with each new source and each handled request in an annotation. It
 // distinguishes the failures of this update from those of an earlier one.
 [[nodiscard]] std::size_t update_id(const ModelWorld& world);
 
@@ -56,7 +56,7 @@ void await_handovers(const ModelWorld& world, const Goal& goal, std::span<Endpoi
 [[nodiscard]] CopyTerms copy_terms(const ModelWorld& world, const ModelVersion& version,
                                    const WorkerView& worker);
 // Returns the terms to send for a copy that the agent already has. The agent reloads the copy only
-// if the revision differs. Requires copy.adapter.told.
+// if its content differs. Requires copy.adapter.told.
 [[nodiscard]] CopyTerms amended_terms(const ModelWorld& world, const ModelVersion& version,
                                       const CopyPlan& copy);
 

@@ -21,6 +21,7 @@ bool awaits_release(const ModelWorld& world, const CopyPlan& copy) {
 
 // Whether the model gives up all the names that it owns.
 bool withdraws(const ModelWorld& world, Mode mode) {
+  if (mode == Mode::kParked) return true;
   if (mode == Mode::kConflict) return !world.model->spec.suspend;
   return mode == Mode::kDeleting && !world.discovery_failure &&
          world.model->metadata.has_finalizer(kinds::kFinalizer);
@@ -30,6 +31,7 @@ Desired desired_copy(const ModelWorld& world, Mode mode, const EndpointPlan& cop
   switch (mode) {
     case Mode::kDeleting:
     case Mode::kConflict:
+    case Mode::kParked:
       return withdraws(world, mode) && world.owns(copy.name) ? Desired::kNothing : Desired::kKeep;
     case Mode::kIdle:
       return world.is_lora() && !world.discovery_failure && !world.conflict_owner &&
@@ -71,7 +73,7 @@ void desire_former_name(const ModelWorld& world, const Goal& goal, const std::st
 // the failure is then likely that of one worker.
 bool is_update_paused(const ModelWorld& world, const Goal& goal,
                       std::span<const EndpointPlan> endpoints) {
-  if (world.source.resolution.failure && goal.versions.is_unresolved()) return true;
+  if (goal.versions.is_unresolved() && awaited_resolution(world, goal.versions).failure) return true;
   const auto fails = [](const EndpointPlan& one) {
     return one.view.should_hold && one.has_failed();
   };

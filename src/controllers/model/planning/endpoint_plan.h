@@ -37,13 +37,13 @@ struct Goal {
   // The hash of the source that a rollout replaces, or "" if that source is unknown. It is set for
   // as long as a listed copy may come from another source than the wanted one.
   std::optional<std::string> from = {};
-  bool handles_request = false;  // This reconcile completes a pending dynamod.dev/reconcile.
+  bool handles_request = false;  // This reconcile acts on dynamod.dev/reconcile or on a retry.
 };
 
 // Which version a worker lists under the model's name.
 enum class Loaded : std::uint8_t {
   kNo,
-  kWanted,  // The copy has the wanted source, revision and integrity.
+  kWanted,  // The copy has the wanted source, content and integrity.
   kOther,   // The copy has another version, or an unknown one.
 };
 
@@ -78,7 +78,7 @@ enum class Step : std::uint8_t { kNone, kLoad, kReload, kAmend, kRestore, kUnloa
 enum class Blocker : std::uint8_t {
   kNone,
   kHalted,          // The model is suspended, or the policy denies its source.
-  kUnresolved,      // The source's revision is not known yet.
+  kUnresolved,      // No agent has resolved the source, or found the wanted digest.
   kStatusWrite,     // The stored status must first record that a load may run; see witness.h.
   kBackoff,         // The last call failed, and its retry is not due.
   kHandover,        // Clients cannot reach the copies that replace this one yet.

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "controllers/model/planning/copy_rules.h"
+#include "controllers/model/state/loaded_content.h"
 #include "controllers/model/state/witness.h"
 #include "protocol/lora/source_uri.h"
 
@@ -10,15 +11,19 @@ namespace {
 
 using lora::EndpointReason;
 
-// Whether the agent reports the wanted revision and checks for its copy.
+// Whether the agent reports the wanted content and checks for its copy.
 bool meets_terms(const ModelWorld& world, const Versions& versions, const CopyPlan& copy) {
   const ModelVersion& wanted = versions.wanted;
   const auto& told = copy.adapter.told;
-  const bool needs_revision = !versions.rollout_revision.empty() && copy.worker.traits.has_agent;
-  if (!told) return wanted.integrity.empty() && !needs_revision;
+  const bool is_chosen = versions.is_recorded && copy.worker.traits.has_agent;
+  if (!told) return wanted.integrity.empty() && !is_chosen;
+  const bool has_content = wanted.digest.empty() ? !is_chosen || told->revision == wanted.revision
+                                                 : told->digest == wanted.digest;
+  const bool is_checked =
+      told->integrity == wanted.integrity ||
+      (!wanted.digest.empty() && told->integrity == integrity_with(wanted, wanted.digest));
   // A copy that another model left was not read with this model's credentials.
-  return told->integrity == wanted.integrity &&
-         (!needs_revision || told->revision == versions.rollout_revision) &&
+  return has_content && is_checked &&
          (wanted.secret().empty() || told->uid == world.model->metadata.uid);
 }
 
@@ -36,9 +41,21 @@ bool has_wanted_source(const ModelWorld& world, const Goal& goal, const CopyPlan
          seen->source == lora::source_text(goal.versions.wanted.uri);
 }
 
+// A first load names no content. It counts as a load of the content that another first load has
+// found, but not of one that an update has chosen.
 bool asks_for(const Versions& versions, const CopyTerms& sent) {
-  return same_terms(sent.source, versions.wanted.terms) &&
-         (versions.rollout_revision.empty() || sent.revision == versions.rollout_revision);
+  const ModelVersion& wanted = versions.wanted;
+  if (!same_terms(sent.source, wanted.terms)) return false;
+  if (!sent.digest.empty()) return sent.digest == wanted.digest;
+  return !versions.is_recorded || (!sent.revision.empty() && sent.revision == wanted.revision);
+}
+
+// The digest of one worker's first load is no reason to cancel the others.
+bool is_obsolete(const Goal& goal, const Operation& load) {
+  const ModelVersion& wanted = goal.versions.wanted;
+  if (load.source != wanted.source || !same_terms(load.terms.source, wanted.terms)) return true;
+  const bool is_first_load = load.terms.revision.empty() && load.terms.digest.empty();
+  return !asks_for(goal.versions, load.terms) && (!is_first_load || goal.handles_request);
 }
 
 // The last failure, unless it was a load of another URI, or of the wanted one under terms or a
@@ -67,26 +84,30 @@ bool has_other_terms(const ModelWorld& world, const Versions& versions, const Co
     return false;
   const CopyTerms terms = amended_terms(world, versions.wanted, copy);
   const bool is_ours = terms.uid == told->uid;
-  const bool agrees = is_ours && terms.moves == told->moves && terms.revision == told->revision;
-  const bool risks_content = is_ours && terms.revision.empty() && !world.placement;
+  const bool agrees = is_ours && terms.moves == told->moves && terms.revision == told->revision &&
+                      !is_mislabelled(versions.wanted, copy.worker, copy.adapter);
+  const bool risks_content =
+      is_ours && terms.revision.empty() && terms.digest.empty() && !world.placement;
   return !agrees && !risks_content && copy.adapter.amended != terms;
 }
 
-CopyState state_of(const ModelWorld& world, const Versions& versions, const EndpointPlan& copy) {
+CopyState state_of(const ModelWorld& world, const Goal& goal, const EndpointPlan& copy) {
+  const Versions& versions = goal.versions;
   const AdapterView& adapter = copy.adapter;
   if (const auto& running = adapter.running;
       running && !(running->amends && copy.loaded == Loaded::kWanted)) {
-    const bool is_superseded =
-        copy.worker.traits.has_agent && running->loads() && !running->amends &&
-        !running->falls_back &&
-        (running->source != versions.wanted.source || !asks_for(versions, running->terms));
+    const bool is_superseded = copy.worker.traits.has_agent && running->loads() &&
+                               !running->amends && !running->falls_back &&
+                               is_obsolete(goal, *running);
     return is_superseded ? CopyState::kSuperseded : CopyState::kBusy;
   }
   if (copy.loaded == Loaded::kNo) return CopyState::kMissing;
   if (copy.loaded == Loaded::kWanted)
     return has_other_terms(world, versions, copy) ? CopyState::kOtherTerms : CopyState::kCurrent;
   const bool was_confirmed = adapter.source == versions.wanted.source && adapter.amended &&
-                             asks_for(versions, *adapter.amended);
+                             asks_for(versions, *adapter.amended) &&
+                             (versions.wanted.digest.empty() || versions.wanted.is_pinned() ||
+                              !adapter.amended->digest.empty());
   return was_confirmed && last_failure(world, versions, adapter) == nullptr
              ? CopyState::kContradicted
              : CopyState::kOutdated;
@@ -103,7 +124,7 @@ void examine(const ModelWorld& world, const Goal& goal, EndpointPlan& copy) {
         meets_terms(world, versions, copy) && has_wanted_source(world, goal, copy);
     copy.loaded = is_wanted ? Loaded::kWanted : Loaded::kOther;
   }
-  copy.state = state_of(world, versions, copy);
+  copy.state = state_of(world, goal, copy);
   if (copy.loaded == Loaded::kWanted) return;
 
   const FailedOperation* failed = last_failure(world, versions, adapter);
@@ -115,7 +136,7 @@ void examine(const ModelWorld& world, const Goal& goal, EndpointPlan& copy) {
       !adapter.unload_may_run)
     copy.failure = &failed->failure;
   // An OnDemand model may have no endpoint, so its conditions report a failed resolve.
-  const std::optional<Failure>& unresolved = world.source.resolution.failure;
+  const std::optional<Failure>& unresolved = awaited_resolution(world, versions).failure;
   if (unresolved && versions.is_unresolved() && copy.needs_load() && !is_on_demand(*world.model))
     copy.failure = &*unresolved;
 }

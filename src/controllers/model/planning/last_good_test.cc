@@ -218,15 +218,15 @@ TEST(PlanLastGood, APublishedModelWithKeptCopiesPausesWhenOneRoleFails) {
   }
 }
 
-TEST(PlanLastGood, AnUpdateThatIsTakenBackReportsAFailedResolve) {
+TEST(PlanLastGood, AnUpdateThatIsTakenBackReportsAFailedLookup) {
   const EndpointBuilder downloading =
       worker("w-0")
           .lists("x", kBadUri)
           .runs(Operation::Kind::kReload, "x", kGoodUri)
           .with([](TestEndpoint& view) { view.traits.has_agent = true; });
   ModelWorld world = world_of(lora("x"), applied_for(lora("x"), kGoodUri), {downloading});
-  world.source.interval = std::chrono::minutes(1);
-  world.source.resolution.failure = {lora::EndpointReason::kSourceUnavailable, "no answer"};
+  world.applied->digest = world.source.lookup.asked_request = "sha256:1";
+  world.source.lookup.failure = {lora::EndpointReason::kSourceUnavailable, "no answer"};
   const Decided plan = decide(world, kPlanTime);
   EXPECT_EQ(plan.endpoints.at(0).blocker, Blocker::kUnresolved);
   EXPECT_EQ(plan.shown.at(0).reason, lora::EndpointReason::kSourceUnavailable);

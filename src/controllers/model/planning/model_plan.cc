@@ -91,8 +91,6 @@ void note_wait(const CopyPlan& copy, ModelPlan& plan) {
 // pace(), because it says whether a rollout is in progress.
 void plan_copies(const ModelWorld& world, PlanTime now, ModelPlan& plan) {
   plan.endpoints = inspect(world, plan.goal);
-  if (plan.goal.mode == Mode::kActive)
-    plan.goal.versions.wanted.digest = verified_digest(plan.goal.versions, plan.endpoints);
   desire(world, plan.goal, plan.endpoints, now.steady);
   std::optional<Applied> applied = next_applied(world, plan.goal, plan.endpoints);
   pace(world, plan.goal, applied && applied->from, plan.endpoints, now);
@@ -113,7 +111,7 @@ ModelPlan plan_model(const ModelWorld& world, PlanTime now, const PlanOptions& o
   plan_copies(world, now, plan);
   const bool has_finalizer = world.model->metadata.has_finalizer(kinds::kFinalizer);
   if (plan.goal.mode == Mode::kActive) {
-    plan_resolve(world, plan.goal, now.steady, plan.agenda);
+    plan.write_seen = next_seen(world, plan.goal.versions);
     plan.update = plan_update_trial(world, plan.goal.versions, now.steady, plan.agenda);
     plan.listing = plan.update.listing.holds_back()
                        ? plan.update.listing
@@ -126,10 +124,14 @@ ModelPlan plan_model(const ModelWorld& world, PlanTime now, const PlanOptions& o
     plan.deletion = plan_deletion(world, now, options, plan.agenda);
     if (plan.deletion.is_over) plan.finalizer = FinalizerChange::kRemove;
   }
+  plan.replaced = replaced_version(world, plan.goal.versions);
   plan.write_history = plan_history(world, plan, now.steady, plan.agenda);
   plan.accepted = accepted_version(world, plan);
   plan.canary = plan_canary(world, plan, now.steady, plan.agenda);
-  plan.check = plan_check(world, plan.accepted, now.steady, plan.agenda);
+  if (plan.canary.is_active) plan.agenda.resolutions.push_back(Track::kCanary);
+  if (plan.goal.mode != Mode::kParked)
+    plan.check = plan_check(world, plan.accepted, now.steady, plan.agenda);
+  if (plan.goal.mode == Mode::kActive) plan_resolves(world, now.steady, plan);
   return plan;
 }
 

@@ -43,6 +43,8 @@ struct Deletion {
 // parts of the planner only add to it.
 struct Agenda {
   std::vector<ResolveCall> resolves = {};
+  std::vector<Track> resolutions = {};  // The resolver forgets the model's other tracks.
+  bool wants_look = false;              // The follower must list the source now.
   std::vector<TrialPlan> trials = {};
   std::optional<SteadyTime> recheck_at = {};  // The earliest deadline that no event will announce.
 };
@@ -51,7 +53,7 @@ struct Agenda {
 //
 // The controller carries it out in this order, and a failed write ends the reconcile:
 //   1. It starts the agenda's calls.
-//   2. It records a replaced source (history_recorder.h).
+//   2. It records a replaced version (history_recorder.h).
 //   3. It writes the annotations and adds the finalizer, unless the object has changed meanwhile.
 //   4. It queues the actions.
 //   5. It writes the status or schedules that write. At the end of a deletion, it instead records
@@ -67,6 +69,8 @@ struct ModelPlan {
   // loads do not wait for that write. An empty optional means no write.
   std::optional<Applied> write_applied = {};
   std::optional<HistoryRecord> write_history = {};
+  std::optional<std::vector<kinds::SeenFiles>> write_seen = {};
+  std::optional<kinds::PastSource> replaced = {};  // It enters the history before those writes.
   FinalizerChange finalizer = FinalizerChange::kKeep;
   std::vector<Operation> actions = {};
   bool awaits_witness = false;  // A load is blocked by Blocker::kStatusWrite.

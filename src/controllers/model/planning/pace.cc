@@ -5,6 +5,7 @@
 
 #include "controllers/model/planning/copy_rules.h"
 #include "controllers/model/planning/peers.h"
+#include "controllers/model/state/loaded_content.h"
 #include "controllers/model/state/witness.h"
 #include "protocol/lora/source_uri.h"
 #include "protocol/placement/rendezvous.h"
@@ -122,7 +123,8 @@ class Pacer {
       one.blocker = Blocker::kHalted;
     } else if (goal_.versions.is_unresolved()) {
       one.blocker = Blocker::kUnresolved;
-    } else if (amends && is_rolling_out_) {
+    } else if (amends && is_rolling_out_ &&
+               !is_mislabelled(goal_.versions.wanted, one.worker, one.adapter)) {
       one.blocker = Blocker::kRollout;
     } else if (!amends && !is_recorded(one.worker)) {
       one.blocker = Blocker::kStatusWrite;

@@ -21,8 +21,12 @@ Holders holders_of(const ModelWorld& world, const ModelVersion& version) {
       if (!adapter.listed || !adapter.told || adapter.told->uid != world.model->metadata.uid)
         continue;
       const worker::AdapterReport& told = *adapter.told;
-      const ModelVersion held{told.source, told.integrity, told.revision};
-      if (compare(held, version) == Match::kSame) add(told.digest, *endpoint.worker);
+      const bool is_same =
+          version.digest.empty()
+              ? told.integrity == version.integrity &&
+                    (version.revision.empty() || told.revision == version.revision)
+              : told.digest == version.digest;
+      if (told.source == version.source && is_same) add(told.digest, *endpoint.worker);
     }
   }
   for (const DemandReport& report : world.demand) {
@@ -33,6 +37,20 @@ Holders holders_of(const ModelWorld& world, const ModelVersion& version) {
     const auto worker = std::ranges::find(*world.workers, report.pod_uid, &WorkerView::pod_uid);
     if (worker != world.workers->end() && worker->takes_trials()) add(report.digest, *worker);
   }
+  for (const Resolution* call : {&world.source.read, &world.source.lookup}) {
+    if (version.digest.empty() || call->digest != version.digest) continue;
+    for (const WorkerView& worker : *world.workers) {
+      if (worker.origin == call->agent && worker.takes_trials() &&
+          !std::ranges::contains(holders.agents, worker.pod_uid, &WorkerView::pod_uid))
+        holders.agents.push_back(&worker);
+    }
+  }
+  for (const DiskCopy& copy : world.disk_copies) {
+    const auto worker = std::ranges::find(*world.workers, copy.pod_uid, &WorkerView::pod_uid);
+    if (copy.digest == version.digest && worker != world.workers->end() && worker->is_reachable() &&
+        !std::ranges::contains(holders.agents, copy.pod_uid, &WorkerView::pod_uid))
+      holders.agents.push_back(&*worker);
+  }
   return holders;
 }
 
@@ -42,6 +60,8 @@ bool needs_fresh_lists(const ModelWorld& world) {
   if (!accepted || model.metadata.deleting() || !kinds::is_served_on_demand(model.spec, accepted) ||
       !listed_digest(world.demand, accepted->revision).empty())
     return false;
+  if (accepted->digest.empty() && (!world.source.request.empty() || world.source.read.since))
+    return true;
   if (const auto& replaced = world.history.replaced) {
     return replaced->served && replaced->digest.empty() &&
            accepted->source_hash == source_hash(replaced->source.uri);

@@ -22,9 +22,9 @@ struct Holders {
 // worker, which spreads the transfers over the holders.
 [[nodiscard]] PeerHints hints_for(const Holders& holders, const WorkerView& worker);
 
-// Whether an edit depends on a copy that a request may have loaded since the agents' last lists:
-// for its digest in the history, or as the peer of a new copy. The controller then waits briefly
-// for new lists and restarts the reconcile, at most once for each generation.
+// Whether an edit or an update depends on a copy that a request may have loaded since the agents'
+// last lists: for its digest, or as the peer of a new copy. The controller then waits briefly
+// for new lists and restarts the reconcile, at most once for each change.
 [[nodiscard]] bool needs_fresh_lists(const ModelWorld& world);
 
 }  // namespace dynamod::controllers::model

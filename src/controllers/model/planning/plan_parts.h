@@ -6,6 +6,7 @@
 #include <set>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "controllers/model/planning/model_plan.h"
 
@@ -21,16 +22,17 @@ namespace dynamod::controllers::model {
 [[nodiscard]] std::optional<Applied> next_applied(const ModelWorld& world, const Goal& goal,
                                                   std::span<const EndpointPlan> endpoints);
 
-// Returns whether a dynamod.dev/reconcile request is pending and needs no further resolve. This
-// function and the next three are defined in source_plan.cc.
+// Returns the next value of the annotation dynamod.dev/seen if it changes. It may be empty.
+[[nodiscard]] std::optional<std::vector<kinds::SeenFiles>> next_seen(const ModelWorld& world,
+                                                                     const Versions& versions);
+
+// Returns whether dynamod.dev/reconcile or dynamod.dev/retry is pending, and needs no further call.
+// This function and the next are defined in source_plan.cc.
 [[nodiscard]] bool completes_request(const ModelWorld& world, const Versions& versions);
-// Returns the verified digest of the wanted version, or "" if there is none. If no resolve has
-// supplied it, it is taken from an agent that has loaded the version.
-[[nodiscard]] std::string verified_digest(const Versions& versions,
-                                          std::span<const EndpointPlan> endpoints);
-// Asks an agent for the source's revision, if the model needs it. A new reason, such as a user's
-// request, makes the call due at once. Retries and polls wait for the time that the resolver set.
-void plan_resolve(const ModelWorld& world, const Goal& goal, SteadyTime now, Agenda& agenda);
+// Asks agents to resolve a source, to find a digest or to read the present files. A new reason
+// makes a call due at once, and a retry waits for the time that the resolver has set. The plan's
+// endpoints, trial and check must have been decided.
+void plan_resolves(const ModelWorld& world, SteadyTime now, ModelPlan& plan);
 // Plans a trial load for the update of an OnDemand model without kept copies. Otherwise gateways
 // would switch to a version that no worker has tried to load.
 [[nodiscard]] UpdateTrial plan_update_trial(const ModelWorld& world, const Versions& versions,
@@ -59,7 +61,8 @@ inline constexpr Duration kGatewayAbsenceLimit = std::chrono::minutes(1);
 inline constexpr Duration kCheckPeriod = std::chrono::seconds(20);
 // Confirms that the accepted version fails, or works again, with the operator's own load and
 // request. Clients' failures can start a check, but never decide it. Several workers are asked, so
-// that one worker's fault is not blamed on the model. Defined in check.cc.
+// that one worker's fault is not blamed on the model. dynamod.dev/retry starts one too, for a
+// version that loads on demand. Defined in check.cc.
 [[nodiscard]] CheckResult plan_check(const ModelWorld& world,
                                      const std::optional<kinds::AcceptedVersion>& accepted,
                                      SteadyTime now, Agenda& agenda);

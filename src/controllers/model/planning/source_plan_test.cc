@@ -26,7 +26,7 @@ struct AgentCopy {
 
 EndpointBuilder agent_with(const std::string& pod, const AgentCopy& copy) {
   return worker(pod).lists("x", kTermsUri).with([&](TestEndpoint& view) {
-    view.traits = {.has_agent = true};
+    view.traits = {.has_agent = true, .finds_digests = true};
     worker::AdapterReport& report = view.adapters["x"].told.emplace();
     report.state = worker::AdapterState::kLoaded;
     report.digest = digest_of_digit(copy.digest);
@@ -67,7 +67,8 @@ TEST(JudgeTerms, ACopyIsCurrentOnlyWithTheWantedChecksAndRevision) {
     Loaded loaded;
   } cases[] = {
       {{}, "", {}, Loaded::kWanted},
-      {{}, "", {.integrity = met}, Loaded::kOther},
+      {{}, "", {.integrity = met}, Loaded::kWanted},  // Its load has required the digest.
+      {{}, "", {.integrity = "other"}, Loaded::kOther},
       {pinned, "", {.integrity = met}, Loaded::kWanted},
       {pinned, "", {}, Loaded::kOther},
       {pinned, "", {.integrity = "other"}, Loaded::kOther},
@@ -110,52 +111,11 @@ TEST(Target, AnEditedAnnotationCannotStandInForASignature) {
                                                  .integrity = world.source.version.integrity,
                                                  .policy = kinds::PlacementPolicy::kOnDemand};
   world = described_world(model, {}, "unsigned");
+  world.applied->digest = digest_of_digit('2');
   world.placement = PlacementView{.groups = {0}, .routing = Routing::kPresent};
   const Decided plan = decide(world, kPlanTime);
   EXPECT_EQ(plan.agenda.resolves.size(), 1U);
   EXPECT_EQ(plan.accepted, model.status.accepted);
-}
-
-void refuse_revision(ModelWorld& world, const std::string& revision) {
-  world.endpoints[0].adapters["x"].failed =
-      FailedOperation{{.source = source_hash(kTermsUri),
-                       .terms = {.revision = revision, .source = world.source.version.terms}},
-                      {lora::EndpointReason::kSourceChanged, "it has moved on"},
-                      kNow + std::chrono::seconds(30)};
-}
-
-TEST(Target, KeepsItsRevisionWhileTheVerifiedDigestIsTheSame) {
-  const struct {
-    char digest;
-    std::string request;
-    bool is_gone;
-    std::string revision;
-  } cases[] = {{'1', "", false, "r1"},
-               {'2', "", false, "r2"},
-               {'1', "asked", false, "r2"},
-               {'1', "", true, "r2"}};
-
-  for (const auto& row : cases) {
-    kinds::DynamoModel model = model_from({.verify = kinds::SourceVerify{"key"}, .interval = "1m"});
-    model.status.accepted =
-        kinds::AcceptedVersion{.source_hash = source_hash(kTermsUri),
-                               .revision = "r1",
-                               .digest = digest_of_digit('1'),
-                               .integrity = described_world(model, {}).source.version.integrity};
-    ModelWorld world = described_world(model, {worker("w-0")}, "r1");
-    world.source.resolution = {
-        .revision = "r2", .digest = digest_of_digit(row.digest), .answered_request = row.request};
-    if (row.is_gone) refuse_revision(world, "r1");
-    EXPECT_EQ(read_versions(world).wanted.revision, row.revision) << &row - cases;
-  }
-}
-
-TEST(Target, ARequestedRevisionThatAWorkerCannotFindIsGivenUp) {
-  ModelWorld world = described_world(model_from({}), {agent_with("w-0", {})}, "r1");
-  world.applied->from = world.applied->source;
-  EXPECT_EQ(decide(world, kPlanTime).write_applied, std::nullopt);
-  refuse_revision(world, "r1");
-  EXPECT_EQ(decide(world, kPlanTime).write_applied.value().revision, "");
 }
 
 TEST(Suspend, ReleasesOnlyTheCopyThatATerminatingAgentWaitsFor) {
@@ -223,27 +183,6 @@ TEST(DescribeSource, AnUnrelatedRuleConcernsNoModel) {
   EXPECT_FALSE(describe_source(one, model_from({}), std::nullopt).version.needs_agent);
 }
 
-TEST(SourceStatus, ReportsDifferentDigestsOnlyOutsideARollout) {
-  const std::pair<std::vector<EndpointBuilder>, bool> cases[] = {
-      {{agent_with("w-0", {'1'}), agent_with("w-1", {'1'})}, false},
-      {{agent_with("w-0", {'1'}), agent_with("w-1", {'2'})}, true},
-      {{agent_with("w-0", {'1'}), worker("w-1").lists("x", kTermsUri)}, false},
-      {{agent_with("w-0", {'1'}), agent_with("w-1", {'2'}).with([](TestEndpoint& view) {
-          view.adapters.at("x").told->source = "of the list before the update's load";
-        })},
-       false},
-      {{agent_with("w-0", {'1'}), agent_with("w-1", {'2'}), worker("w-2").lists("x", "s3://b/old")},
-       false},
-  };
-  for (const auto& [endpoints, differs] : cases) {
-    const ModelWorld world = described_world(model_from({}), endpoints);
-    const ModelReport report = report_model(world, decide(world, kPlanTime), kPlanTime, {});
-    EXPECT_EQ(
-        kube::find_condition(report.status.conditions, kinds::kContentDiffersCondition) != nullptr,
-        differs);
-  }
-}
-
 TEST(SourceStatus, KeepsAStoredFailureUntilTheSourceIsTriedAgain) {
   kinds::DynamoModel model = model_from({.interval = "1m"});
   kube::Condition& failed = model.status.conditions.emplace_back();
@@ -252,7 +191,7 @@ TEST(SourceStatus, KeepsAStoredFailureUntilTheSourceIsTriedAgain) {
   failed.observed_generation = model.metadata.generation;
   for (const std::string resolved : {"", "r1"}) {
     ModelWorld world = described_world(model, {agent_with("w-0", {.revision = "r1"})}, "r1");
-    world.source.resolution.revision = resolved;
+    if (!resolved.empty()) world.source.look = {.state = SourceState::kSame, .revision = resolved};
     const ModelReport report = report_model(world, decide(world, kPlanTime), kPlanTime, {});
     EXPECT_EQ(kube::find_condition(report.status.conditions, failed.type) != nullptr,
               resolved.empty());

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "controllers/model/state/describe.h"
+#include "controllers/model/state/loaded_content.h"
 #include "kinds/model/dynamo_model_validation.h"
 #include "protocol/lora/source_uri.h"
 
@@ -65,22 +66,24 @@ bool have_gateways_switched(const ModelWorld& world, const HistoryRecord& record
           }));
 }
 
-// Returns "" if no agent has reported one, or if they disagree.
+// Returns "" if no agent has reported one.
 std::string served_digest(const ModelWorld& world, const ModelSource& source) {
-  const DynamoModel& model = *world.model;
+  const kinds::DynamoModelStatus& status = world.status();
   if (!source.digest.empty()) return source.digest;
-  const std::string text = lora::source_text(source.uri);
-  std::string digest;
-  for (const kinds::ModelEndpoint& endpoint : model.status.endpoints) {
-    if (endpoint.source != text || endpoint.digest.empty()) continue;
-    if (!digest.empty() && endpoint.digest != digest) return "";
-    digest = endpoint.digest.str();
+  if (status.accepted && status.accepted->source_hash == source_hash(source.uri)) {
+    const ModelVersion accepted = with_loaded_content(world, from_status(*status.accepted));
+    if (!accepted.digest.empty()) return accepted.digest;
   }
-  const auto& accepted = model.status.accepted;
-  const bool is_accepted = accepted && accepted->source_hash == source_hash(source.uri);
-  if (!digest.empty() || !is_accepted) return digest;
-  return accepted->digest.empty() ? listed_digest(world.demand, accepted->revision)
-                                  : accepted->digest;
+  const std::string text = lora::source_text(source.uri);
+  for (const kinds::ModelEndpoint& endpoint : status.endpoints) {
+    if (endpoint.source == text && !endpoint.digest.empty()) return endpoint.digest.str();
+  }
+  return "";
+}
+
+void forget_last_good(HistoryRecord& record) {
+  record.last_good.reset();
+  record.last_good_digest.clear();
 }
 
 void replace_source(HistoryRecord& record, std::optional<ModelSource> source,
@@ -90,16 +93,15 @@ void replace_source(HistoryRecord& record, std::optional<ModelSource> source,
   record.generation = generation;
   record.served =
       record.source && record.last_good && record.source->has_content_of(*record.last_good);
-  if (record.served) record.last_good.reset();
+  if (record.served) forget_last_good(record);
 }
 
-std::optional<ModelVersion> earlier_revision(const ModelWorld& world) {
-  if (!world.applied || world.applied->revision.empty()) return std::nullopt;
+std::optional<ModelVersion> earlier_content(const ModelWorld& world) {
+  if (!world.applied || (world.applied->revision.empty() && world.applied->digest.empty()))
+    return std::nullopt;
   const Versions versions = read_versions(world);
   const std::optional<ModelVersion>& accepted = versions.accepted;
-  if (!accepted || accepted->revision.empty() || versions.rollout_revision.empty() ||
-      compare(*accepted, versions.wanted) != Match::kOtherRevision)
-    return std::nullopt;
+  if (!accepted || compare(*accepted, versions.wanted) != Match::kOtherContent) return std::nullopt;
   ModelVersion version = versions.wanted;
   version.revision = accepted->revision;
   version.digest = accepted->digest;
@@ -107,12 +109,13 @@ std::optional<ModelVersion> earlier_revision(const ModelWorld& world) {
   return version;
 }
 
-std::optional<ModelVersion> earlier_source(const ModelWorld& world,
-                                           const kinds::ModelSource& source,
+std::optional<ModelVersion> earlier_source(const ModelWorld& world, const HistoryRecord& record,
                                            const kinds::SourcePolicy& policy) {
   const kinds::DynamoModel& model = *world.model;
+  const kinds::ModelSource& source = *record.last_good;
   const kinds::ModelSource& wanted = *model.spec.source;
-  if (source.uri == wanted.uri && (source.digest.empty() || source.digest == wanted.digest))
+  const std::string& digest = source.digest.empty() ? record.last_good_digest : source.digest;
+  if (source.uri == wanted.uri && (digest.empty() || digest == wanted.digest))
     return std::nullopt;
 
   const kinds::DynamoModelSpec earlier{.model_name = model.spec.model_name,
@@ -122,11 +125,13 @@ std::optional<ModelVersion> earlier_source(const ModelWorld& world,
   if (!kinds::validate_spec(earlier).problems.empty()) return std::nullopt;
   Result<ModelVersion> version = describe_version(policy, model.metadata.ns, source);
   if (!version) return std::nullopt;
+  if (source.digest.empty() && lora::is_content_digest(digest)) version->digest = digest;
+  if (source.uri == wanted.uri) version->needs_agent = true;
   const auto& accepted = model.status.accepted;
   if (!accepted || !has_same_source(from_status(*accepted), *version)) return *std::move(version);
   // Gateways use only copies of the accepted revision, and only the accepted Secret has worked.
   version->revision = accepted->revision;
-  version->digest = accepted->digest;
+  if (!accepted->digest.empty()) version->digest = accepted->digest;
   return with_secret(*std::move(version), accepted->secret_name);
 }
 
@@ -157,6 +162,7 @@ HistoryView describe_history(const ModelWorld& world, const kinds::SourcePolicy&
   if (!view.record) {
     view.record = HistoryRecord{
         .uid = model.metadata.uid, .source = source, .generation = model.metadata.generation};
+    view.record->digests.emplace();
   }
   HistoryRecord& record = *view.record;
   record.served = has_served(world, record);
@@ -166,7 +172,8 @@ HistoryView describe_history(const ModelWorld& world, const kinds::SourcePolicy&
     if (record.source) {
       record.served = record.served || have_gateways_switched(world, record);
       view.replaced = kinds::PastSource{.source = *record.source, .served = record.served};
-      if (record.served) view.replaced->digest = served_digest(world, *record.source);
+      if (record.served)
+        record.last_good_digest = view.replaced->digest = served_digest(world, *record.source);
     }
     replace_source(record, std::move(source), model.metadata.generation);
   }
@@ -177,8 +184,17 @@ HistoryView describe_history(const ModelWorld& world, const kinds::SourcePolicy&
 std::optional<ModelVersion> last_good_version(const ModelWorld& world, const HistoryRecord& record,
                                               const kinds::SourcePolicy& policy) {
   if (!world.problems.empty() || is_halted(world)) return std::nullopt;
-  return record.last_good ? earlier_source(world, *record.last_good, policy)
-                          : earlier_revision(world);
+  return record.last_good ? earlier_source(world, record, policy) : earlier_content(world);
+}
+
+std::optional<kinds::PastSource> replaced_version(const ModelWorld& world,
+                                                  const Versions& versions) {
+  if (world.history.replaced) return world.history.replaced;
+  // A version that was never loaded leaves nothing to go back to.
+  if (!versions.begins_update || !versions.keeps_source() || !versions.is_update ||
+      versions.accepted->digest.empty())
+    return std::nullopt;
+  return kinds::PastSource{*world.model->spec.source, versions.accepted->digest, true};
 }
 
 std::optional<HistoryRecord> plan_history(const ModelWorld& world, const ModelPlan& plan,
@@ -188,7 +204,7 @@ std::optional<HistoryRecord> plan_history(const ModelWorld& world, const ModelPl
   HistoryRecord next = *view.record;
   if (plan.is_rolled_out) {
     next.served = true;
-    next.last_good.reset();
+    forget_last_good(next);
   }
   if (view.stored == next) return std::nullopt;
   bool writes = plan.write_applied || plan.finalizer == FinalizerChange::kAdd || view.replaced;

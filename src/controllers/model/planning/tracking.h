@@ -15,12 +15,17 @@ namespace dynamod::controllers::model {
                                            const kinds::SourcePolicy& policy,
                                            const std::optional<HistoryRecord>& unstored = {});
 
-// The record's last good source, or else the accepted revision of a source that has moved on.
+// The record's last good source, or else the accepted content of a source that has moved on.
 // Returns nothing if it is invalid or denied, or if it would read the content that the update is
-// about: that is, the same URI without an earlier pin or revision.
+// about: that is, the same URI without an earlier digest or revision.
 [[nodiscard]] std::optional<ModelVersion> last_good_version(const ModelWorld& world,
                                                             const HistoryRecord& record,
                                                             const kinds::SourcePolicy& policy);
+
+// Returns the version that an edit of the source or an update under the same URI replaces, if this
+// reconcile is the first to see that.
+[[nodiscard]] std::optional<kinds::PastSource> replaced_version(const ModelWorld& world,
+                                                                const Versions& versions);
 
 // Returns the annotation if it must be written now. A change that can wait is left for the next
 // write. The plan's endpoints, `write_applied` and finalizer must have been decided.

@@ -19,7 +19,8 @@ HistoryRecord record_at(const std::string& path, bool served = false,
           .source = source_at(path),
           .generation = 1,
           .served = served,
-          .last_good = source_at(last_good)};
+          .last_good = source_at(last_good),
+          .digests = std::vector<std::string>()};
 }
 
 ModelWorld tracked_world(ModelBuilder model, const std::optional<HistoryRecord>& stored,

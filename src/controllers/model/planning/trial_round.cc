@@ -11,9 +11,10 @@ namespace dynamod::controllers::model {
 
 namespace {
 
-// Each edit and each dynamod.dev/reconcile is a fresh attempt.
+// Each edit and each request in an annotation is a fresh attempt.
 std::size_t attempt_of(const kinds::DynamoModel& model) {
   return std::hash<std::string_view>()(model.metadata.annotation(kinds::kReconcileAnnotation)) +
+         (3 * std::hash<std::string_view>()(model.metadata.annotation(kinds::kRetryAnnotation))) +
          static_cast<std::size_t>(model.metadata.generation);
 }
 

@@ -242,8 +242,10 @@ TEST(Deletion, AModelThatOnlyAnotherFinalizerKeepsHasAVerdictForEachWorker) {
 TEST(NewPlacement, KeepsTheRevisionThatServesAndWaitsForACopy) {
   Scene to_demand;
   to_demand.store();
-  for (kinds::ModelEndpoint& endpoint : to_demand.model.status.endpoints)
+  for (kinds::ModelEndpoint& endpoint : to_demand.model.status.endpoints) {
     endpoint.revision = "held";
+    endpoint.digest = "sha256:1";
+  }
   to_demand.applied = applied_for(ModelBuilder(to_demand.model));
   to_demand.model.spec.placement = kinds::Placement{.policy = kinds::PlacementPolicy::kOnDemand};
   ++to_demand.model.metadata.generation;
@@ -258,7 +260,7 @@ TEST(NewPlacement, KeepsTheRevisionThatServesAndWaitsForACopy) {
   EXPECT_EQ(to_all.plan().accepted->policy, kinds::PlacementPolicy::kOnDemand);
   to_all.holders = {"w-0"};
   EXPECT_EQ(to_all.plan().accepted->policy, kinds::PlacementPolicy::kAll);
-  EXPECT_EQ(to_all.plan().accepted->revision, "");
+  EXPECT_EQ(to_all.plan().accepted->revision, "r0");
   to_all.model.spec.suspend = true;
   EXPECT_EQ(to_all.plan().accepted->policy, kinds::PlacementPolicy::kOnDemand);
 }

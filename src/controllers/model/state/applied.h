@@ -29,10 +29,14 @@ struct Applied {
   bool unsent = false;
   // What the content must have been checked against; see lora::integrity_hash().
   std::string integrity = {};
-  // The revision that is rolled out, if copies of any other are replaced.
+  // The content that the last update has chosen. Without them it is the accepted content, or that
+  // of the first load.
   std::string revision = {};
-  // sha256 (hex) of the last value of dynamod.dev/reconcile that was acted on.
+  std::string digest = {};
+  // sha256 (hex) of the last values of dynamod.dev/reconcile and dynamod.dev/retry that were acted
+  // on.
   std::string request = {};
+  std::string retry = {};
 
   [[nodiscard]] bool holds(std::string_view name) const;
 
@@ -44,7 +48,9 @@ struct Applied {
     field("unsent", &Applied::unsent);
     field("integrity", &Applied::integrity);
     field("revision", &Applied::revision);
+    field("digest", &Applied::digest);
     field("request", &Applied::request);
+    field("retry", &Applied::retry);
   }
 
   friend bool operator==(const Applied&, const Applied&) = default;

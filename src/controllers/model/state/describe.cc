@@ -40,22 +40,31 @@ bool meets_signature_rules(const kinds::SourceRules& rules,
   return !accepted.integrity.empty() && !is_only_pinned;
 }
 
-// The annotation binds the generation that it names, and later ones that have not changed the
-// source.
-std::string expected_digest(const kinds::DynamoModel& model, const ModelVersion& version) {
-  const std::string_view value = model.metadata.annotation(kinds::kExpectedDigestAnnotation);
-  const std::size_t space = value.find(' ');
-  const auto& accepted = model.status.accepted;
-  if (space == std::string_view::npos || !lora::is_content_digest(value.substr(space + 1)) ||
-      !model.spec.source->digest.empty() || !accepted ||
-      has_same_source(from_status(*accepted), version))
-    return "";
-  const std::optional<HistoryRecord> record = history_of(model);
-  const bool is_recorded =
-      record && record->source && record->source->has_content_of(*model.spec.source);
-  const std::int64_t since = is_recorded ? record->generation : model.metadata.generation;
-  return value.substr(0, space) == std::to_string(since) ? std::string(value.substr(space + 1))
-                                                         : "";
+// Returns the hash of a request, or "" if it is the handled one.
+std::string pending_request(std::string_view value, std::string_view handled) {
+  std::string hash = hash_or_empty(value);
+  return hash == handled ? "" : hash;
+}
+
+// A canary with the stable URI exists only on request. A manifest whose canary was promoted would
+// otherwise turn the next overwrite of its source into a canary.
+bool has_own_files(const kinds::DynamoModel& model) {
+  const kinds::DynamoModelStatus& status = model.status;
+  if (!model.spec.canary->source.digest.empty()) return false;
+  if (kinds::proposal_of(model).kind == kinds::Proposal::Kind::kCanaryFiles) return true;
+  if (!status.accepted || !status.canary || !status.canary->accepted) return false;
+  return status.canary->accepted->source_hash == status.accepted->source_hash &&
+         status.canary->accepted->digest != status.accepted->digest;
+}
+
+std::string canary_request(const kinds::DynamoModel& model) {
+  using enum kinds::Proposal::Kind;
+  if (!kinds::has_pending_proposal(model)) return "";
+  const kinds::Proposal::Kind kind = kinds::proposal_of(model).kind;
+  const bool has_own_uri =
+      !model.spec.source || model.spec.source->uri != model.spec.canary->source.uri;
+  const bool is_meant = kind == kCanaryFiles || (kind == kAllFiles && has_own_uri);
+  return is_meant ? sha256_hex(model.metadata.annotation(kinds::kReconcileAnnotation)) : "";
 }
 
 }  // namespace
@@ -85,13 +94,14 @@ CanaryView describe_canary(const kinds::SourcePolicy& policy, const kinds::Dynam
   if (!verdict.ok())
     return rejected(to_string(kinds::Reason::kInvalidSpec), kube::problems_text(verdict.problems));
   const kinds::ModelSource& source = model.spec.canary->source;
-  if (model.spec.source && kinds::is_same_source(*model.spec.source, source)) {
+  if (model.spec.source && kinds::is_same_source(*model.spec.source, source) &&
+      !has_own_files(model)) {
     return rejected(to_string(kinds::Reason::kSameSource),
                     "spec.canary.source is the same as spec.source: remove spec.canary, use "
-                    "another URI, or pin both to different digests");
+                    "another URI or digest, or run `kubectl dynamo canary set` with that URI");
   }
   Result<ModelVersion> version = describe_version(policy, model.metadata.ns, source);
-  if (version) return {.version = *std::move(version)};
+  if (version) return {.version = *std::move(version), .request = canary_request(model)};
   return rejected(to_string(lora::EndpointReason::kSourceDenied),
                   kinds::with_canary_paths("spec.source is denied: " + version.error().message));
 }
@@ -112,15 +122,18 @@ SourceView describe_source(const kinds::SourcePolicy& policy, const kinds::Dynam
   }
   if (!source) return view;
 
-  view.request = hash_or_empty(model.metadata.annotation(kinds::kReconcileAnnotation));
-  if (applied && applied->request == view.request) view.request.clear();
+  const kube::ObjectMeta& metadata = model.metadata;
+  view.request = pending_request(metadata.annotation(kinds::kReconcileAnnotation),
+                                 applied ? std::string_view(applied->request) : "");
+  view.retry = pending_request(metadata.annotation(kinds::kRetryAnnotation),
+                               applied ? std::string_view(applied->retry) : "");
+  if (!view.request.empty()) view.proposal = kinds::proposal_of(model);
   if (!source->interval.empty()) {
     if (const auto interval = parse_duration(source->interval)) view.interval = *interval;
   }
   if (version) {
     view.version = *std::move(version);
     if (view.interval) view.version.needs_agent = true;
-    view.expected_digest = expected_digest(model, view.version);
     return view;
   }
   view.denial = std::move(version).error().message;

@@ -20,7 +20,7 @@ namespace dynamod::controllers::model {
 [[nodiscard]] CanaryView describe_canary(const kinds::SourcePolicy& policy,
                                          const kinds::DynamoModel& model);
 
-// Describes spec.source, which need not be valid. The caller sets `resolution` and `has_resolver`.
+// Describes spec.source, which need not be valid. The caller adds what it knows from the agents.
 [[nodiscard]] SourceView describe_source(const kinds::SourcePolicy& policy,
                                          const kinds::DynamoModel& model,
                                          const std::optional<Applied>& applied);

@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "kinds/model/folder_model.h"
+#include "kinds/model/proposal.h"
 
 namespace dynamod::controllers::model {
 
@@ -19,7 +20,8 @@ auto rank_of(const kinds::DynamoModel& model, const std::string& key, KeyOf key_
   const bool holds =
       applied ? std::ranges::count(applied->names, key, key_of) > 0
               : has_key && metadata.deleting() && metadata.has_finalizer(kinds::kFinalizer);
-  Claim claim = has_key && !metadata.deleting() ? Claim::kWants : Claim::kNone;
+  const bool wants = has_key && !metadata.deleting() && !kinds::is_parked(metadata);
+  Claim claim = wants ? Claim::kWants : Claim::kNone;
   if (holds) claim = Claim::kHolds;
   const bool yields = claim == Claim::kNone || kinds::is_folder_model(metadata);
   return std::tuple(yields, claim, metadata.creation_timestamp, metadata.name);

@@ -41,10 +41,12 @@ struct CopyTerms {
   // The operator releases the copy when its pod terminates, so the agent's drain waits for that.
   bool moves = false;
   TermsPtr source = {};
+  // An agent must load this content. It is not in `source`, which would exclude stock workers.
+  Text digest = {};
 
   friend bool operator==(const CopyTerms& a, const CopyTerms& b) {
     return a.uid == b.uid && a.revision == b.revision && a.moves == b.moves &&
-           same_terms(a.source, b.source);
+           a.digest == b.digest && same_terms(a.source, b.source);
   }
 };
 

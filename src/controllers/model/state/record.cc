@@ -18,6 +18,7 @@ std::optional<HistoryRecord> annotated_history(const kinds::DynamoModel& model) 
   if (!document) return std::nullopt;
   std::vector<kube::Problem> problems;
   auto record = kube::from_json<HistoryRecord>(*document, problems);
+  if (!record.digests && record.generation <= 1) record.digests.emplace();  // It has no revisions.
   return problems.empty() && record.format == kHistoryFormat ? std::optional(record) : std::nullopt;
 }
 

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "controllers/model/state/version.h"
 #include "kinds/model/source_history.h"
@@ -24,6 +25,10 @@ struct HistoryRecord {
   // status no longer shows it, so that a new model costs no write for it.
   bool served = false;
   std::optional<kinds::ModelSource> last_good = {};  // absent once `source` is served
+  std::string last_good_digest = {};
+  // The digests of the ControllerRevisions that have served, newest first. They are absent until a
+  // record of release 0.5.0 has been completed.
+  std::optional<std::vector<std::string>> digests = {};
 
   static constexpr void fields(auto&& field) {
     field("format", &HistoryRecord::format, kube::kRequired);
@@ -32,6 +37,8 @@ struct HistoryRecord {
     field("generation", &HistoryRecord::generation);
     field("served", &HistoryRecord::served);
     field("lastGood", &HistoryRecord::last_good);
+    field("lastGoodDigest", &HistoryRecord::last_good_digest);
+    field("digests", &HistoryRecord::digests);
   }
 
   friend bool operator==(const HistoryRecord&, const HistoryRecord&) = default;

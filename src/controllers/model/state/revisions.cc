@@ -43,6 +43,23 @@ SourceRevision new_revision(const kube::ObjectMeta& model, const kinds::PastSour
 
 }  // namespace
 
+std::vector<std::string> served_digests(std::vector<SourceRevision> existing,
+                                        const RevisionChanges& changes) {
+  std::erase_if(existing, [&](const SourceRevision& one) {
+    return std::ranges::contains(changes.remove, one.metadata.key());
+  });
+  existing.insert(existing.end(), changes.create.begin(), changes.create.end());
+  std::ranges::sort(existing, std::greater(), &SourceRevision::revision);
+  std::vector<std::string> digests;
+  for (const SourceRevision& one : existing) {
+    const std::string& digest = one.data.digest;
+    if (one.data.served && lora::is_content_digest(digest) &&
+        digests.size() < kinds::kSourceRevisionsMax && !std::ranges::contains(digests, digest))
+      digests.push_back(digest);
+  }
+  return digests;
+}
+
 RevisionChanges plan_restore(const kube::ObjectMeta& model,
                              const std::vector<SourceRevision>& existing) {
   RevisionChanges changes;
@@ -73,7 +90,8 @@ RevisionChanges plan_revisions(const kinds::DynamoModel& model, const kinds::Pas
     existing.erase(existing.begin());
   }
   const auto is_repeated = [&](const SourceRevision& one) {
-    return one.data.source.has_content_of(replaced.source);
+    return one.data.source.has_content_of(replaced.source) &&
+           (one.data.digest.empty() || one.data.digest == replaced.digest);
   };
   const auto last_good =
       replaced.served ? existing.end() : std::ranges::find_if(existing, [&](const auto& one) {

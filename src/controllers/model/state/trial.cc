@@ -13,7 +13,9 @@ std::string listed_digest(const std::vector<DemandReport>& reports, const std::s
 }
 
 bool is_same_trial(const ModelVersion& a, const ModelVersion& b) {
-  return has_same_source(a, b) && a.revision == b.revision && demand_terms(a) == demand_terms(b);
+  lora::SourceTerms terms = demand_terms(a);
+  if (a.digest.empty() || b.digest.empty()) terms.digest = b.digest;
+  return has_same_source(a, b) && a.revision == b.revision && terms == demand_terms(b);
 }
 
 void record_call(TrialCopy& copy, const WorkerView& worker, std::size_t attempt, SteadyTime now) {

@@ -25,6 +25,7 @@ struct DemandReport {
   std::string revision = {};
   std::string digest = {};  // set for a loaded copy
   std::optional<lora::EndpointReason> failure = {};
+  bool is_past = false;  // It records a first load, and the copy may have been evicted since.
 
   friend bool operator==(const DemandReport&, const DemandReport&) = default;
 };
@@ -81,14 +82,15 @@ struct TrialPlan {
   Track track = Track::kWanted;
   ModelVersion version = {};
   std::string name = {};  // the clients' name for the model
-  // This hash changes with each edit of the spec and each dynamod.dev/reconcile. Failures under
+  // This hash changes with each edit of the spec and each request in an annotation. Failures under
   // another value no longer count, so either action retries a failed trial.
   std::size_t attempt = 0;
   std::vector<TrialCall> calls = {};
   SteadyTime gateway_seen_at = {};
 };
 
-// Whether the answers of a trial of one version hold for the other.
+// Whether the answers of a trial of one version hold for the other. They still do when the trial
+// has supplied the digest.
 [[nodiscard]] bool is_same_trial(const ModelVersion& a, const ModelVersion& b);
 
 // Marks a call as running. It first resets `copy` if the worker has restarted, or if `attempt` has

@@ -40,6 +40,7 @@ struct CheckResult {
 
   State state = State::kPassing;
   Failure failure = {};  // set in the last three states
+  bool is_answered = false;  // A worker has loaded it, or all that were asked cannot.
 };
 
 //   kNone --> kLoading --> kServing --> kPromoting --> kNone
@@ -62,6 +63,7 @@ enum class CanaryState : std::uint8_t {
 enum class CanaryCause : std::uint8_t {
   kNone,
   kSpec,  // see CanaryView::rejection
+  kSameFiles,  // It has the stable version's URI, and no other content.
   kNoGateway,
   kOneVersionPerName,
   kNoStableVersion,
@@ -81,6 +83,7 @@ struct CanaryResult {
   std::optional<Failure> load_failure = {};
   std::optional<Failure> resolve_failure = {};
   bool is_active = false;  // it calls workers; otherwise its resolution can be discarded
+  bool owes_answer = false;  // The outcome of CanaryView::request is not known yet.
 
   [[nodiscard]] bool is_ready() const {
     return (state == CanaryState::kServing || state == CanaryState::kPromoting) &&

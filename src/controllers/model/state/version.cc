@@ -15,8 +15,11 @@ lora::SourceTerms terms_of(const ModelVersion& version) {
 Match compare(const ModelVersion& held, const ModelVersion& wanted) {
   if (held.source != wanted.source || held.integrity != wanted.integrity)
     return Match::kOtherSource;
-  return wanted.revision.empty() || held.revision == wanted.revision ? Match::kSame
-                                                                     : Match::kOtherRevision;
+  if (!held.names_content() || !wanted.names_content()) return Match::kSame;
+  const bool is_same = held.digest.empty() || wanted.digest.empty()
+                           ? held.revision == wanted.revision
+                           : held.digest == wanted.digest;
+  return is_same ? Match::kSame : Match::kOtherContent;
 }
 
 ModelVersion from_status(const kinds::AcceptedVersion& accepted) {
@@ -49,12 +52,11 @@ ModelVersion with_secret(ModelVersion version, std::string_view secret) {
   return version;
 }
 
-ModelVersion with_pin(ModelVersion version, std::string_view digest) {
+std::string integrity_with(const ModelVersion& version, std::string_view digest) {
+  if (version.is_pinned()) return version.integrity;
   lora::SourceTerms terms = terms_of(version);
   terms.digest = digest;
-  version.terms = share_terms(std::move(terms));
-  version.needs_agent = true;
-  return version;
+  return lora::integrity_hash(terms);
 }
 
 lora::SourceTerms demand_terms(const ModelVersion& version) {
@@ -72,7 +74,8 @@ std::optional<ModelVersion> as_accepted_canary(const kinds::DynamoModel& model,
       canary.secret() != version.secret())
     return std::nullopt;
   version.revision = canary.revision;
-  version.digest = canary.digest;
+  // Release 0.5.0 stored the digest of an unpinned canary only beside the accepted version.
+  version.digest = canary.digest.empty() ? model.status.canary->digest : canary.digest;
   return version;
 }
 

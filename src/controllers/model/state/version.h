@@ -14,15 +14,16 @@
 
 namespace dynamod::controllers::model {
 
-// The versions for which the operator calls agents outside the loads of kept copies.
-enum class Track : std::uint8_t { kWanted, kAccepted, kCanary };
+// The versions for which the operator calls agents outside the loads of kept copies. kRead stands
+// for the source's present files, before they are proposed.
+enum class Track : std::uint8_t { kWanted, kAccepted, kCanary, kRead };
 
 struct ModelVersion {
   // These fields identify the content.
   std::string source = {};     // source_hash() of the URI
-  std::string integrity = {};  // what the content is checked against; see lora::integrity_hash()
-  std::string revision = {};   // "" if it is not resolved, or each worker takes the current one
-  std::string digest = {};     // "" unless that revision is known to meet a pin or a signature
+  std::string integrity = {};  // what the spec has it checked against; see lora::integrity_hash()
+  std::string revision = {};   // The source had this revision when the content was first read.
+  std::string digest = {};     // It is "" until an agent has read the files.
 
   // These fields say how the content is read. None of them changes it.
   std::string uri = {};  // "" for a version from the status, which has only the hash
@@ -33,16 +34,21 @@ struct ModelVersion {
   [[nodiscard]] std::string_view secret() const {
     return terms ? std::string_view(terms->secret) : std::string_view();
   }
+
+  [[nodiscard]] bool names_content() const { return !revision.empty() || !digest.empty(); }
+
+  // Whether its terms have a digest. For a version from the spec, that is the user's.
+  [[nodiscard]] bool is_pinned() const { return terms && !terms->digest.empty(); }
 };
 
 enum class Match : std::uint8_t {
   kOtherSource,  // another URI, pin or signer
-  kOtherRevision,
+  kOtherContent,
   kSame,
 };
 
-// Compares source, integrity and revision. A `wanted` without a revision matches every revision of
-// its source.
+// The digests decide if both have one, and otherwise the revisions do. A version that names no
+// content matches every content of its source.
 [[nodiscard]] Match compare(const ModelVersion& held, const ModelVersion& wanted);
 
 [[nodiscard]] inline bool has_same_source(const ModelVersion& a, const ModelVersion& b) {
@@ -53,10 +59,12 @@ enum class Match : std::uint8_t {
 [[nodiscard]] kinds::AcceptedVersion to_status(const ModelVersion& version, std::string model_name);
 
 [[nodiscard]] ModelVersion with_secret(ModelVersion version, std::string_view secret);
-[[nodiscard]] ModelVersion with_pin(ModelVersion version, std::string_view digest);
 
 // Returns the terms for a load on demand, which checks the verified digest instead of a signature.
 [[nodiscard]] lora::SourceTerms demand_terms(const ModelVersion& version);
+
+// Returns the integrity that an agent reports for a copy of `version` whose load required `digest`.
+[[nodiscard]] std::string integrity_with(const ModelVersion& version, std::string_view digest);
 
 // Returns `version` with the revision and digest of status.canary.accepted. Returns nothing unless
 // that canary has the same source and was read with the same Secret.

@@ -1,100 +1,18 @@
 #include "controllers/model/state/versions.h"
 
 #include <algorithm>
+#include <utility>
+#include <vector>
 
-#include "kube/condition.h"
-#include "protocol/lora/source_uri.h"
+#include "controllers/model/state/loaded_content.h"
 
 namespace dynamod::controllers::model {
 
 namespace {
 
-bool tracks_revision(const ModelWorld& world) {
-  const TermsPtr& terms = world.source.version.terms;
-  return is_on_demand(*world.model) || world.source.interval ||
-         !world.source.expected_digest.empty() ||
-         (terms && !terms->trust.empty() && terms->digest.empty());
-}
-
-std::string recorded_revision(const ModelWorld& world) {
-  if (!world.applied) return "";
-  const ModelVersion recorded{.source = world.applied->source,
-                              .integrity = world.applied->integrity};
-  return has_same_source(recorded, world.source.version) ? world.applied->revision : "";
-}
-
-// Returns true if no worker has the revision or can get it, so only the source's current files
-// remain.
-bool is_lost(const ModelWorld& world, const std::string& revision) {
-  const auto may_have_it = [&](const EndpointView& endpoint) {
-    return std::ranges::any_of(endpoint.adapters, [](const auto& entry) {
-      return entry.second.listed || entry.second.running;
-    });
-  };
-  const auto is_untried = [&](const EndpointView& endpoint) {
-    return endpoint.should_hold && endpoint.worker->is_reachable() &&
-           !endpoint.adapter(world.name()).failed;
-  };
-  return is_gone_from_source(world, revision) && listed_digest(world.demand, revision).empty() &&
-         std::ranges::none_of(world.endpoints, may_have_it) &&
-         std::ranges::none_of(world.endpoints, is_untried);
-}
-
-// A change of name or placement must not release files that were overwritten since they were read.
-std::string inherited_revision(const ModelWorld& world, const Versions& versions) {
-  const kinds::DynamoModel& model = *world.model;
-  if (const std::string& accepted = versions.accepted->revision; !accepted.empty())
-    return !versions.tracks_revision && is_lost(world, accepted) ? "" : accepted;
-
-  const bool may_move = is_placed(model) || !model.status.selector.empty() ||
-                        model.status.accepted->model_name != model.spec.model_name;
-  if (!world.is_edited() || !may_move || world.source.interval || !world.applied ||
-      world.applied->from)
-    return "";
-  // The revision of a directory can differ from node to node.
-  const bool adds_workers = !model.status.selector.empty() && !is_on_demand(model);
-  if (adds_workers && versions.wanted.uri.starts_with("file:")) return "";
-  return served_revision(model.status, versions.wanted.uri);
-}
-
-// Returns whether the revision is the accepted one, which a resolve replaces only on purpose.
-bool take_stored_revision(const ModelWorld& world, Versions& versions) {
-  ModelVersion& wanted = versions.wanted;
-  const std::string recorded = recorded_revision(world);
-  // A promotion rolls out what was tested, unless a request or an interval has found newer content.
-  if (versions.promoted && (recorded.empty() || recorded == versions.promoted->revision)) {
-    wanted = *versions.promoted;
-    return true;
-  }
-  const std::optional<ModelVersion>& accepted = versions.accepted;
-  if (!accepted || !has_same_source(*accepted, wanted)) {
-    if (!is_on_demand(*world.model)) wanted.revision = recorded;
-    return false;
-  }
-  const bool is_accepted = recorded.empty() || recorded == accepted->revision;
-  wanted.revision = recorded.empty() ? inherited_revision(world, versions) : recorded;
-  versions.inherits_revision = !versions.tracks_revision && recorded.empty();
-  if (is_accepted || !versions.tracks_revision) wanted.digest = accepted->digest;
-  return is_accepted;
-}
-
-// Returns whether the resolver's result replaces the stored revision. An accepted revision normally
-// changes only on request or by polling, so that overwriting a source does not change what serves.
-bool takes_resolution(const ModelWorld& world, const Versions& versions, bool is_settled) {
-  const SourceView& view = world.source;
-  const Resolution& resolution = view.resolution;
-  const ModelVersion& stored = versions.wanted;
-  if (resolution.revision.empty()) return false;
-  if (!view.request.empty() && resolution.answered_request == view.request && !resolution.failure)
-    return true;
-  if (!versions.tracks_revision) return false;
-  if (stored.revision.empty()) return true;
-
-  // A resolve may take the source's word for large files, so damaged weights can come as a new
-  // revision with the old digest. The revision that is known to be good stays while it can.
-  if (!stored.digest.empty() && stored.digest == resolution.digest)
-    return !resolution.answered_request.empty() || is_gone_from_source(world, stored.revision);
-  return !is_settled || view.interval || (!stored.integrity.empty() && stored.digest.empty());
+bool is_applied_source(const ModelWorld& world) {
+  return world.applied && world.applied->source == world.source.version.source &&
+         world.applied->integrity == world.source.version.integrity;
 }
 
 // Returns whether an agent can test a new Secret. While no worker has answered, it assumes that one
@@ -106,66 +24,220 @@ bool can_try_secret(const ModelWorld& world) {
          });
 }
 
+class VersionReader {
+ public:
+  explicit VersionReader(const ModelWorld& world)
+      : world_(world), view_(world.source), versions_{.wanted = view_.version} {}
+
+  Versions read() && {
+    const kinds::DynamoModel& model = *world_.model;
+    if (model.status.accepted)
+      versions_.accepted = with_loaded_content(world_, from_status(*model.status.accepted));
+    if (!view_.denial) canary_ = as_accepted_canary(model, view_.version);
+    take_stored();
+    complete();
+    if (mode_of(world_) == Mode::kActive && !view_.lacks_agents) take_update();
+
+    versions_.awaits_secret =
+        changes_secret(world_) && view_.resolution.revision.empty() && can_try_secret(world_);
+    if (versions_.awaits_secret) wanted_ = with_secret(wanted_, model.status.accepted->secret_name);
+    versions_.is_update =
+        versions_.accepted && compare(*versions_.accepted, wanted_) != Match::kSame;
+    return std::move(versions_);
+  }
+
+ private:
+  void want(const std::string& revision, const std::string& digest) {
+    wanted_.revision = revision;
+    wanted_.digest = digest;
+  }
+
+  // The user's pin leaves nothing to choose, and stock workers can require no content.
+  [[nodiscard]] bool can_choose() const { return !wanted_.is_pinned() && !view_.lacks_agents; }
+
+  void take_stored() {
+    if (versions_.keeps_source()) {
+      want(versions_.accepted->revision, versions_.accepted->digest);
+    } else if (canary_) {
+      want(canary_->revision, canary_->digest);
+    }
+    if (!is_applied_source(world_) || !can_choose()) return;
+    const Applied& applied = *world_.applied;
+    // A revision alone cannot show which files were signed.
+    versions_.is_recorded =
+        !applied.digest.empty() || (!applied.revision.empty() && wanted_.integrity.empty());
+    if (!applied.digest.empty() || (versions_.is_recorded && applied.revision != wanted_.revision))
+      want(applied.revision, applied.digest);
+  }
+
+  // Copies are labelled with the revision, so content that serves keeps the one that it has.
+  bool take_known_revision() {
+    if (wanted_.digest.empty()) return false;
+    const bool is_accepted =
+        versions_.keeps_source() && versions_.accepted->digest == wanted_.digest;
+    const std::optional<ModelVersion>& known = is_accepted ? versions_.accepted : canary_;
+    if (!known || known->digest != wanted_.digest) return false;
+    if (!known->revision.empty()) wanted_.revision = known->revision;
+    return true;
+  }
+
+  // Adds what the agents know about the chosen content.
+  void complete() {
+    const bool on_demand = is_on_demand(*world_.model);
+    const bool is_canary =
+        canary_ && (!versions_.keeps_source() ||
+                    (!wanted_.digest.empty() && canary_->digest == wanted_.digest));
+    versions_.promoted = is_canary ? canary_ : std::nullopt;
+    const auto lacks_revision = [&] {
+      return on_demand && wanted_.revision.empty() &&
+             (wanted_.digest.empty() || wanted_.is_pinned());
+    };
+    const Resolution& resolution = view_.resolution;
+    if (on_demand && !resolution.revision.empty() && (versions_.is_open() || lacks_revision()))
+      want(resolution.revision, resolution.digest);
+    wanted_ = with_loaded_content(world_, std::move(wanted_));
+    const bool is_known = take_known_revision();
+    versions_.needs_resolve = lacks_revision();
+
+    versions_.needs_lookup = false;
+    if (wanted_.digest.empty() || !can_choose()) return;
+    const bool is_found = view_.lookup.has_found(wanted_.digest);
+    if (is_found && wanted_.revision.empty()) wanted_.revision = view_.lookup.revision;
+    const bool is_proven = is_known || is_found || !versions_.is_recorded ||
+                           wanted_.integrity.empty() || view_.read.digest == wanted_.digest;
+    versions_.needs_lookup = !is_proven || (wanted_.revision.empty() &&
+                                            (on_demand || (versions_.is_recorded && !is_known)));
+  }
+
+  // Returns whether the source was named just now, so that nothing of it has been read yet.
+  [[nodiscard]] bool is_new_source() const {
+    return !is_applied_source(world_) && !versions_.keeps_source();
+  }
+
+  [[nodiscard]] kinds::SeenFiles last_files() const {
+    return versions_.seen.value_or(
+        kinds::SeenFiles{wanted_.source, wanted_.revision, wanted_.digest});
+  }
+
+  void take_update() {
+    std::optional<kinds::SeenFiles>& seen = versions_.seen;
+    const std::vector<kinds::SeenFiles> stored = kinds::seen_of(*world_.model);
+    const auto entry = std::ranges::find(stored, wanted_.source, &kinds::SeenFiles::source);
+    const bool goes_back = view_.proposal.kind == kinds::Proposal::Kind::kVersion;
+    if (entry != stored.end() && (goes_back || !is_new_source())) seen = *entry;
+    if (seen && seen->revision.empty()) seen->revision = view_.look.revision;
+    note_canary_files();
+
+    const ModelVersion before = wanted_;
+    if (!view_.proposal.digest.empty() && can_choose()) {
+      take_digest(view_.proposal.digest);
+    } else {
+      take_read();
+    }
+    if (wanted_.revision != before.revision || wanted_.digest != before.digest) {
+      versions_.is_recorded = true;
+      complete();
+      versions_.begins_update = compare(before, wanted_) != Match::kSame;
+    }
+    if (seen && !seen->revision.empty() && seen->revision == wanted_.revision &&
+        (seen->digest.empty() || seen->digest == wanted_.digest))
+      seen.reset();
+  }
+
+  // The files of a canary must not become the stable version by following, not even after an abort.
+  void note_canary_files() {
+    const CanaryView& canary = world_.canary;
+    if (!canary.request.empty() && canary.version.source == wanted_.source &&
+        !wanted_.digest.empty() && canary.resolution.has_found(canary.request))
+      versions_.seen = {wanted_.source, canary.resolution.revision, canary.resolution.digest};
+  }
+
+  void take_digest(const std::string& digest) {
+    std::optional<kinds::SeenFiles>& seen = versions_.seen;
+    if (view_.proposal.kind == kinds::Proposal::Kind::kFiles) seen.reset();
+    if (digest == wanted_.digest) return;
+    if (view_.proposal.kind == kinds::Proposal::Kind::kVersion) {
+      if (wanted_.names_content()) seen = last_files();
+      // Nobody has followed this source lately, so whatever it has now must not undo the rollback.
+      if (is_new_source() && view_.interval) seen = {wanted_.source, "", last_files().digest};
+    }
+    want("", digest);
+  }
+
+  // A first load or the resolve of an open version reads the present files in any case.
+  [[nodiscard]] bool has_proposed_files() const {
+    using enum kinds::Proposal::Kind;
+    if (view_.request.empty() || !world_.applied || !can_choose() ||
+        (view_.proposal.kind != kAllFiles && view_.proposal.kind != kFiles))
+      return false;
+    if (versions_.is_open() && (is_new_source() || is_on_demand(*world_.model))) return false;
+    return wanted_.names_content() || view_.has_resolver || world_.awaits_worker();
+  }
+
+  void take_read() {
+    const Resolution& read = view_.read;
+    const kinds::SeenFiles last = last_files();
+    const std::string& listed = view_.look.revision;
+    // A copy that an early agent has loaded has a digest, but no revision.
+    const bool can_compare = !last.revision.empty() ||
+                             (!versions_.seen && !last.digest.empty() && !versions_.needs_lookup);
+    if (has_proposed_files()) {
+      versions_.read_request = view_.request;
+      if (read.has_found(view_.request)) take_files({});
+    } else if (can_choose() && can_compare && !listed.empty() && listed != last.revision) {
+      versions_.read_request = followed_request(world_);
+      // With another revision, the upload is still going on.
+      if (read.has_found(versions_.read_request) && read.revision == listed) take_files(last);
+    } else if (versions_.keeps_source() && compare(*versions_.accepted, wanted_) == Match::kSame &&
+               read.since && read.has_found(lost_request(*versions_.accepted))) {
+      const std::string accepted = wanted_.digest;
+      take_files(accepted.empty() ? kinds::SeenFiles() : last);
+      versions_.replaces_lost = !accepted.empty() && wanted_.digest != accepted;
+    }
+  }
+
+  // Takes the files that were read, unless they are the `declined` ones.
+  void take_files(const kinds::SeenFiles& declined) {
+    const Resolution& read = view_.read;
+    const bool is_declined =
+        read.digest.empty() ? read.revision == declined.revision : read.digest == declined.digest;
+    const bool is_wanted =
+        read.digest.empty() ? read.revision == wanted_.revision : read.digest == wanted_.digest;
+    versions_.seen = {wanted_.source, read.revision, is_declined ? declined.digest : read.digest};
+    if (!is_declined && (!is_wanted || versions_.needs_lookup)) want(read.revision, read.digest);
+  }
+
+  const ModelWorld& world_;
+  const SourceView& view_;
+  Versions versions_;
+  ModelVersion& wanted_ = versions_.wanted;
+  std::optional<ModelVersion> canary_;  // It is the accepted canary, if that has the spec's source.
+};
+
 }  // namespace
 
 Versions read_versions(const ModelWorld& world) {
-  const kinds::DynamoModel& model = *world.model;
+  return VersionReader(world).read();
+}
+
+const Resolution& awaited_resolution(const ModelWorld& world, const Versions& versions) {
+  static const Resolution kNotAsked;
   const SourceView& view = world.source;
-  Versions versions{.wanted = view.version, .tracks_revision = tracks_revision(world)};
-  if (model.status.accepted) versions.accepted = from_status(*model.status.accepted);
-  if (!view.denial) versions.promoted = as_accepted_canary(model, view.version);
-
-  ModelVersion& wanted = versions.wanted;
-  const bool is_settled = take_stored_revision(world, versions);
-  if (takes_resolution(world, versions, is_settled)) {
-    wanted.revision = view.resolution.revision;
-    wanted.digest = wanted.integrity.empty() ? "" : view.resolution.digest;
-    versions.inherits_revision = false;
-  }
-  versions.awaits_secret =
-      changes_secret(world) && view.resolution.revision.empty() && can_try_secret(world);
-  if (versions.awaits_secret) wanted = with_secret(wanted, model.status.accepted->secret_name);
-
-  const bool was_requested =
-      !view.request.empty() || (world.applied && !world.applied->request.empty());
-  const bool is_resolved_once = is_on_demand(model) && !view.interval && !was_requested;
-  if (!is_resolved_once && !versions.inherits_revision) versions.rollout_revision = wanted.revision;
-
-  // Gateways take any revision of a source that is not tracked.
-  const ModelVersion required{
-      .source = wanted.source,
-      .integrity = wanted.integrity,
-      .revision = versions.tracks_revision ? versions.rollout_revision : ""};
-  versions.is_update = versions.accepted && compare(*versions.accepted, required) != Match::kSame;
-  return versions;
+  if (!versions.needs_lookup) return view.resolution;
+  return view.lookup.asked_request == versions.wanted.digest ? view.lookup : kNotAsked;
 }
 
-std::string served_revision(const kinds::DynamoModelStatus& status, const std::string& uri) {
-  const std::string text = lora::source_text(uri);
-  const Text* revision = nullptr;
-  for (const kinds::ModelEndpoint& endpoint : status.endpoints) {
-    if (endpoint.source != text) continue;
-    if (revision != nullptr && *revision != endpoint.revision) return "";
-    revision = &endpoint.revision;
-  }
-  return revision == nullptr ? "" : revision->str();
+std::string followed_request(const ModelWorld& world) {
+  return "follow " + world.source.look.revision;
 }
 
-bool is_gone_from_source(const ModelWorld& world, const std::string& revision) {
-  return std::ranges::any_of(world.endpoints, [&](const EndpointView& endpoint) {
-    const AdapterView& adapter = endpoint.adapter(world.name());
-    const auto& failed = adapter.failed;
-    return failed && !adapter.running &&
-           failed->failure.reason == lora::EndpointReason::kSourceChanged &&
-           failed->operation.terms.revision == revision;
-  });
+std::string lost_request(const ModelVersion& accepted) {
+  return "lost " + accepted.revision + " " + accepted.digest;
 }
 
 bool changes_content(const ModelWorld& world, const Versions& versions) {
-  if (!world.applied || world.applied->unsent) return false;
-  const std::string& revision = versions.rollout_revision;
-  return world.applied->integrity != versions.wanted.integrity ||
-         (!revision.empty() && world.applied->revision != revision);
+  return world.applied && !world.applied->unsent &&
+         (world.applied->integrity != versions.wanted.integrity || versions.begins_update);
 }
 
 bool changes_secret(const ModelWorld& world) {
@@ -173,34 +245,6 @@ bool changes_secret(const ModelWorld& world) {
   const ModelVersion& spec = world.source.version;
   return accepted && accepted->secret_name != spec.secret() && !world.source.denial &&
          has_same_source(from_status(*accepted), spec);
-}
-
-Mode mode_of(const ModelWorld& world) {
-  if (world.model->metadata.deleting()) return Mode::kDeleting;
-  if (world.discovery_failure || !world.problems.empty()) return Mode::kIdle;
-  if (!world.is_lora()) return Mode::kTracked;
-  if (world.conflict_owner) return Mode::kConflict;
-  return is_halted(world) ? Mode::kHalted : Mode::kActive;
-}
-
-bool is_halted(const ModelWorld& world) {
-  return !world.model->metadata.deleting() && (world.model->spec.suspend || world.source.denial);
-}
-
-bool keeps_resolution(const ModelWorld& world) {
-  const kinds::DynamoModel& model = *world.model;
-  const SourceView& view = world.source;
-  const Resolution& resolution = view.resolution;
-  if (!resolution.since && !view.interval) return false;
-  if (view.interval || resolution.is_running || !view.request.empty() || changes_secret(world))
-    return true;
-  if (resolution.failure && resolution.generation == model.metadata.generation) return true;
-  if (kube::find_condition(model.status.conditions, kinds::kFetchFailedCondition) != nullptr)
-    return !resolution.failure || resolution.generation == model.metadata.generation;
-  if (!tracks_revision(world)) return false;
-  const Versions versions = read_versions(world);
-  return !versions.accepted || versions.is_unresolved() ||
-         compare(*versions.accepted, versions.wanted) != Match::kSame;
 }
 
 }  // namespace dynamod::controllers::model

@@ -1,39 +1,45 @@
 // Which versions of a model a reconcile works with. Pure.
 //
-// The annotation dynamod.dev/applied carries a revision across restarts. A model's author can edit
-// it, so a digest that has met the terms comes only from an agent or from the status.
+// A version is its digest. A new source gets one from its first load. After that, the content under
+// one URI changes only through an update: a proposal names a digest, or an agent reads the present
+// files because of a proposal, the follower or a lost version.
+//
+// The annotation dynamod.dev/applied carries the chosen content across restarts. A model's author
+// can edit it, so only an agent or the status can show that a digest has met a signature.
 #pragma once
 
-#include <cstdint>
 #include <optional>
 #include <string>
 
+#include "controllers/model/state/mode.h"
 #include "controllers/model/state/world.h"
 
 namespace dynamod::controllers::model {
 
 struct Versions {
   ModelVersion wanted = {};  // what loads ask for
+  // It may have a digest that the stored status still lacks.
   std::optional<ModelVersion> accepted = {};
-  // The accepted canary, if spec.source has become its source. A promotion leaves no other mark, so
-  // any tool can make one, and a restarted operator continues it.
+  // The accepted canary, if spec.source has become its source or a proposal has named its digest.
+  // Any tool can promote by an edit, and a restarted operator continues the promotion.
   std::optional<ModelVersion> promoted = {};
+  // The files that the source had last, unless they are the wanted ones. They are not taken again.
+  // Without a revision, the follower's next look supplies it.
+  std::optional<kinds::SeenFiles> seen = {};
 
-  // The wanted revision if copies of any other are replaced, else "". An OnDemand model that is
-  // resolved only once has none, which saves it a write of the annotation.
-  std::string rollout_revision = {};
+  // This is the ResolveCall::request of the read that a proposal or the follower needs, or "".
+  std::string read_request = {};
 
-  // The model loads nothing before its source is resolved, and keeps to that revision: it is
-  // OnDemand, has an interval or an expected digest, or is signed without a pinned digest. Other
-  // models have a revision only during a rollout.
-  bool tracks_revision = false;
-  // The wanted revision is the one that served before a change of name or placement.
-  bool inherits_revision = false;
+  bool is_recorded = false;    // The annotation names the wanted content, or must do so now.
+  bool begins_update = false;  // This reconcile chooses other content from the same source.
+  bool replaces_lost = false;  // It does so because no worker has the accepted files.
+  bool needs_resolve = false;  // Loads on demand need a revision, which no agent has supplied yet.
+  bool needs_lookup = false;   // No agent has found the wanted digest yet.
   // spec.source has a new Secret that no agent has tried yet. `wanted` has the accepted one.
   bool awaits_secret = false;
   bool is_update = false;  // gateways serve other content than the wanted one
 
-  [[nodiscard]] bool is_unresolved() const { return tracks_revision && wanted.revision.empty(); }
+  [[nodiscard]] bool is_unresolved() const { return needs_resolve || needs_lookup; }
 
   // No agent has found content that meets the wanted pin or signature yet.
   [[nodiscard]] bool is_unverified() const {
@@ -44,19 +50,23 @@ struct Versions {
   [[nodiscard]] bool is_promotion() const {
     return promoted && compare(*promoted, wanted) == Match::kSame;
   }
+
+  [[nodiscard]] bool keeps_source() const { return accepted && has_same_source(*accepted, wanted); }
+
+  // Nothing has chosen the content yet, so each resolve of the source may replace it.
+  [[nodiscard]] bool is_open() const { return !keeps_source() && !is_recorded && !promoted; }
 };
 
-// Derives the versions from the spec and the stored state. The wanted revision comes from the
-// newest of three records: the resolver's result, the annotation and the status.
+// Derives the versions from the spec, the stored state and the agents' answers.
 [[nodiscard]] Versions read_versions(const ModelWorld& world);
 
-// Returns the revision that the status shows for the copies of this URI, or "" if there are no such
-// copies or their revisions differ.
-[[nodiscard]] std::string served_revision(const kinds::DynamoModelStatus& status,
-                                          const std::string& uri);
+// Returns the call for which an unresolved version or a new Secret waits.
+[[nodiscard]] const Resolution& awaited_resolution(const ModelWorld& world,
+                                                   const Versions& versions);
 
-// Whether a worker's last load of this revision found another one at the source.
-[[nodiscard]] bool is_gone_from_source(const ModelWorld& world, const std::string& revision);
+// These return the ResolveCall::request of a read for the follower, and for a lost version.
+[[nodiscard]] std::string followed_request(const ModelWorld& world);
+[[nodiscard]] std::string lost_request(const ModelVersion& accepted);
 
 // Whether a rollout of other content from the same URI begins, which the annotation does not show
 // yet.
@@ -64,25 +74,5 @@ struct Versions {
 
 // Whether the accepted version has the spec's source, but another Secret.
 [[nodiscard]] bool changes_secret(const ModelWorld& world);
-
-// What a reconcile may do with a model. The first mode that applies is used, and only kActive
-// loads.
-enum class Mode : std::uint8_t {
-  kDeleting,
-  kIdle,      // the spec is invalid, or the workers are unknown
-  kTracked,   // it is no lora, so nothing is loaded
-  kConflict,  // another model owns its name
-  kHalted,    // it is suspended, or the policy denies its source
-  kActive,
-};
-
-[[nodiscard]] Mode mode_of(const ModelWorld& world);
-
-// Whether no load may start: the model is suspended, or the policy denies its source.
-[[nodiscard]] bool is_halted(const ModelWorld& world);
-
-// Whether the resolver must remember the model, because its result is not stored or it has more to
-// do.
-[[nodiscard]] bool keeps_resolution(const ModelWorld& world);
 
 }  // namespace dynamod::controllers::model

@@ -73,6 +73,12 @@ struct DiscoveryFailure {
   std::string message;  // the error, the missing right, when the workers were last seen
 };
 
+// A worker has these files of the model in its cache, whether or not its engine has loaded them.
+struct DiskCopy {
+  Text pod_uid = {};
+  std::string digest = {};
+};
+
 using ModelPtr = std::shared_ptr<const kinds::DynamoModel>;
 
 struct ModelWorld {
@@ -105,6 +111,8 @@ struct ModelWorld {
   // Only a model with versioned names has these. They are unknown until the pods are listed.
   std::optional<std::vector<FrontendList>> frontends = std::vector<FrontendList>();
   std::vector<DemandReport> demand;
+  std::vector<DiskCopy> disk_copies;  // See calls/second_copies.h.
+  bool searches_disks = false;        // Agents are being asked whether they have a serving version.
   std::map<Track, TrialProgress> trials;
   HistoryView history;
   // This process saw the object before any operator had written to it.

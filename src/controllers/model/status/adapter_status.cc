@@ -67,8 +67,10 @@ bool is_version(const std::optional<AcceptedVersion>& stored, const AcceptedVers
 std::optional<AdapterStatus> describe_accepted(const ModelWorld& world,
                                                const AcceptedVersion& accepted) {
   if (const auto summary = summary_of_copies(world, accepted)) return description_of(*summary);
-  if (auto resolved = resolved_description(accepted, world.source.version, world.source.resolution))
-    return resolved;
+  const SourceView& view = world.source;
+  for (const Resolution* call : {&view.resolution, &view.read, &view.lookup}) {
+    if (auto resolved = resolved_description(accepted, view.version, *call)) return resolved;
+  }
   const kinds::DynamoModelStatus& stored = world.status();
   if (is_version(stored.accepted, accepted)) return stored.adapter;
   // A promoted canary takes its description along.

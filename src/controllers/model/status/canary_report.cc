@@ -43,6 +43,9 @@ Obstacle canary_condition(const ModelWorld& world, const CanaryResult& canary) {
       break;
     case CanaryCause::kSpec:
       return *world.canary.rejection;
+    case CanaryCause::kSameFiles:
+      return {word_of(kinds::Reason::kSameSource),
+              "The canary's source has no other files than the stable version"};
     case CanaryCause::kNoGateway:
       if (canary.state == CanaryState::kWaiting) {
         return {word_of(kinds::Reason::kWaiting),

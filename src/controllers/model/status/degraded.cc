@@ -3,7 +3,6 @@
 // attempt's error differently, and each change would cost a write.
 #include <algorithm>
 #include <optional>
-#include <set>
 
 #include <fmt/format.h>
 
@@ -98,8 +97,9 @@ std::optional<Obstacle> sick_holders(const ModelWorld& world, const ModelPlan& p
 std::optional<Failure> update_failure(const ModelWorld& world, const ModelPlan& plan) {
   const Versions& versions = plan.goal.versions;
   if (plan.update.state == UpdateTrial::State::kFailed) return trial_failure(plan.update);
-  if (world.source.resolution.failure && (versions.is_unresolved() || versions.awaits_secret))
-    return world.source.resolution.failure;
+  const Resolution& awaited = awaited_resolution(world, versions);
+  if (awaited.failure && (versions.is_unresolved() || versions.awaits_secret))
+    return awaited.failure;
   for (const EndpointPlan& one : plan.endpoints) {
     if (!one.view.should_hold || one.is_covered()) continue;
     if (std::optional<Failure> failure = failure_of(one)) return failure;
@@ -141,7 +141,7 @@ std::optional<Obstacle> failed_update(const ModelWorld& world, const ModelPlan& 
   // A restart forgets failures. The update has not succeeded since, or nothing older would serve.
   std::optional<Obstacle> stored = current_cause(world, kinds::kDegradedCondition);
   const bool holds = stored && stored->reason == kinds::Reason::kUpdateFailed &&
-                     !has_unreported_request(model) &&
+                     !kinds::has_pending_request(model) && !plan.goal.versions.begins_update &&
                      status.ready_endpoints <= model.status.ready_endpoints;
   return holds ? stored : std::nullopt;
 }
@@ -180,33 +180,6 @@ std::optional<Obstacle> lost_copies(const ModelWorld& world, const ModelPlan& pl
                   fmt::format("{}: {}; {}", shortage.reason, kOnlySparesServe, shortage.message)};
 }
 
-// Reports that prefill and decode workers have no digest in common, which a request needs. After a
-// source was overwritten, that can happen although every worker has loaded a copy.
-std::optional<Obstacle> unpaired_roles(const ModelWorld& world, const ModelPlan& plan) {
-  const auto worker_of = [](const EndpointPlan& one) { return &one.worker; };
-  if (kinds::is_served_on_demand(world.model->spec, plan.accepted) ||
-      std::ranges::none_of(plan.endpoints, &WorkerView::prefills, worker_of) ||
-      !content_difference(plan))
-    return std::nullopt;
-  std::set<std::string_view> prefill;
-  std::set<std::string_view> decode;
-  for (const EndpointPlan& one : plan.endpoints) {
-    if (!one.adapter.listed) continue;
-    if (!one.worker.traits.holds_versions || !one.adapter.told) return std::nullopt;
-    (one.worker.prefills() ? prefill : decode).insert(one.adapter.told->digest);
-  }
-  const auto may_complete_pair = [&](const DemandReport& spare) {
-    return prefill.contains(spare.digest) || decode.contains(spare.digest);
-  };
-  if (prefill.empty() || decode.empty() || std::ranges::any_of(world.demand, may_complete_pair) ||
-      std::ranges::find_first_of(prefill, decode) != prefill.end())
-    return std::nullopt;
-  return explain(
-      to_string(kinds::Reason::kLoadsFailing),
-      {EndpointReason::kSourceChanged, "prefill and decode workers hold different files"},
-      "give the annotation dynamod.dev/reconcile a new value");
-}
-
 std::string_view cause_of(const Obstacle& obstacle) {
   return std::string_view(obstacle.message).substr(0, obstacle.message.find(':'));
 }
@@ -215,11 +188,10 @@ std::string_view cause_of(const Obstacle& obstacle) {
 
 std::optional<Obstacle> degradation(const ModelWorld& world, const ModelPlan& plan,
                                     const kinds::DynamoModelStatus& status) {
-  if (!plan.accepted) return std::nullopt;
+  if (!plan.accepted || plan.goal.mode == Mode::kParked || status.gone) return std::nullopt;
   std::optional<Obstacle> found = sick_holders(world, plan);
   if (!found) found = lost_copies(world, plan, status);
   const bool lacks_usable_copy = found.has_value();
-  if (!found) found = unpaired_roles(world, plan);
   if (!found) found = check_finding(world, plan);
   if (!found || !(lacks_usable_copy || kinds::is_outage(found->reason))) {
     if (auto update = failed_update(world, plan, status)) found = std::move(update);

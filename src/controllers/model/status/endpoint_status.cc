@@ -142,7 +142,9 @@ Explanation explain_state(const ModelWorld& world, const EndpointPlan& one,
 }
 
 // Most waits are short, and leave the text of the copy's state as it is.
-Explanation explain_blocker(const ModelWorld& world, const EndpointPlan& one, Explanation text) {
+Explanation explain_blocker(const ModelWorld& world, const Goal& goal, const EndpointPlan& one,
+                            Explanation text) {
+  const std::optional<Failure>& unresolved = awaited_resolution(world, goal.versions).failure;
   switch (one.blocker) {
     case Blocker::kHalted:
       return world.source.denial
@@ -152,9 +154,9 @@ Explanation explain_blocker(const ModelWorld& world, const EndpointPlan& one, Ex
                                lora::Cause::kRule}
                  : Explanation{kSuspended, "the load waits until spec.suspend is removed"};
     case Blocker::kUnresolved:
-      if (!world.source.resolution.failure || is_on_demand(*world.model))
+      if (!unresolved || is_on_demand(*world.model))
         return {text.reason, "waits until the source is resolved"};
-      return *world.source.resolution.failure;
+      return *unresolved;
     case Blocker::kHandover:
     case Blocker::kHandoverStatus:
       if (one.desired == Desired::kNothing && one.loaded == Loaded::kOther)
@@ -196,7 +198,7 @@ Explanation explain(const ModelWorld& world, const ModelPlan& plan, const Endpoi
     for (const CopyPlan& copy : one.former) text = explain_unload(copy, text);
     return text;
   }
-  if (one.is_leaving())
+  if (one.is_leaving() || plan.goal.mode == Mode::kParked)
     return explain_unload(one, {kUnloading, "the copy is no longer needed here"});
 
   Explanation text = explain_state(world, one, seen);
@@ -212,13 +214,13 @@ Explanation explain(const ModelWorld& world, const ModelPlan& plan, const Endpoi
   if (plan.goal.handles_request && !plan.goal.versions.is_unresolved() &&
       (one.last_failed != nullptr || one.state == CopyState::kContradicted)) {
     text = {one.loaded == Loaded::kNo ? kLoading : kReloading,
-            "the load is tried again, as dynamod.dev/reconcile has requested"};
+            "the load is tried again, as requested"};
   }
   if (world.history.last_good && one.has_failed() && one.state == CopyState::kOutdated &&
       retry_is_disruptive(one.adapter))
     text.message += "; the last good version is served";
   if (one.needs_load() || one.desired == Desired::kNothing)
-    text = explain_blocker(world, one, std::move(text));
+    text = explain_blocker(world, plan.goal, one, std::move(text));
   if (const FailedOperation* failed = one.failed_fallback)
     text.message +=
         fmt::format("; the last good version failed too: {}", to_string(failed->failure.reason));

@@ -46,9 +46,9 @@ bool shows_failed_load(const kinds::ModelEndpoint& endpoint) {
 std::string problem_of(const kube::Condition& condition) {
   const std::string& type = condition.type;
   if (type == kinds::kDegradedCondition) return condition.reason;
-  const bool has_warning = type == kinds::kStalledCondition ||
-                           type == kinds::kFetchFailedCondition ||
-                           type == kinds::kContentDiffersCondition;
+  if (type == kinds::kReadyCondition && condition.reason == kinds::Reason::kSourceGone)
+    return condition.reason;
+  const bool has_warning = type == kinds::kStalledCondition || type == kinds::kFetchFailedCondition;
   return has_warning ? type : "";
 }
 
@@ -57,7 +57,7 @@ std::optional<ModelEvent> canary_event(const kinds::DynamoModel& model, const Ca
   const kinds::CanaryStatus before = model.status.canary.value_or(kinds::CanaryStatus());
   const auto& was = before.accepted;
   const auto is_canary = [&](const std::optional<kinds::AcceptedVersion>& stable) {
-    return was && stable && has_same_source(from_status(*was), from_status(*stable));
+    return was && stable && compare(from_status(*was), from_status(*stable)) == Match::kSame;
   };
   if (is_canary(next.accepted) && !is_canary(model.status.accepted))
     return ModelEvent{false, "CanaryPromoted", "The canary has become the stable version"};
@@ -130,17 +130,16 @@ class Announcer {
   }
 
   void announce_revision() {
-    if (!world_.applied || !plan_.write_applied) return;
-    const std::string& before = world_.applied->revision;
-    const std::string& now = plan_.write_applied->revision;
-    if (!before.empty() && !now.empty() && before != now)
-      report_.events.push_back(
-          {false, "NewRevision", "Rolling out revision " + lora::worker_text(now)});
+    const Versions& versions = plan_.goal.versions;
+    if (versions.begins_update && world_.source.interval && !versions.wanted.revision.empty())
+      report_.events.push_back({false, "NewRevision",
+                                "Rolling out revision " + lora::worker_text(versions.wanted.revision)});
   }
 
   // There may be thousands of OnDemand models, so they get no event for becoming ready, nor for a
   // problem that affects them all.
   void announce_readiness() {
+    if (plan_.goal.mode == Mode::kParked || report_.status.gone) return;
     const bool on_demand = is_on_demand(*world_.model);
     if (on_demand && (world_.discovery_failure || world_.placement->groups.empty())) return;
     if (ready_.status == ConditionStatus::kTrue) {

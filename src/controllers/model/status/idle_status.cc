@@ -39,7 +39,7 @@ bool is_conclusive(const ModelWorld& world, const kinds::Assessment& found) {
   const bool lacks_slots = found.reason == Reason::kCapacityExceeded && found.pod.empty();
   if (found.outlook() >= Outlook::kRetried && !lacks_slots) {
     // The interval may be about to replace a revision that was overwritten meanwhile.
-    if (world.source.interval && world.source.resolution.is_running) return false;
+    if (world.source.look.is_pending || world.source.read.is_running) return false;
     return !world.is_lora() || std::ranges::any_of(*world.workers, &WorkerView::takes_trials);
   }
   const auto is_starting = [](const WorkerView& one) {
@@ -63,7 +63,11 @@ bool hides_status(const ModelWorld& world, const kinds::Assessment& found,
 
 // Returns whether the stored status says nothing about what the model now asks of a worker.
 bool has_untried_change(const ModelWorld& world) {
-  return world.is_edited() || has_unreported_request(*world.model) ||
+  const kube::Condition* ready =
+      kube::find_condition(world.status().conditions, kinds::kReadyCondition);
+  const bool was_parked =
+      ready != nullptr && (ready->reason == Reason::kKept || ready->reason == Reason::kSourceGone);
+  return world.is_edited() || kinds::has_pending_request(*world.model) || was_parked ||
          kube::is_condition_true(world.status().conditions, kinds::kStalledCondition);
 }
 
@@ -140,7 +144,9 @@ void keep_starting_endpoints(const ModelWorld& world, const ModelPlan& plan,
 bool put_idle_status(const ModelWorld& world, const ModelPlan& plan, WallTime now,
                      kinds::DynamoModelStatus& status) {
   const kinds::DynamoModel& model = *world.model;
-  if (model.metadata.deleting() || world.discovery_failure) return false;
+  if (model.metadata.deleting() || world.discovery_failure || status.gone ||
+      plan.goal.mode == Mode::kParked)
+    return false;
   const kinds::Assessment before = kinds::assess(model);
   if (!hides_status(world, kinds::assess(model, status), before)) return false;
   if (world.idle == IdleState::kWaking) keep_starting_endpoints(world, plan, status);

@@ -44,7 +44,6 @@ TEST(HealthOf, IsUnavailableOnlyIfNothingServesAndThatIsNotWanted) {
   const std::vector<HealthCase> cases = {
       {.name = "ready", .expected = kReady, .ready = 2},
       {.name = "stale source", .expected = kDegraded, .also_true = kinds::kFetchFailedCondition},
-      {.name = "mixed", .expected = kDegraded, .also_true = kinds::kContentDiffersCondition},
       {.name = "some workers", .expected = kDegraded, .reason = "NotReady", .ready = 1},
       {.name = "paused update", .expected = kDegraded, .reason = "NoReadyEndpoints", .outdated = 2},
       {.name = "failed source", .expected = kUnavailable, .reason = "NoReadyEndpoints"},

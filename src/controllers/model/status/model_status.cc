@@ -6,6 +6,7 @@
 
 #include "base/text/utf8.h"
 #include "controllers/model/status/adapter_status.h"
+#include "controllers/model/status/gone_source.h"
 #include "controllers/model/status/idle_status.h"
 #include "controllers/model/status/report.h"
 #include "controllers/model/status/spares.h"
@@ -13,6 +14,7 @@
 #include "controllers/model/status/status_size.h"
 #include "kinds/model/assessment.h"
 #include "kinds/model/reasons.h"
+#include "kinds/model/serving.h"
 #include "kinds/model/warnings.h"
 
 namespace dynamod::controllers::model {
@@ -24,6 +26,9 @@ using kube::ConditionStatus;
 // No pod has this label. Kubernetes stops every HorizontalPodAutoscaler whose pods another one also
 // selects, so the workers' own labels would disable the autoscaling of the workers.
 constexpr std::string_view kScaleSelectorLabel = "dynamod.dev/model-uid";
+
+// Release 0.5.0 may have left this condition.
+constexpr std::string_view kFormerContentCondition = "ContentDiffers";
 
 std::int32_t copies_in_largest_group(const ModelWorld& world) {
   std::map<std::uint64_t, std::int32_t> copies;
@@ -45,6 +50,35 @@ std::int32_t scale_replicas(const ModelWorld& world) {
   if (!has_surplus && !world.placement->wants_substitutes && !world.placement->replaces_workers)
     return copies;
   return std::min(copies, static_cast<std::int32_t>(world.placement->copies));
+}
+
+// Returns whether dynamod.dev/retry still waits for the check of a version that loads on demand.
+bool awaits_check(const ModelWorld& world, const ModelPlan& plan) {
+  if (plan.goal.mode != Mode::kActive || !is_on_demand(*world.model) || world.source.lacks_agents ||
+      !kinds::has_pending_retry(*world.model))
+    return false;
+  if (!plan.accepted) return !awaited_resolution(world, plan.goal.versions).failure;
+  return kinds::is_served_on_demand(world.model->spec, plan.accepted) &&
+         !plan.goal.versions.is_update && !plan.check.is_answered;
+}
+
+// Repeats each request that has been acted on, or that the model's state makes pointless.
+void put_handled_requests(const ModelWorld& world, const ModelPlan& plan,
+                          kinds::DynamoModelStatus& status) {
+  const bool is_handled =
+      plan.goal.handles_request || plan.goal.mode == Mode::kParked || stall(world);
+  const auto handled = [&](std::string_view annotation, bool is_pending, std::string_view stored) {
+    const std::string_view value = world.model->metadata.annotation(annotation);
+    return value.empty() || is_pending ? stored : cut_utf8(value, kinds::kHandledRequestBytesMax);
+  };
+  status.last_handled_reconcile_at = handled(
+      kinds::kReconcileAnnotation,
+      (!world.source.request.empty() && !is_handled) || plan.canary.owes_answer,
+      world.status().last_handled_reconcile_at);
+  status.last_handled_retry =
+      Text(handled(kinds::kRetryAnnotation,
+                   (!world.source.retry.empty() && !is_handled) || awaits_check(world, plan),
+                   world.status().last_handled_retry.view()));
 }
 
 // Returns the next status without its conditions.
@@ -70,6 +104,7 @@ kinds::DynamoModelStatus status_fields(const ModelWorld& world, const ModelPlan&
   status.served_by_spares = world.discovery_failure ? model.status.served_by_spares
                                                     : is_served_by_spares(world, plan, status);
   status.accepted = plan.accepted;
+  status.gone = gone_source(world, plan.accepted, now);
   status.weights = model.status.weights;
   if (plan.canary.state != CanaryState::kNone) status.canary = plan.canary.status;
   put_adapter_status(world, status);
@@ -78,12 +113,7 @@ kinds::DynamoModelStatus status_fields(const ModelWorld& world, const ModelPlan&
     status.replicas = world.discovery_failure ? model.status.replicas : scale_replicas(world);
     if (world.idle == kinds::IdleState::kIdle) status.replicas = 0;
   }
-  const std::string_view request = model.metadata.annotation(kinds::kReconcileAnnotation);
-  const bool is_pending =
-      !world.source.request.empty() && !plan.goal.handles_request && !stall(world);
-  status.last_handled_reconcile_at = request.empty() || is_pending
-                                         ? model.status.last_handled_reconcile_at
-                                         : cut_utf8(request, kHandledRequestBytesMax);
+  put_handled_requests(world, plan, status);
   return status;
 }
 
@@ -127,7 +157,7 @@ void put_conditions(const ModelWorld& world, const ModelPlan& plan, const Readin
   put(kinds::kStalledCondition, stalled);
   if (is_observed) {
     put(kinds::kFetchFailedCondition, fetch_failure(world, plan));
-    put(kinds::kContentDiffersCondition, content_difference(plan));
+    put(kFormerContentCondition, std::nullopt);
     put(kinds::kDegradedCondition, degraded);
   }
   std::optional<Obstacle> canary;
@@ -167,7 +197,7 @@ std::optional<SteadyTime> awaits_agent(const ModelWorld& world, const ModelPlan&
   if (plan.goal.mode != Mode::kActive || world.idle == kinds::IdleState::kIdle ||
       (on_demand && (world.placement->groups.empty() || world.placement->obstacle)))
     return std::nullopt;
-  const Resolution& resolution = world.source.resolution;
+  const Resolution& resolution = awaited_resolution(world, plan.goal.versions);
   SteadyTime since = plan.update.since;
   if (plan.update.state != UpdateTrial::State::kPending) {
     const bool resolves =
@@ -218,14 +248,24 @@ ModelReport report_model(const ModelWorld& world, const ModelPlan& plan, PlanTim
   const Readiness ready = readiness(world, plan, status);
   put_conditions(world, plan, ready, second, status);
   const bool is_resting = put_idle_status(world, plan, second, status);
-  for (const Resolution* check : {&world.canary.resolution, &world.source.resolution}) {
-    if (check->failure) status.source_cause = lora::word_of(check->failure->cause);
+  status.declined_revision = declined_revision(world, plan, status);
+  for (const std::optional<Failure>* failure :
+       {&world.canary.resolution.failure, &world.source.look.failure, &world.source.read.failure,
+        &awaited_resolution(world, plan.goal.versions).failure}) {
+    if (*failure) status.source_cause = lora::word_of((*failure)->cause);
   }
+  // The operator forgets a refused read once it is reported.
+  if (status.source_cause.empty() && !world.source.read.since &&
+      kube::is_condition_true(status.conditions, kinds::kFetchFailedCondition))
+    status.source_cause = stored.source_cause;
 
   const bool is_first = stored.conditions.empty();
   report.just_began = is_first && !plan.awaits_witness && only_loads_are_missing(status);
   report.urgent = plan.awaits_witness || plan.awaits_status || plan.goal.handles_request ||
-                  stored.accepted != status.accepted ||
+                  stored.accepted != status.accepted || stored.gone != status.gone ||
+                  stored.declined_revision != status.declined_revision ||
+                  stored.last_handled_reconcile_at != status.last_handled_reconcile_at ||
+                  stored.last_handled_retry != status.last_handled_retry ||
                   !routes_alike(stored.canary, status.canary) ||
                   stored.served_by_spares != status.served_by_spares ||
                   kinds::warnings_of(stored) != kinds::warnings_of(status) ||

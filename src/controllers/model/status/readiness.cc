@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "controllers/model/status/gone_source.h"
 #include "controllers/model/status/status_parts.h"
 #include "kinds/model/reasons.h"
 #include "kinds/model/serving.h"
@@ -28,7 +29,7 @@ bool awaits_source(const ModelWorld& world, const ModelPlan& plan) {
 
 // No user waits for an update that polling has found, and the accepted version serves meanwhile.
 bool is_unattended(const ModelWorld& world) {
-  return !world.is_edited() && !has_unreported_request(*world.model) &&
+  return !world.is_edited() && !kinds::has_pending_proposal(*world.model) &&
          !world.model->spec.source->interval.empty() &&
          kube::is_condition_true(world.status().conditions, kinds::kEndpointsReadyCondition);
 }
@@ -75,15 +76,15 @@ bool has_pending_change(const ModelWorld& world, const ModelPlan& plan) {
          !has_all_copies(world, plan) || has_surplus_copies(world);
 }
 
-Readiness unresolved(const SourceView& source) {
+Readiness unresolved(const SourceView& source, const Resolution& awaited) {
   if (source.version.needs_agent && !source.has_resolver) {
     return {{word_of(kinds::Reason::kAgentRequired),
              "This source needs the dynamod agent: add it to the workers' pods"},
             Scope::kModel};
   }
-  if (!source.resolution.failure)
+  if (!awaited.failure)
     return {{word_of(kinds::Reason::kResolving), "An agent is checking the source"}};
-  return failed(*source.resolution.failure, "The source cannot be used");
+  return failed(*awaited.failure, "The source cannot be used");
 }
 
 Readiness placed_and_ready(const ModelWorld& world) {
@@ -131,7 +132,8 @@ std::optional<Readiness> of_placement(const ModelWorld& world, const ModelPlan& 
               "The copies are not as the spec says, and stay as they are until spec.suspend is "
               "removed"}}};
   }
-  if (awaits_source(world, plan)) return unresolved(world.source);
+  if (awaits_source(world, plan))
+    return unresolved(world.source, awaited_resolution(world, plan.goal.versions));
   if (plan.update.holds_back() && !is_unattended(world)) {
     if (plan.update.state == UpdateTrial::State::kFailed)
       return failed(trial_failure(plan.update), "The new version cannot be loaded");
@@ -202,6 +204,10 @@ Readiness readiness(const ModelWorld& world, const ModelPlan& plan,
             Scope::kEndpoints,
             ConditionStatus::kUnknown};
   }
+  if (kinds::is_parked(world.model->metadata) && plan.goal.mode == Mode::kParked)
+    return {{word_of(kinds::Reason::kKept), "It keeps its version, and is not served"}};
+  if (status.gone)
+    return {{word_of(kinds::Reason::kSourceGone), gone_message(world)}, Scope::kModel};
   if (world.refusal) return {*world.refusal, Scope::kModel};
   if (plan.listing.holds_back() && status.ready_endpoints == status.total_endpoints)
     return {{word_of(kinds::Reason::kLoading),
@@ -249,7 +255,7 @@ Failure trial_failure(const UpdateTrial& trial) {
   return trial.failure.value_or(
       Failure{lora::EndpointReason::kLoadFailed,
               "its load has ended two engines, so it is tried again only after an edit or a new "
-              "value of dynamod.dev/reconcile"});
+              "value of dynamod.dev/retry"});
 }
 
 std::string failures_text(const std::vector<Failure>& failures) {

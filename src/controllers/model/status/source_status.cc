@@ -1,79 +1,85 @@
-// Derives the conditions FetchFailed and ContentDiffers. Neither changes Ready, because the loaded
-// copies keep serving.
+// Reports what reads of the source have found. None of it changes Ready, because the accepted
+// version keeps serving.
 #include <algorithm>
-#include <map>
-#include <span>
-#include <vector>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
-#include "base/text/utf8.h"
 #include "controllers/model/status/status_parts.h"
 #include "kinds/model/reasons.h"
-#include "protocol/lora/worker_text.h"
 
 namespace dynamod::controllers::model {
 
 namespace {
 
-constexpr std::size_t kDigestsInMessage = 3;
-constexpr std::size_t kPodsPerDigest = 3;
+bool is_read_planned(const ModelPlan& plan) {
+  return std::ranges::contains(plan.agenda.resolutions, Track::kRead);
+}
+
+// The failure of a lost version's read is left to the condition Degraded.
+const std::optional<Failure>& read_failure(const ModelWorld& world, const ModelPlan& plan) {
+  static const std::optional<Failure> kNoFailure;
+  const Resolution& read = world.source.read;
+  const std::string& request = plan.goal.versions.read_request;
+  const bool is_current = request.empty()
+                              ? world.applied && read.asked_request == world.applied->request
+                              : read.asked_request == request;
+  return is_current && is_read_planned(plan) ? read.failure : kNoFailure;
+}
+
+// A canary that serves hides the failure of its proposed successor.
+std::optional<Failure> canary_refusal(const ModelWorld& world, const CanaryResult& canary) {
+  if (canary.state != CanaryState::kServing || !canary.resolve_failure ||
+      kinds::proposal_of(*world.model).kind != kinds::Proposal::Kind::kCanaryFiles)
+    return std::nullopt;
+  return canary.resolve_failure;
+}
 
 }  // namespace
 
 std::optional<Obstacle> fetch_failure(const ModelWorld& world, const ModelPlan& plan) {
-  const kinds::DynamoModel& model = *world.model;
-  const Resolution& resolution = world.source.resolution;
-  if (plan.goal.mode == Mode::kDeleting || stall(world)) return std::nullopt;
-  // After a restart, the stored condition holds until the source has been tried again.
-  if (!resolution.failure)
-    return resolution.revision.empty() ? current_cause(world, kinds::kFetchFailedCondition)
-                                       : std::nullopt;
-  // These failures are reported by Ready or Degraded instead.
+  const SourceView& view = world.source;
   const Versions& versions = plan.goal.versions;
-  if (versions.awaits_secret || (is_on_demand(model) && versions.is_unresolved()))
+  if (plan.goal.mode == Mode::kDeleting || plan.goal.mode == Mode::kParked || stall(world))
     return std::nullopt;
-  const bool is_retried = world.source.interval || versions.is_unresolved();
-  if (!is_retried && resolution.generation != model.metadata.generation) return std::nullopt;
-  return Obstacle{std::string(to_string(resolution.failure->reason)),
-                  fmt::format("The source cannot be used, so what is loaded stays{}: {}",
-                              is_retried ? "" : " until dynamod.dev/reconcile gets a new value",
-                              resolution.failure->message)};
+  std::optional<Failure> failure = read_failure(world, plan);
+  if (!failure) failure = canary_refusal(world, plan.canary);
+  // While the model waits for the source, Ready or Degraded reports its failure instead.
+  if (!failure && !versions.is_unresolved() && !versions.awaits_secret) {
+    failure = view.look.failure;
+    if (!failure && versions.is_open()) failure = view.resolution.failure;
+  }
+  if (failure) {
+    return Obstacle{
+        std::string(to_string(failure->reason)),
+        fmt::format("The source cannot be used, so what is loaded stays{}: {}",
+                    view.interval ? "" : " until its files are proposed again", failure->message)};
+  }
+  // The stored condition holds until the source has been tried again.
+  const bool is_reading = !versions.read_request.empty() &&
+                          view.read.answered_request != versions.read_request;
+  const bool is_untried = view.interval ? view.look.state == SourceState::kUnknown || is_reading
+                                        : view.resolution.revision.empty();
+  return is_untried && !kinds::has_pending_proposal(*world.model) && !versions.begins_update
+             ? current_cause(world, kinds::kFetchFailedCondition)
+             : std::nullopt;
 }
 
-std::optional<Obstacle> content_difference(const ModelPlan& plan) {
-  std::map<std::string_view, std::vector<std::string_view>> digests;  // the pods of each
-  for (const EndpointPlan& one : plan.endpoints) {
-    if (!one.view.is_endpoint || one.state == CopyState::kAgentRequired) continue;
-    if (one.remaining() == Loaded::kOther) return std::nullopt;  // A rollout is in progress.
-    const auto& told = one.adapter.told;
-    // The agent's last list may be from before the load that has just ended.
-    if (one.remaining() == Loaded::kWanted && told && !told->digest.empty() &&
-        (told->source.empty() || one.adapter.source == told->source))
-      digests[told->digest].push_back(one.worker.pod_name);
-  }
-  if (digests.size() < 2) return std::nullopt;
-  std::vector<std::string> parts;
-  for (const auto& [digest, pods] : digests) {
-    if (parts.size() == kDigestsInMessage) break;
-    const std::span<const std::string_view> shown(pods.data(),
-                                                  std::min(pods.size(), kPodsPerDigest));
-    const std::size_t others = pods.size() - shown.size();
-    parts.push_back(fmt::format("{} on {}{}", lora::worker_text(digest), fmt::join(shown, ", "),
-                                others == 0 ? "" : fmt::format(" and {} more", others)));
-  }
-  return Obstacle{word_of(kinds::Reason::kDigestsDiffer),
-                  fmt::format("Workers hold {} versions of the source: {}. To load the current one "
-                              "everywhere, give the annotation dynamod.dev/reconcile a new value; "
-                              "to prevent this, set spec.source.digest or spec.source.interval",
-                              digests.size(), fmt::join(parts, "; "))};
-}
-
-bool has_unreported_request(const kinds::DynamoModel& model) {
-  const std::string_view value = model.metadata.annotation(kinds::kReconcileAnnotation);
-  return !value.empty() &&
-         cut_utf8(value, kHandledRequestBytesMax) != model.status.last_handled_reconcile_at;
+Text declined_revision(const ModelWorld& world, const ModelPlan& plan,
+                       const kinds::DynamoModelStatus& status) {
+  const Versions& versions = plan.goal.versions;
+  if (!world.source.interval || !status.accepted) return {};
+  const Text& stored = world.status().declined_revision;
+  if (plan.goal.mode != Mode::kActive) return stored;
+  if (read_failure(world, plan) && versions.read_request == followed_request(world))
+    return world.source.look.revision;
+  const bool is_known = world.source.look.state != SourceState::kUnknown &&
+                        (versions.read_request.empty() || world.source.read.has_found(versions.read_request));
+  if (versions.seen && (is_known || stored.empty())) return versions.seen->revision;
+  if (!is_known) return stored;
+  const kube::Condition* degraded =
+      kube::find_condition(status.conditions, kinds::kDegradedCondition);
+  const bool has_failed = degraded != nullptr && degraded->reason == kinds::Reason::kUpdateFailed;
+  return has_failed ? Text(versions.wanted.revision) : Text();
 }
 
 }  // namespace dynamod::controllers::model

@@ -15,9 +15,6 @@
 
 namespace dynamod::controllers::model {
 
-// Limits status.lastHandledReconcileAt, which copies an annotation that may have 256 kB.
-inline constexpr std::size_t kHandledRequestBytesMax = 256;
-
 // Flux reads this condition and not CanaryReady, and would otherwise call the model current.
 inline constexpr std::string_view kReconcilingCondition = "Reconciling";
 
@@ -53,11 +50,10 @@ void put_endpoints(const ModelWorld& world, const ModelPlan& plan, WallTime now,
 // Returns the Ready condition if status.weights decides it, and nothing if the endpoints do.
 [[nodiscard]] std::optional<Readiness> weights_readiness(const kinds::DynamoModelStatus& status);
 
-// These return the causes of the conditions Stalled, FetchFailed, ContentDiffers and Degraded.
+// These return the causes of the conditions Stalled, FetchFailed and Degraded.
 // Without a cause, the condition is removed from the status.
 [[nodiscard]] std::optional<Obstacle> stall(const ModelWorld& world);
 [[nodiscard]] std::optional<Obstacle> fetch_failure(const ModelWorld& world, const ModelPlan& plan);
-[[nodiscard]] std::optional<Obstacle> content_difference(const ModelPlan& plan);
 [[nodiscard]] std::optional<Obstacle> degradation(const ModelWorld& world, const ModelPlan& plan,
                                                   const kinds::DynamoModelStatus& status);
 
@@ -69,8 +65,9 @@ void put_endpoints(const ModelWorld& world, const ModelPlan& plan, WallTime now,
 // Like stored_cause(), but also returns nothing if the condition is about an earlier generation.
 [[nodiscard]] std::optional<Obstacle> current_cause(const ModelWorld& world, std::string_view type);
 
-// Whether the stored status is from before the current value of dynamod.dev/reconcile.
-[[nodiscard]] bool has_unreported_request(const kinds::DynamoModel& model);
+// Returns status.declinedRevision. `status` must already have its conditions.
+[[nodiscard]] Text declined_revision(const ModelWorld& world, const ModelPlan& plan,
+                                     const kinds::DynamoModelStatus& status);
 
 [[nodiscard]] Failure trial_failure(const UpdateTrial& trial);
 

@@ -48,9 +48,9 @@ void fit_on_demand_status(kinds::DynamoModelStatus& status) {
   // Ready usually repeats the message of EndpointsReady or Stalled, so those are shortened before
   // it.
   constexpr std::array kRepeats = {kinds::kServicesFoundCondition, kinds::kEndpointsReadyCondition};
-  constexpr std::array kCauses = {kinds::kStalledCondition,     kinds::kContentDiffersCondition,
-                                  kinds::kFetchFailedCondition, kinds::kCanaryReadyCondition,
-                                  kinds::kDegradedCondition,    kinds::kReadyCondition};
+  constexpr std::array kCauses = {kinds::kStalledCondition, kinds::kFetchFailedCondition,
+                                  kinds::kCanaryReadyCondition, kinds::kDegradedCondition,
+                                  kinds::kReadyCondition};
   shorten_messages(counted, kRepeats, kReadableMessageBytes);
   shorten_messages(counted, std::span(kCauses).first(kCauses.size() - 1), kReadableMessageBytes);
   shorten_messages(counted, kRepeats, kCutMark.size());

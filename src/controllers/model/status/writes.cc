@@ -19,10 +19,15 @@ void remove_absent_fields(json::value& patch) {
 }  // namespace
 
 json::value intent_patch(const kinds::DynamoModel& model, const std::optional<Applied>& applied,
-                         FinalizerChange finalizer, const std::optional<HistoryRecord>& history) {
+                         FinalizerChange finalizer, const std::optional<HistoryRecord>& history,
+                         const std::optional<std::vector<kinds::SeenFiles>>& seen) {
   json::object annotations;
   if (applied) annotations[kinds::kAppliedAnnotation] = encode_applied(*applied);
   if (history) annotations[kinds::kHistoryAnnotation] = encode_history(*history);
+  if (seen) {
+    annotations[kinds::kSeenAnnotation] = nullptr;
+    if (!seen->empty()) annotations[kinds::kSeenAnnotation] = kinds::encode_seen(*seen);
+  }
   json::object metadata;
   if (!annotations.empty()) metadata["annotations"] = std::move(annotations);
   if (finalizer != FinalizerChange::kKeep) {

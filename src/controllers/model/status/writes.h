@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <vector>
 
 #include "base/document/json.h"
 #include "controllers/model/planning/model_plan.h"
@@ -13,7 +14,8 @@ namespace dynamod::controllers::model {
 [[nodiscard]] json::value intent_patch(const kinds::DynamoModel& model,
                                        const std::optional<Applied>& applied,
                                        FinalizerChange finalizer,
-                                       const std::optional<HistoryRecord>& history = {});
+                                       const std::optional<HistoryRecord>& history = {},
+                                       const std::optional<std::vector<kinds::SeenFiles>>& seen = {});
 
 // JSON merge patch of the whole status: what the new one leaves out is taken away.
 [[nodiscard]] json::value status_patch(const kinds::DynamoModelStatus& status);

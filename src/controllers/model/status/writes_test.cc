@@ -45,7 +45,8 @@ TEST(StatusPatch, TakesAwayWhatTheNewStatusLeavesOut) {
   status.observed_generation = 2;
   EXPECT_EQ(encode_json(status_patch(status)),
             R"({"status":{"accepted":null,"adapter":null,"canary":null,"conditions":null,)"
-            R"("endpoints":null,"lastHandledReconcileAt":null,"loraFallbackCoveredEndpoints":null,)"
+            R"("declinedRevision":null,"endpoints":null,"gone":null,"lastHandledReconcileAt":null,)"
+            R"("lastHandledRetry":null,"loraFallbackCoveredEndpoints":null,)"
             R"("observedGeneration":2,"outdatedEndpoints":null,"readyEndpoints":0,)"
             R"("replicas":null,"selector":null,"servedBySpares":null,"sourceCause":null,"totalEndpoints":0}})");
 }

@@ -7,6 +7,7 @@
 #include "controllers/model/state/applied.h"
 #include "controllers/model/state/placement_view.h"
 #include "kinds/group_pod.h"
+#include "kinds/model/proposal.h"
 #include "kinds/model/reasons.h"
 #include "protocol/lora/base_model.h"
 #include "protocol/lora/discovery_slug.h"
@@ -133,13 +134,16 @@ Caches::Caches(runtime::InformerServices all, const std::string& name_space)
                    [](const kinds::DynamoModel& model) { return std::vector{base_key(model)}; });
   models.add_index(kAdaptersByBase, [](const kinds::DynamoModel& model) {
     const bool counts =
-        model.spec.model_type == kinds::ModelType::kLora && !model.metadata.deleting();
+        model.spec.model_type == kinds::ModelType::kLora && !model.metadata.deleting() &&
+        !kinds::is_parked(model.metadata);
     return counts ? std::vector{base_key(model)} : std::vector<std::string>{};
   });
   models.add_index(kByPolicy, [](const kinds::DynamoModel& model) {
-    const bool is_lora = model.spec.model_type == kinds::ModelType::kLora;
-    return std::vector{is_lora ? policy_key(base_key(model), model.spec.policy())
-                               : base_key(model)};
+    const bool takes_slots =
+        model.spec.model_type == kinds::ModelType::kLora &&
+        (is_placed(model) || !kinds::is_parked(model.metadata));
+    return std::vector{takes_slots ? policy_key(base_key(model), model.spec.policy())
+                                   : base_key(model)};
   });
   models.add_index(kByUid,
                    [](const kinds::DynamoModel& model) { return std::vector{model.metadata.uid}; });

@@ -25,7 +25,14 @@ using WeightsReason = weights::Reason;
 constexpr Duration kWeightsNewsPause = std::chrono::seconds(1);
 constexpr Duration kWeightsProgressPause = std::chrono::seconds(5);
 constexpr std::int64_t kWeightsProgressSteps = 50;
-constexpr std::size_t kRetryTokenBytesMax = 256;
+constexpr std::size_t kRetryTokenBytesMax = 128;
+
+// A new value of either annotation ends the pause after a failure.
+std::string retry_token(const kube::ObjectMeta& metadata) {
+  return fmt::format("{}{}",
+                     cut_utf8(metadata.annotation(kinds::kReconcileAnnotation), kRetryTokenBytesMax),
+                     cut_utf8(metadata.annotation(kinds::kRetryAnnotation), kRetryTokenBytesMax));
+}
 
 // What holds for all workers.
 struct WeightsGoal {
@@ -183,8 +190,7 @@ WeightsGoal plan_goal(const WeightsWorld& world, WeightsPlan& plan) {
                 .include = spec.source->include,
                 .terms = *std::move(terms),
                 .allows_code = !kinds::source_rules(*world.policy, metadata.ns).signers.empty(),
-                .retry = std::string(cut_utf8(metadata.annotation(kinds::kReconcileAnnotation),
-                                              kRetryTokenBytesMax))};
+                .retry = retry_token(metadata)};
   plan_pin(world, spec, record, goal, plan);
   check_running_workers(world, goal);
   return goal;

@@ -32,6 +32,8 @@ std::vector<DemandChange> DemandReports::set(const Text& pod_uid, const worker::
   }
   for (const worker::ResidentCopy& copy : list.resident)
     now[copy.uid].push_back({pod_uid, copy.source, copy.revision, copy.digest});
+  for (const worker::ResidentCopy& copy : list.first_loads)
+    now[copy.uid].push_back({pod_uid, copy.source, copy.revision, copy.digest, {}, true});
   for (const worker::VersionFailure& failure : list.failures) {
     const auto& version = failure.version;
     const lora::EndpointReason reason =

@@ -230,7 +230,7 @@ Async<> WorkerPool::run_order(WorkerPtr worker, Operation started) {
 
 Task<worker::Outcome> WorkerPool::carry_out(WorkerPtr worker, Operation order) {
   const worker::WorkerAddress address = worker->queue.identity().worker_address();
-  const lora::SourceTerms source_terms =
+  lora::SourceTerms source_terms =
       order.terms.source ? *order.terms.source : lora::SourceTerms();
   const bool has_agent = worker->queue.traits().has_agent;
   // Another container may have taken over the port while the operation was queued.
@@ -253,6 +253,7 @@ Task<worker::Outcome> WorkerPool::carry_out(WorkerPtr worker, Operation order) {
   }
   services_.faults.at("worker.before_load");
   const CopyTerms terms = worker->queue.traits().has_agent ? order.terms : CopyTerms{};
+  if (!terms.digest.empty()) source_terms.digest = terms.digest.str();
   const PeerHints hints = order.hints ? *order.hints : PeerHints();
   const worker::LoadRequest wanted{.name = order.name.str(),
                                    .uri = order.uri.str(),

@@ -212,8 +212,9 @@ Async<> run_add(Session& session, Arguments arguments) {
   const kube::ObjectKey key{model.ns, ui::object_name_for(model.name)};
   if (!session.wants_document()) {
     const std::string dry = dry_run == "server" ? " (server dry run)" : " (dry run)";
-    CO_CHECK(Session::print(
-        fmt::format("dynamomodel.nvidia.com/{} created{}\n", key.name, is_dry ? dry : "")));
+    const bool was_kept = find_in(created.as_object(), "status.observedGeneration") != nullptr;
+    CO_CHECK(Session::print(fmt::format("dynamomodel.nvidia.com/{} {}{}\n", key.name,
+                                        was_kept ? "configured" : "created", is_dry ? dry : "")));
   }
   bool has_workers = true;
   if (is_base && !is_dry) has_workers = co_await has_waiting_pods(session, key.name);

@@ -124,6 +124,10 @@ AddOutcome AddJudge::judge(const view::View& view, const view::Model& model, Ste
                     : model.health == view::Health::kReady)
     return AddOutcome::kReady;
   if (model.health == view::Health::kProgressing) return AddOutcome::kWaiting;
+  // The check of a version that has never loaded has already tried several workers.
+  if (model.reason == kinds::Reason::kLoadsFailing && model.digest.empty() &&
+      !model.has_pending_request)
+    return AddOutcome::kFailed;
   // The view's own reasons, such as NoStatus, are not in the table.
   const bool has_failed = kinds::find_reason(model.reason).word.empty() ||
                           model.health == view::Health::kSuspended ||

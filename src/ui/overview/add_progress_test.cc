@@ -32,6 +32,7 @@ TEST(AddJudge, WaitsOnlyWhileWaitingCanHelp) {
   const view::View starting{.workers = {{.is_ready = false}}, .gateways = {{.is_ready = false}}};
   for (const auto& [reason, alone, while_pods_start] : {std::tuple{"SourceNotFound", 0, 0},
                                                         {"NameConflict", 0, 0},
+                                                        {"LoadsFailing", 0, 0},
                                                         {"NoStatus", 0, 0},
                                                         {"Idle", 0, 0},
                                                         {"SourceUnavailable", 35, 35},

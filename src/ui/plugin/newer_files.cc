@@ -30,21 +30,11 @@ std::optional<lora::SourceUri> directory_to_compare(const kinds::DynamoModel& mo
   return *std::move(uri);
 }
 
-// The operator records no files that it has refused, but the token of a command's proposal is its
-// time, on the clock that stamps the files.
 bool were_proposed(const kinds::DynamoModel& model, const adapter::Snapshot& listed) {
-  using enum kinds::Proposal::Kind;
-  const kinds::Proposal proposal = kinds::proposal_of(model);
-  const auto& canary = model.spec.canary;
-  const bool is_elsewhere =
-      canary && model.spec.source && canary->source.uri != model.spec.source->uri;
-  if (proposal.kind == kVersion || (proposal.kind == kCanaryFiles && is_elsewhere)) return false;
-  const std::string_view value = model.metadata.annotation(kinds::kReconcileAnnotation);
-  const Result<WallTime> proposed_at = parse_time(value.substr(value.rfind(' ') + 1));
-  return proposal.digest.empty() && proposed_at &&
-         std::ranges::all_of(listed.files, [&proposed_at](const adapter::SourceFile& file) {
-           return file.written_at && *file.written_at < *proposed_at;
-         });
+  const std::optional<WallTime> proposed_at = files_proposed_at(model);
+  return std::ranges::all_of(listed.files, [&proposed_at](const adapter::SourceFile& file) {
+    return proposed_at && file.written_at && *file.written_at < *proposed_at;
+  });
 }
 
 bool is_known_content(const kinds::DynamoModel& model, const std::string& digest) {
@@ -72,6 +62,22 @@ Async<std::string> hash_listed_files(adapter::Source* directories, lora::SourceU
 }
 
 }  // namespace
+
+std::optional<WallTime> files_proposed_at(const kinds::DynamoModel& model) {
+  const std::string_view value = model.metadata.annotation(kinds::kReconcileAnnotation);
+  std::string_view time = value.substr(value.rfind(' ') + 1);
+  const kinds::Proposal proposal = kinds::proposal_of(model);
+  const auto& canary = model.spec.canary;
+  const bool is_for_other_uri = proposal.kind == kinds::Proposal::Kind::kCanaryFiles && canary &&
+                                model.spec.source && canary->source.uri != model.spec.source->uri;
+  if (time.starts_with(kRefusedTokenWord)) {
+    time.remove_prefix(kRefusedTokenWord.size());
+  } else if (!proposal.digest.empty() || is_for_other_uri) {
+    return std::nullopt;
+  }
+  const Result<WallTime> parsed = parse_time(time);
+  return parsed ? std::optional(*parsed) : std::nullopt;
+}
 
 Task<std::set<std::string>> find_newer_files(adapter::Source* directories,
                                              std::vector<kinds::DynamoModel> models,

@@ -6,18 +6,29 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "adapter/sources/source.h"
 #include "base/async.h"
+#include "base/system/clock.h"
 #include "kinds/model/dynamo_model.h"
 
 namespace dynamod::ui {
 
 // One `list` hashes no more than this, which takes about a second.
 inline constexpr std::uint64_t kHashedBytesMax = std::uint64_t{512} << 20;
+
+// The operator records no files that it has refused. But the token of a command's proposal is its
+// time, so files that were written before it have been proposed. A rollback after a refusal appends
+// this word and that time to its own token.
+inline constexpr std::string_view kRefusedTokenWord = "refused=";
+
+// Returns when a command has last proposed the files of spec.source, if the annotation shows that.
+[[nodiscard]] std::optional<WallTime> files_proposed_at(const kinds::DynamoModel& model);
 
 // Returns their UIDs. `directories` reads file:// URIs. Beyond `hashed_bytes_max`, files that were
 // written since count as newer without being read. It can be cancelled within a file.

@@ -6,6 +6,7 @@
 #include "base/text/timestamp.h"
 #include "protocol/lora/source_prefix.h"
 #include "protocol/lora/source_uri.h"
+#include "ui/plugin/newer_files.h"
 #include "ui/rollout/history.h"
 #include "ui/rollout/progress.h"
 
@@ -206,7 +207,11 @@ Result<Undo> plan_undo(const kinds::DynamoModel& model,
 
 json::object edit_annotations(const kinds::DynamoModel& model,
                               const std::optional<kinds::Proposal>& proposal, WallTime now) {
-  const std::string token = format_micro_time(now);
+  std::string token = format_micro_time(now);
+  const std::optional<WallTime> refused_at = ui::files_proposed_at(model);
+  if (proposal && proposal->kind == ProposalKind::kVersion && has_refused_files(model) &&
+      refused_at)
+    token += fmt::format(" {}{}", ui::kRefusedTokenWord, format_micro_time(*refused_at));
   json::object annotations;
   if (proposal) annotations[kinds::kReconcileAnnotation] = kinds::encode_proposal(*proposal, token);
   if (kinds::is_parked(model.metadata)) {

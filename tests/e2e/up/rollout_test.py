@@ -4,9 +4,14 @@ import json
 import re
 import shlex
 import shutil
+from pathlib import Path
+
+import pytest
 
 from conftest import eventually
 from harness.paths import REPOSITORY
+from harness.up import lora
+from plugin_fleet import BASE
 
 
 def digest(plugin, name: str, *flags: str) -> str:
@@ -23,6 +28,19 @@ def history(plugin, name: str) -> list[tuple[str, str]]:
 
 def update(plugin, name: str, uri: str) -> None:
     plugin.kubectl("patch", "dynamomodel", name, "--type=merge", "-p", json.dumps({"spec": {"source": {"uri": uri}}}))
+
+
+def overwrite(uri: str, example: str) -> None:
+    # A plain copy gives the files a new modification time, as a trainer does.
+    source, directory = REPOSITORY / "examples/adapters" / example, uri.removeprefix("file://")
+    shutil.copytree(source, directory, dirs_exist_ok=True, copy_function=shutil.copyfile)
+
+
+def spoil(uri: str) -> None:
+    """Writes NaN into the weights."""
+    with Path(uri.removeprefix("file://"), "adapter_model.safetensors").open("r+b") as weights:
+        weights.seek(300_000)
+        weights.write(b"\xff" * 8)
 
 
 def test_a_canary_is_tried_promoted_and_rolled_back(plugin):
@@ -45,7 +63,7 @@ def test_a_canary_is_tried_promoted_and_rolled_back(plugin):
     eventually(lambda: digest(plugin, "release", "--version", "stable") == new, "the promoted version")
     assert history(plugin, "release") == [("Served", first), ("Current", second)]
 
-    assert "pins them" not in plugin.dynamo("rollout", "undo", "release").stderr
+    plugin.dynamo("rollout", "undo", "release")
     eventually(lambda: digest(plugin, "release") == old, "the first version")
 
 
@@ -81,7 +99,7 @@ def test_a_canary_keeps_its_weights_while_the_model_is_scaled_to_zero(plugin):
     assert digest(plugin, "resting", "--version", "canary") == tested
 
 
-def test_undo_skips_failed_updates_and_pins_overwritten_files(plugin):
+def test_undo_skips_failed_updates_and_returns_to_overwritten_files(plugin):
     first = plugin.adapter("undone-1", "pirate")
     plugin.add_model("undone", first)
     plugin.wait_ready("undone")
@@ -97,9 +115,9 @@ def test_undo_skips_failed_updates_and_pins_overwritten_files(plugin):
     update(plugin, "undone", plugin.adapter("undone-2", "robot"))
     plugin.dynamo("rollout", "status", "undone")
     shutil.copytree(REPOSITORY / "examples/adapters/robot", first.removeprefix("file://"), dirs_exist_ok=True)
-    assert f"pins them: {old}" in plugin.dynamo("rollout", "undo", "undone").stderr
+    assert f"{first} ({old}) is served" in plugin.dynamo("rollout", "undo", "undone").stdout
     assert digest(plugin, "undone") == old
-    assert plugin.kubectl("get", "dynamomodel", "undone", "-o=jsonpath={.spec.source.digest}").startswith(old)
+    assert plugin.kubectl("get", "dynamomodel", "undone", "-o=jsonpath={.spec.source.digest}") == ""
 
 
 def test_an_undo_that_does_not_wait_returns_to_overwritten_files(plugin):
@@ -111,8 +129,65 @@ def test_an_undo_that_does_not_wait_returns_to_overwritten_files(plugin):
     plugin.dynamo("rollout", "status", "hurried")
     shutil.copytree(REPOSITORY / "examples/adapters/robot", first.removeprefix("file://"), dirs_exist_ok=True)
     plugin.dynamo("rollout", "undo", "hurried", "--wait=false")
-    plugin.wait_ready("hurried")
+    plugin.dynamo("rollout", "status", "hurried")
     assert digest(plugin, "hurried") == old
+
+
+@pytest.mark.parametrize("policy", ["All", "OnDemand"])
+def test_one_uri_serves_version_after_version(plugin, policy):
+    name = f"reused-{policy.lower()}"
+    uri = plugin.adapter(name, "pirate")
+
+    def is_offered():
+        listed = json.loads(plugin.dynamo("list", "-o", "json").stdout)["models"]
+        return next(model["newerFiles"] for model in listed if model["name"] == name)
+
+    def answers(weights, *flags):
+        eventually(lambda: digest(plugin, name, *flags) == weights, f"the answer of {weights}")
+
+    plugin.dynamo("add", name, uri, f"--base={BASE}", f"--placement={policy}")
+    first = digest(plugin, name)
+    assert "already its stable version" in plugin.dynamo("canary", "set", name, uri, status=1).stderr
+    assert "unchanged" in plugin.dynamo("set", name, uri).stdout
+
+    overwrite(uri, "robot")
+    assert is_offered()
+    second = re.search(r"sha256:\w+", plugin.dynamo("canary", "set", name, uri, "--weight=10").stdout)[0]
+    assert plugin.dynamo("canary", "set", name, uri).stdout.endswith(f"({second}) gets 10 % of the requests\n")
+    answers(first, "--version=stable")
+    plugin.dynamo("canary", "abort", name)
+    assert not is_offered()
+    plugin.dynamo("canary", "set", name, uri)
+    plugin.dynamo("canary", "promote", name)
+    answers(second)
+
+    spoil(uri)
+    assert "NaN" in plugin.dynamo("set", name, uri, status=1).stderr
+    assert not is_offered()
+    assert "keeps its version" in plugin.dynamo("rollout", "undo", name).stdout
+    assert not is_offered()
+    answers(second)
+    assert f"({first}) is served" in plugin.dynamo("rollout", "undo", name).stdout
+    answers(first)
+
+    overwrite(uri, "robot")
+    assert f"({second}) is served" in plugin.dynamo("set", name, uri).stdout
+    plugin.dynamo("delete", name)
+
+
+def test_weights_on_demand_are_checked_at_once_or_called_unchecked(plugin):
+    uri = plugin.adapter("diverged", "pirate")
+    spoil(uri)
+    added = plugin.dynamo("add", "diverged-1", uri, f"--base={BASE}", "--placement=OnDemand", status=1)
+    assert "NaN" in added.stderr
+    manifest = json.dumps(lora("diverged-2", BASE, uri, placement={"policy": "OnDemand"}))
+    assert "NaN" in plugin.dynamo("apply", "-f", "-", stdin=manifest, status=1).stderr
+
+    plugin.add_model("diverged-3", uri, placement={"policy": "OnDemand"})
+    assert "not checked yet" in plugin.dynamo("rollout", "status", "diverged-3").stdout
+    assert re.search(r"diverged-3 +adapter +Ready, unchecked", plugin.dynamo("list").stdout)
+    assert "dynamod.dev/retry" in plugin.dynamo("why", "diverged-3").stdout
+    plugin.kubectl("delete", "dynamomodels", "diverged-1", "diverged-2", "diverged-3")
 
 
 def test_undo_ignores_a_change_of_the_interval_and_never_suggests_itself(plugin):

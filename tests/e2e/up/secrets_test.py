@@ -77,7 +77,7 @@ def endpoint_with(machine, name: str, text: str) -> str:
         for endpoint in machine.get("dynamomodel", name).get("status", {}).get("endpoints", []):
             found = f"{endpoint.get('reason')}: {endpoint.get('message', '')}"
         if text not in found and found.startswith("SourceDenied") and time.monotonic() > next_retry:
-            machine.kubectl("annotate", "--overwrite", "dynamomodel", name, f"dynamod.dev/reconcile={next_retry}")
+            machine.kubectl("annotate", "--overwrite", "dynamomodel", name, f"dynamod.dev/retry={next_retry}")
             next_retry = time.monotonic() + SECRET_CACHE_SECONDS
         return text in found
 

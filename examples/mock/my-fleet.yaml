@@ -22,7 +22,6 @@ spec:
                 - agent
                 - --engine=mock
                 - --base-model=Qwen/Qwen3-0.6B
-                - --cache-dir=adapters
                 - --host-slots=32
                 - --batch-slots=8
                 - --mock-load-time=200ms

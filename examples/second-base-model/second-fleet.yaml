@@ -18,4 +18,4 @@ spec:
           containers:
             - name: main
               image: dynamod
-              args: [agent, --engine=mock, --base-model=Qwen/Qwen3-1.7B, --cache-dir=adapters]
+              args: [agent, --engine=mock, --base-model=Qwen/Qwen3-1.7B]

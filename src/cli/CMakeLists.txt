@@ -22,7 +22,7 @@ dynamod_layer(cli
     plugin/diagnosis_commands.cc plugin/source_argument.cc
     serve/adapter_checker.cc serve/answer_warnings.cc serve/base_model.cc serve/running_engine.cc serve/serve_command.cc serve/serve_directory.cc
     serve/between_saves.cc serve/checkpoint_follower.cc serve/serve_guide.cc serve/served_models.cc serve/serve_preparation.cc
-    serve/adapter_intake.cc serve/serve_memory.cc serve/snapshot_keeper.cc plugin/source_snapshot.cc
+    serve/adapter_intake.cc serve/serve_memory.cc
     serve/start_check.cc serve/room_raiser.cc serve/source_survey.cc
   TESTS
     gateway_flags_test.cc manifests_command_test.cc plugin/namespace_workers_test.cc plugin/plugin_test.cc

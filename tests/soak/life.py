@@ -29,7 +29,7 @@ LEAD_SECONDS = {
     Clients.WAKING: 0.5,
 }
 AFTERMATH_SECONDS = 5
-_HOLDS = "node/pods/*/volumes/dynamod-adapters/holds/*/" + "?" * 64
+_HOLDS = "cache/holds/*/" + "?" * 64
 _KINDS = "all,dynamomodels,dynamocomponentdeployments,controllerrevisions,endpointslices,sa,roles,rolebindings,pdb,cm"
 
 

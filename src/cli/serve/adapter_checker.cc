@@ -77,7 +77,8 @@ Task<> AdapterChecker::stop() {
 }
 
 Async<> AdapterChecker::open() {
-  adapter::CacheOptions cache{.root = cache_dir_, .keep_free_percent = kCheckerFreePercent};
+  adapter::CacheOptions cache{
+      .root = cache_dir_, .keep_free_percent = kCheckerFreePercent, .is_swept = true};
   if (const std::string size = env_.get("DYNAMOD_CACHE_SIZE"); !size.empty()) {
     Result<std::uint64_t> bytes = parse_size(size);
     if (!bytes) co_return std::unexpected(std::move(bytes).error().within("DYNAMOD_CACHE_SIZE"));

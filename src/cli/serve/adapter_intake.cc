@@ -8,13 +8,13 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "adapter/copies/record_files.h"
-#include "base/document/json_fields.h"
-#include "base/text/timestamp.h"
+#include "adapter/cache/cache.h"
+#include "adapter/local_files.h"
 #include "base/with_timeout.h"
 #include "cli/serve/between_saves.h"
-#include "cli/serve/serve_directory.h"
-#include "kinds/names.h"
+#include "kinds/model/folder_model.h"
+#include "kinds/model/local_source.h"
+#include "kinds/model/proposal.h"
 #include "ui/check_report.h"
 #include "ui/shell_command.h"
 #include "ui/terminal_text.h"
@@ -44,9 +44,9 @@ bool is_on_demand_model(const kinds::DynamoModel& model) {
   return model.spec.policy() == kinds::PlacementPolicy::kOnDemand;
 }
 
-std::string known_digest(const kinds::DynamoModel& model) {
-  if (!model.spec.source) return "";
-  return kinds::snapshots_of(model).value_or(kinds::Snapshots()).digest_of(*model.spec.source);
+// The start neither reads nor waits for such a model.
+bool is_dormant(const kinds::DynamoModel& model) {
+  return kinds::is_parked(model.metadata) || kinds::is_folder_model(model.metadata);
 }
 
 }  // namespace
@@ -66,34 +66,45 @@ AdapterIntake::AdapterIntake(ProcessDoors& doors, const ServeOptions& options,
 
 Async<AdapterNeeds> AdapterIntake::run() {
   std::vector<serve::RememberedModel>& live = setup_.memory.recalled.live;
-  for (serve::RememberedModel& one : live) remembered_.emplace(one.model.spec.model_name, &one);
+  for (serve::RememberedModel& one : live) {
+    const kinds::DynamoModel& model = one.model;
+    const bool is_parked = kinds::is_parked(model.metadata);
+    if (kinds::is_folder_model(model.metadata) || (is_parked && serve::is_published(model)))
+      continue;
+    // A parked model has given up its name.
+    serve::RememberedModel*& owner = remembered_[model.spec.model_name];
+    if (owner == nullptr || (!is_parked && kinds::is_parked(owner->model.metadata))) owner = &one;
+  }
+  // The user has deleted or added these since they left the command line.
+  std::erase_if(setup_.memory.last_start, [this](const auto& named) {
+    const serve::RememberedModel* one = remembered(named.first);
+    return named.second.has_left && (one == nullptr || !kinds::is_parked(one->model.metadata));
+  });
   const serve::AdapterSearch search = search_adapters();
   (void)setup_.tracker.update(search, doors_.clock->now());
   setup_.refusals = search.problems;
 
+  park_and_unpark(search);
   serve::ModelManifests& manifests = setup_.manifests.emplace(setup_.plan);
   fit_kept_adapters(manifests.kept_max());
-  for (const serve::RememberedModel& one : live) {
-    const kinds::DynamoModel& model = one.model;
-    const bool leaves = absent_.leaving.contains(model.spec.model_name);
-    manifests.remember(model.spec.model_name, model.metadata.name,
-                       !leaves && !is_on_demand_model(model));
-    if (leaves) {
-      setup_.leaving[model.spec.model_name] = model.metadata.name;
-      changes_.push_back(model.spec.model_name +
-                         " is removed with its history, as the command line no longer includes it");
-    } else {
-      setup_.kept.insert(model.metadata.name);
-    }
+  for (const auto& [name, one] : remembered_) {
+    const kinds::DynamoModel& model = one->model;
+    manifests.remember(name, model.metadata.name, !is_dormant(model) && !is_on_demand_model(model));
   }
-  for (const std::string& name : absent_.leaving) setup_.leaving.try_emplace(name);
+  for (const serve::RememberedModel& one : live) {
+    const kube::ObjectMeta& metadata = one.model.metadata;
+    manifests.remember(one.model.spec.model_name, metadata.name, false);
+    if (!is_dormant(one.model)) setup_.kept.insert(metadata.name);
+    if (const auto since = kinds::gone_checkpoint_since(metadata))
+      setup_.gone[metadata.name] = *since;
+  }
   if (!search.adapters.empty() || !search.problems.empty() || !setup_.kept.empty())
     say_("Checking the adapters:");
   for (const serve::FoundAdapter& adapter : search.adapters) {
     if (!is_unchanged(adapter)) co_await take_changed(adapter);
   }
   for (serve::RememberedModel& one : live) {
-    if (!absent_.leaving.contains(one.model.spec.model_name)) co_await take_remembered(&one);
+    if (!is_dormant(one.model)) co_await take_remembered(&one);
   }
   if (healthy_ > kListedAdaptersMax)
     say_(fmt::format("  ok       {} more", healthy_ - kListedAdaptersMax));
@@ -109,7 +120,7 @@ Async<AdapterNeeds> AdapterIntake::run() {
   co_return needs_;
 }
 
-// A directory that has lost its files is no error while their snapshots serve.
+// A directory that has lost its files is no error while the cache has them.
 serve::AdapterSearch AdapterIntake::search_adapters() {
   const auto mode = options_.watch ? serve::SearchMode::kWatch : serve::SearchMode::kOnce;
   serve::LastStart served = setup_.memory.last_start;
@@ -143,56 +154,69 @@ serve::AdapterSearch AdapterIntake::search_adapters() {
   return search;
 }
 
+// An adapter that leaves the command line keeps its entry, so that its return undoes no release.
+void AdapterIntake::park_and_unpark(const serve::AdapterSearch& search) {
+  serve::LastStart& start = setup_.memory.last_start;
+  for (const std::string& name : absent_.leaving) {
+    serve::RememberedModel* one = remembered(name);
+    if (one == nullptr) {
+      start.erase(name);
+    } else {
+      start.at(name).has_left = true;
+      serve::park(one->model, doors_.clock->wall());
+      changes_.push_back(fmt::format(
+          "{} is no longer served, as the command line no longer includes it; `dynamod delete {}` "
+          "erases it",
+          name, one->model.metadata.name));
+    }
+  }
+  std::set<std::string> named = absent_.stranded;
+  for (const serve::FoundAdapter& adapter : search.adapters) named.insert(adapter.name);
+  for (const std::string& name : named) {
+    serve::RememberedModel* one = remembered(name);
+    if (one == nullptr || !kinds::is_parked(one->model.metadata)) continue;
+    serve::unpark(one->model);
+    if (const auto entry = start.find(name); entry != start.end()) entry->second.has_left = false;
+    changes_.push_back(name + " is served again");
+  }
+}
+
 // With fewer host slots than before, the kept adapters could leave none for an update or for a load
 // on demand. Those of the command line then give way, as they would at a first start.
 void AdapterIntake::fit_kept_adapters(std::size_t kept_max) {
   std::vector<serve::RememberedModel*> kept;
   for (serve::RememberedModel& one : setup_.memory.recalled.live) {
     const kinds::DynamoModelSpec& spec = one.model.spec;
-    if (one.is_from_command_line && !spec.placement && !spec.suspend &&
-        !absent_.leaving.contains(spec.model_name))
+    if (one.is_from_command_line && !spec.placement && !spec.suspend && !is_dormant(one.model))
       kept.push_back(&one);
   }
   if (kept.size() <= kept_max) return;
-  for (serve::RememberedModel* one : std::span(kept).subspan(kept_max))
+  for (serve::RememberedModel* one : std::span(kept).subspan(kept_max)) {
     one->model.spec.placement = {.policy = kinds::PlacementPolicy::kOnDemand};
+    ++one->model.metadata.generation;
+  }
   changes_.push_back(fmt::format("the engine has fewer host slots, so it loads {} on demand",
                                  adapters_text(kept.size() - kept_max)));
 }
 
 bool AdapterIntake::is_unchanged(const serve::FoundAdapter& adapter) {
-  serve::RememberedModel* known = remembered(adapter.name);
-  kinds::DynamoModel* model = known == nullptr ? nullptr : &known->model;
+  const serve::RememberedModel* known = remembered(adapter.name);
+  serve::LastStart& start = setup_.memory.last_start;
   const serve::SeenFiles seen =
-      known == nullptr
-          ? serve::seen_files(adapter, setup_.memory.last_start, nullptr)
-          : serve::seen_files(adapter, setup_.memory.last_start, model, known->history);
+      known == nullptr ? serve::seen_files(adapter, start, nullptr)
+                       : serve::seen_files(adapter, start, &known->model, known->history);
   if (!seen.is_same_source) return false;
-  serve::NamedAdapter& named = setup_.memory.last_start.at(adapter.name);
-  std::optional<kinds::Snapshots> snapshots = model ? kinds::snapshots_of(*model) : std::nullopt;
+  std::string digest = start.contains(adapter.name) ? start.at(adapter.name).digest : "";
   if (!seen.accepts_any && seen.stamp != adapter.stamp) {
     const auto content =
         seen.digests.empty() ? std::nullopt : adapter::read_local_content(adapter.path);
     if (!content || !seen.digests.contains(content->digest)) return false;
-    named.digest = content->digest;
-    if (snapshots)
-      snapshots->note_seen({adapter.uri, content->stamp, content->digest}, model->spec);
+    digest = content->digest;
   }
-  named.stamp = adapter.stamp;
+  start[adapter.name] = {adapter.uri, adapter.stamp, std::move(digest)};
   setup_.tracker.done(adapter);
   ++named_and_served_;
-  if (model == nullptr) {
-    deleted_.push_back(adapter.name);
-    return true;
-  }
-  kube::Labels& annotations = model->metadata.annotations;
-  if (snapshots)
-    annotations[std::string(kinds::kSnapshotsAnnotation)] = kinds::encode_snapshots(*snapshots);
-  // A start takes what a remote source has now, which only an OnDemand model must be told.
-  const auto& source = model->spec.source;
-  if (adapter.path.empty() && is_on_demand_model(*model) && source && source->uri == adapter.uri &&
-      source->digest.empty())
-    annotations[std::string(kinds::kReconcileAnnotation)] = format_micro_time(doors_.clock->wall());
+  if (known == nullptr) deleted_.push_back(adapter.name);
   return true;
 }
 
@@ -202,7 +226,7 @@ Task<> AdapterIntake::take_changed(serve::FoundAdapter adapter) {
   serve::ModelManifests& manifests = *setup_.manifests;
   const serve::RememberedModel* earlier = remembered(adapter.name);
   const bool is_local = !adapter.path.empty();
-  const bool has_served = earlier != nullptr && !known_digest(earlier->model).empty();
+  const bool has_served = earlier != nullptr && !serve::accepted_digest(earlier->model).empty();
   const bool reads_weights = !options_.dry_run && (manifests.is_kept(adapter.name) ||
                                                    (is_local && (options_.watch || has_served)));
   const CheckDepth depth = reads_weights ? CheckDepth::kWeights : CheckDepth::kHeader;
@@ -217,7 +241,7 @@ Task<> AdapterIntake::take_changed(serve::FoundAdapter adapter) {
   if (checked || checked.error().kind == Error::Kind::kInvalid) setup_.tracker.done(adapter);
   const std::string digest = checked && is_local && reads_weights ? checked->digest : "";
   Result<json::object> manifest =
-      checked ? manifests.manifest(adapter, digest) : std::unexpected(checked.error());
+      checked ? manifests.manifest(adapter) : std::unexpected(checked.error());
   if (!manifest) {
     refuse(adapter.name, refusal_text(adapter, manifest.error()));
     setup_.refused.emplace_back(adapter, manifest.error());
@@ -225,15 +249,15 @@ Task<> AdapterIntake::take_changed(serve::FoundAdapter adapter) {
   }
   if (earlier != nullptr) {
     setup_.kept.erase(earlier->model.metadata.name);
-    const bool is_update = has_served ? known_digest(earlier->model) != digest
+    const bool is_update = has_served ? serve::accepted_digest(earlier->model) != digest
                                       : earlier->model.spec.source->uri != adapter.uri;
     if (is_update)
       changes_.push_back(adapter.name + " gets new files" +
                          (earlier->model.spec.canary ? ", and keeps its canary" : "") +
                          "; `dynamod rollout undo` goes back");
   }
-  setup_.models.push_back({adapter, *std::move(manifest), earlier != nullptr});
-  setup_.memory.fetched.insert(checked->digest);
+  setup_.models.push_back({adapter, *std::move(manifest), digest, earlier != nullptr});
+  if (!checked->digest.empty()) setup_.memory.fetched.insert(checked->digest);
   ++named_and_served_;
   count(*checked);
   list(adapter.name, *checked);
@@ -266,12 +290,12 @@ void AdapterIntake::refuse(const std::string& name, std::string text) {
 // The previous version counts too, so that a rollback fits the engine. One that cannot be read is
 // left to the workers, whose failure the start then reports.
 Task<> AdapterIntake::take_remembered(serve::RememberedModel* remembered) {
-  kinds::DynamoModel& model = remembered->model;
+  const kinds::DynamoModel& model = remembered->model;
   if (model.spec.model_type != kinds::ModelType::kLora) co_return;
   const bool is_kept = setup_.kept.contains(model.metadata.name);
   const std::vector<kinds::ModelSource> sources = serve::needed_sources(model, remembered->history);
   for (const kinds::ModelSource& source : sources) {
-    const auto checked = co_await read_remembered(source, model.metadata.uid);
+    const auto checked = co_await read_remembered(source);
     const bool is_current = is_kept && &source == &sources.front();
     if (checked) count(*checked);
     if (checked && is_current) list(model.spec.model_name, *checked);
@@ -280,25 +304,16 @@ Task<> AdapterIntake::take_remembered(serve::RememberedModel* remembered) {
         checked.error().kind != Error::Kind::kUnavailable)
       setup_.unloadable[model.metadata.name] = report_line(checked.error().message);
   }
-  // New workers would otherwise load the directory's present files.
-  if (is_kept && model.spec.source && !is_on_demand_model(model))
-    model.spec.source->digest = known_digest(model);
 }
 
-Async<CheckedAdapter> AdapterIntake::read_remembered(kinds::ModelSource source, std::string uid) {
-  const std::string& cache_dir = setup_.plan.machine->cache_dir;
-  const auto cached_uri = [&cache_dir](const std::string& digest) {
-    return "file://" +
-           adapter::Cache({.root = cache_dir}).folder_of(digest.substr(digest.find(':') + 1));
-  };
+Async<CheckedAdapter> AdapterIntake::read_remembered(kinds::ModelSource source) {
   std::vector<std::string> uris;
-  if (!source.digest.empty()) uris.push_back(cached_uri(source.digest));
-  const bool is_local = !kinds::local_path(source.uri).empty();
-  if (is_local || (!has_slow_source_ && !source.secret_ref)) uris.push_back(source.uri);
-  if (!is_local) {
-    for (const std::string& digest : adapter::load_record(cache_dir, uid).served)
-      uris.push_back(cached_uri(digest));
+  if (const std::string& digest = source.digest; !digest.empty()) {
+    const adapter::Cache cache({.root = setup_.plan.machine->cache_dir});
+    uris.push_back("file://" + cache.folder_of(digest.substr(digest.find(':') + 1)));
   }
+  if (!kinds::local_path(source.uri).empty() || (!has_slow_source_ && !source.secret_ref))
+    uris.push_back(source.uri);
   std::optional<Error> of_source;
   for (const std::string& uri : uris) {
     auto check = checker_.check(uri, CheckDepth::kHeader);
@@ -334,9 +349,20 @@ void AdapterIntake::list(const std::string& name, const CheckedAdapter& checked)
 void AdapterIntake::report_memory() const {
   const serve::Recalled& recalled = setup_.memory.recalled;
   std::vector<std::string> kept;
+  std::size_t unpublished = 0;
+  std::size_t without_folder = 0;
   for (const serve::RememberedModel& one : recalled.live) {
     const std::string& name = one.model.spec.model_name;
-    if (!setup_.kept.contains(one.model.metadata.name)) continue;
+    if (kinds::is_parked(one.model.metadata)) {
+      const bool is_from_folder = kinds::is_folder_model(one.model.metadata);
+      if (is_from_folder || serve::is_published(one.model)) {
+        ++(is_from_folder ? without_folder : unpublished);
+        continue;
+      }
+      if (absent_.leaving.contains(name) || setup_.gone.contains(one.model.metadata.name)) continue;
+    } else if (!setup_.kept.contains(one.model.metadata.name)) {
+      continue;
+    }
     std::string text = serve::kept_text(one.model, setup_.memory.last_start);
     const auto add = [&text](const char* part) {
       text += (text.empty() ? "" : ", and ") + std::string(part);
@@ -347,9 +373,11 @@ void AdapterIntake::report_memory() const {
   }
   for (const std::string& name : deleted_)
     kept.push_back(name + ": stays deleted until its files change, or you add it");
-  if (!recalled.unpublished.empty())
-    kept.push_back(adapters_text(recalled.unpublished.size()) +
-                   " from trainers: served again with --publish-from");
+  if (unpublished > 0)
+    kept.push_back(adapters_text(unpublished) + " from trainers: served again with --publish-from");
+  if (without_folder > 0)
+    kept.push_back(adapters_text(without_folder) +
+                   " from folders: served again with --adapters-from");
   std::map<std::string, std::size_t> bases;
   for (const serve::RememberedModel& one : recalled.of_other_bases)
     ++bases[one.base_path.empty() ? one.model.spec.base_model_name : one.base_path];

@@ -39,13 +39,14 @@ class AdapterIntake {
 
  private:
   [[nodiscard]] serve::AdapterSearch search_adapters();
+  void park_and_unpark(const serve::AdapterSearch& search);
   void fit_kept_adapters(std::size_t kept_max);
   [[nodiscard]] bool is_unchanged(const serve::FoundAdapter& adapter);
   Task<> take_changed(serve::FoundAdapter adapter);
   Async<std::optional<CheckedAdapter>> check_files(serve::FoundAdapter* adapter, CheckDepth depth);
   void refuse(const std::string& name, std::string text);
   Task<> take_remembered(serve::RememberedModel* remembered);
-  Async<CheckedAdapter> read_remembered(kinds::ModelSource source, std::string uid);
+  Async<CheckedAdapter> read_remembered(kinds::ModelSource source);
   void count(const CheckedAdapter& checked);
   void list(const std::string& name, const CheckedAdapter& checked);
   void report_memory() const;

@@ -1,5 +1,5 @@
-// A model is pinned to the content that passed, and agents find that in the cache. So no worker
-// reads files that are being replaced.
+// It proposes the digest of the content that passed, and agents find that in the cache. So no
+// worker reads files that are being replaced.
 #include "cli/serve/checkpoint_follower.h"
 
 #include <utility>
@@ -9,6 +9,9 @@
 #include "adapter/local_files.h"
 #include "cli/serve/served_models.h"
 #include "kinds/model/assessment.h"
+#include "kinds/model/local_source.h"
+#include "kinds/model/proposal.h"
+#include "kinds/names.h"
 #include "ui/check_report.h"
 #include "ui/terminal_text.h"
 
@@ -17,6 +20,8 @@ namespace dynamod::cli {
 namespace {
 
 constexpr std::size_t kDigestShown = 19;  // "sha256:" and 12 digits
+// The copies of a source that is gone stay this long, as those of a folder do.
+constexpr Duration kGoneCheckpointLasts = std::chrono::days(1);
 
 }  // namespace
 
@@ -39,6 +44,7 @@ Async<> CheckpointFollower::run(OneMachine& machine, InstanceScreen& screen) {
     serve::AdapterSearch search = co_await offload(*doors_.offload, std::move(job));
     const Duration pause = poll_pause(doors_.clock->now() - started);
     co_await follow_directories(std::move(search));
+    co_await delete_expired();
     // A write that fails is repeated in the next round.
     if (has_new_names_) has_new_names_ = !setup_.memory.write_last_start();
     co_await report_loads();
@@ -52,22 +58,7 @@ Task<> CheckpointFollower::follow_directories(serve::AdapterSearch search) {
   }
   search_problems_ = {search.problems.begin(), search.problems.end()};
   serve::AdapterTracker::Changes changes = setup_.tracker.update(search, doors_.clock->now());
-  for (const std::string& name : changes.gone) {
-    suspected_.erase(name);
-    retried_.erase(name);
-    const auto named = setup_.memory.last_start.find(name);
-    if (named != setup_.memory.last_start.end() &&
-        serve::awaits_files(named->second.uri, setup_.arguments)) {
-      report(name + ": its files are gone, and its snapshot serves until new ones are saved");
-      continue;
-    }
-    has_new_names_ |= setup_.memory.last_start.erase(name) > 0;
-    const kube::ObjectKey key = model_key(setup_.manifests->forget(name));
-    if (key.name.empty()) continue;
-    const Result<> removed = co_await client_->remove<kinds::DynamoModel>(key);
-    report(name + (removed ? ": its files are gone, so it is no longer served"
-                           : ": " + removed.error().message));
-  }
+  for (const std::string& name : changes.gone) co_await park(name);
   // An update would restart the load of the one before, so a fast trainer would never be served.
   const auto is_loading = [this](const auto& adapter) { return loading_.contains(adapter.name); };
   std::erase_if(changes.settled, is_loading);
@@ -79,6 +70,44 @@ Task<> CheckpointFollower::follow_directories(serve::AdapterSearch search) {
   for (const serve::FoundAdapter& adapter : changes.busy) {
     const Result<> taken = co_await take_between_saves(adapter);
     if (!taken) co_await refuse(adapter, taken.error());
+  }
+}
+
+Task<> CheckpointFollower::park(std::string name) {
+  suspected_.erase(name);
+  retried_.erase(name);
+  const auto named = setup_.memory.last_start.find(name);
+  const bool has_served = named != setup_.memory.last_start.end();
+  if (has_served && serve::awaits_files(named->second.uri, setup_.arguments)) {
+    report(name + ": its files are gone, and its last version serves until new ones are saved");
+    co_return;
+  }
+  if (has_served) named->second.has_left = has_new_names_ = true;
+  const std::string object = setup_.manifests->release(name);
+  if (object.empty()) co_return;
+  const WallTime now = doors_.clock->wall();
+  json::value mark(kinds::gone_checkpoint_mark(now));
+  const Result<> parked =
+      co_await annotate_model(client_, object, kinds::kParkedAnnotation, std::move(mark));
+  if (parked) setup_.gone[object] = now;
+  report(name + (parked ? ": its files are gone, so it is no longer served; it is kept for a day"
+                        : ": " + parked.error().message));
+}
+
+// A call that fails is repeated in the next round.
+Task<> CheckpointFollower::delete_expired() {
+  std::vector<std::string> expired;
+  for (const auto& [object, since] : setup_.gone) {
+    if (doors_.clock->wall() - since >= kGoneCheckpointLasts) expired.push_back(object);
+  }
+  for (const std::string& object : expired) {
+    const auto model = co_await client_->get<kinds::DynamoModel>(model_key(object));
+    Result<> removed = model ? Result<>() : std::unexpected(model.error());
+    if (model && kinds::gone_checkpoint_since(model->metadata)) {
+      const client::RemoveOptions options{.resource_version = model->metadata.resource_version};
+      removed = co_await client_->remove<kinds::DynamoModel>(model_key(object), options);
+    }
+    if (removed || removed.error().kind == Error::Kind::kNotFound) setup_.gone.erase(object);
   }
 }
 
@@ -105,25 +134,27 @@ Async<> CheckpointFollower::take_between_saves(serve::FoundAdapter adapter) {
 }
 
 Async<> CheckpointFollower::update_model(serve::FoundAdapter adapter, CheckedAdapter checked) {
-  CO_TRY(json::object manifest, setup_.manifests->manifest(adapter, checked.digest));
-  CheckedModel model{adapter, std::move(manifest)};
+  CO_TRY(json::object manifest, setup_.manifests->manifest(adapter));
+  CheckedModel model{adapter, std::move(manifest), checked.digest};
   std::string object = model.object();
-  // `canary set` has taken these files first, and the user decides when they get all requests.
   const auto stored = co_await client_->get<kinds::DynamoModel>(model_key(object));
-  if (stored && stored->spec.canary && stored->spec.canary->source.digest == checked.digest) {
-    setup_.tracker.done(adapter);
-    co_return Result<>();
-  }
-  CO_CHECK(co_await apply_checked_model(client_, doors_.offload.get(),
-                                        setup_.plan.machine->cache_dir, std::move(model)));
+  const serve::WatchStep step =
+      stored ? serve::watch_step(*stored, adapter.uri, checked.digest) : serve::WatchStep::kPropose;
+  if (step == serve::WatchStep::kWait) co_return Result<>();
+  if (step == serve::WatchStep::kPinned)
+    co_return fail(Error::Kind::kInvalid, "its model has a digest that you gave, and other files");
+  model.keeps_source = step == serve::WatchStep::kKeep;
+  CO_CHECK(co_await apply_checked_model(client_, std::move(model), doors_.clock->wall()));
+  setup_.gone.erase(object);
   // The model itself records its later versions.
   serve::NamedAdapter& named = setup_.memory.last_start[adapter.name];
-  has_new_names_ |= named.uri != adapter.uri;
+  has_new_names_ |= named.uri != adapter.uri || named.has_left;
   named = {adapter.uri, adapter.stamp, checked.digest};
   setup_.tracker.done(adapter);
   suspected_.erase(adapter.name);
   retried_.erase(adapter.name);
-  loading_[adapter.name] = {std::move(object), checked.digest.substr(0, kDigestShown)};
+  if (step == serve::WatchStep::kPropose || serve::accepted_digest(*stored) == checked.digest)
+    loading_[adapter.name] = {std::move(object), checked.digest};
   for (const std::string& warning : checked.warnings) {
     const std::string line = adapter.name + ": warning: " + warning;
     if (setup_.notes.insert(line).second) report(line);
@@ -154,9 +185,9 @@ Task<> CheckpointFollower::report_loads() {
     if (!model && model.error().kind == Error::Kind::kNotFound) continue;
     if (!model || !has_outcome(*model)) {
       loading_[name] = load;
-    } else if (kinds::assess(*model).is_ready()) {
-      report(fmt::format("{}: served, {}", name, load.digest));
-    } else {
+    } else if (kinds::assess(*model).is_ready() && serve::accepted_digest(*model) == load.digest) {
+      report(fmt::format("{}: served, {}", name, load.digest.substr(0, kDigestShown)));
+    } else if (kinds::assess(*model).health < kinds::Health::kIdle) {
       report("NOT SERVED: " + failure_text(*model));
     }
   }

@@ -31,6 +31,8 @@ class CheckpointFollower {
   };
 
   Task<> follow_directories(serve::AdapterSearch search);
+  Task<> park(std::string name);
+  Task<> delete_expired();
   Async<> take_settled(serve::FoundAdapter adapter);
   Async<> take_between_saves(serve::FoundAdapter adapter);
   Async<> update_model(serve::FoundAdapter adapter, CheckedAdapter checked);

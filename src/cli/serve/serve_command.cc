@@ -24,9 +24,11 @@
 #include "gateway/tenants/client_keys.h"
 #include "gateway/tenants/keys_file.h"
 #include "http/server/listener.h"
-#include "kinds/model/snapshots.h"
+#include "kinds/model/local_source.h"
 #include "kinds/worker/idle_state.h"
+#include "local/up/directories.h"
 #include "local/up/launch.h"
+#include "local/up/migration.h"
 #include "ui/console.h"
 #include "ui/plugin/output_text.h"
 #include "ui/shell_command.h"
@@ -58,7 +60,8 @@ void add_serve_flags(Command& command, ServeOptions& options) {
              "serve checkpoints as they are saved into the directories")
       .excludes("--dry-run");
   add_option(command, "--fresh", options.fresh,
-             "forget the adapters, canaries and history of earlier runs with this base model");
+             "delete the adapters of earlier runs with this base model, with their history and "
+             "cached files");
   add_folder_flag(command, options.folders, RelativePaths::kResolved);
   add_publish_flags(command, options.publish);
   add_option(command, "--idle-after", options.idle_after,
@@ -80,7 +83,7 @@ void add_serve_flags(Command& command, ServeOptions& options) {
       .one_of({"yaml", "json"})
       .needs("--dry-run");
   add_option(command, "--data-dir", options.up.data_dir,
-             "directory for the adapters that it remembers, their snapshots, and the pods")
+             "directory for the adapters that it remembers, their cache, and the pods")
       .show_default("~/.local/state/dynamod-serve/PORT");
   options.up.ready_timeout = kServeReadyLimit;
   add_flag(command, "ready-timeout", options.up.ready_timeout, "how long --detach waits")
@@ -283,15 +286,16 @@ Result<> run_serve(ServeOptions& options, const Env& env, ServeSetup setup) {
   UpOptions& up = options.up;
   TRY(const UniqueFd claim, claim_serve_directory(up.data_dir));
   CHECK_OK(clear_last_run(up.data_dir));
+  CHECK_OK(migrate_data_directory(env, up.data_dir));
   const std::string own = up.data_dir + "/serve";
-  const std::string cache_dir = serve_cache_dir(up.data_dir);
+  const std::string cache_dir = machine_cache_dir(up.data_dir);
   setup.memory = ServeMemory(up.data_dir);
   std::error_code error;
   setup.plan.machine = {.address = join_host_port(options.host, options.port),
                         .cache_dir = cache_dir,
                         .working_dir = std::filesystem::current_path(error),
                         .user = ::geteuid()};
-  CHECK_OK(make_real_folders()->make(cache_dir));
+  CHECK_OK(make_real_folders()->make(own));
   CHECK_OK(require_engine_key(options, env, own + "/keys", setup.plan));
   CHECK_OK(prepare(options, env, cache_dir, setup));
   up.manifests = {own + "/graph.yaml"};

@@ -40,16 +40,12 @@ Result<UniqueFd> claim_serve_directory(const std::string& data_dir) {
   return lock;
 }
 
-std::string serve_cache_dir(const std::string& data_dir) {
-  return data_dir + "/serve/cache";
-}
-
 Result<> clear_last_run(const std::string& data_dir) {
   const auto folders = make_real_folders();
   // Keys and the kubeconfig stay valid, and files that the user has put here stay too.
-  for (const char* name : {"node", "serve/keys", "serve/copy", "serve/cache/holds"})
+  for (const char* name : {"node", "serve/keys", "serve/copy"})
     CHECK_OK(folders->remove(data_dir + "/" + name));
-  return {};
+  return folders->remove(machine_cache_dir(data_dir) + "/holds");
 }
 
 }  // namespace dynamod::cli

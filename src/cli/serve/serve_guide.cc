@@ -16,7 +16,8 @@
 #include "install/install_names.h"
 #include "kinds/model/assessment.h"
 #include "kinds/model/folder_model.h"
-#include "kinds/model/snapshots.h"
+#include "kinds/model/local_source.h"
+#include "kinds/model/proposal.h"
 #include "kinds/names.h"
 #include "local/demo/client_examples.h"
 #include "protocol/lora/source_uri.h"
@@ -37,7 +38,7 @@ constexpr std::size_t kNamedModelsMax = 16;
 
 // A refused adapter's model is suspended too. A folder's model is no part of the start.
 bool is_inactive(const DynamoModel& model) {
-  return model.spec.suspend || model.metadata.deleting() ||
+  return model.spec.suspend || model.metadata.deleting() || kinds::is_parked(model.metadata) ||
          model.spec.model_type != kinds::ModelType::kLora || kinds::is_folder_model(model.metadata);
 }
 
@@ -88,21 +89,14 @@ ServeGuide::ServeGuide(const ServeOptions& options, ServeSetup& setup, Instance&
 Async<> ServeGuide::declare_models() {
   client::KubeClient* client = &machine_.client();
   serve::LastStart& named = setup_.memory.last_start;
-  for (const auto& [name, object] : setup_.leaving) {
-    if (!object.empty()) CO_CHECK(co_await client->remove<DynamoModel>(model_key(object)));
-    named.erase(name);
-  }
   for (CheckedModel& model : std::exchange(setup_.models, {})) {
     const std::string_view mark =
         model.is_update ? kinds::kRestoringAnnotation : kinds::kAwaitedAnnotation;
     make_object(make_object(model.manifest, "metadata"), "annotations")[mark] = "true";
-    named[model.adapter.name] = {model.adapter.uri, model.adapter.stamp, model.digest()};
-    CO_CHECK(co_await apply_checked_model(client, doors_->offload.get(),
-                                          setup_.plan.machine->cache_dir, std::move(model)));
+    named[model.adapter.name] = {model.adapter.uri, model.adapter.stamp, model.digest};
+    CO_CHECK(co_await apply_checked_model(client, std::move(model), doors_->clock->wall()));
   }
   CO_CHECK(setup_.memory.write_last_start());
-  keeper_ = std::make_unique<SnapshotKeeper>(*doors_, *client, setup_.plan.machine->cache_dir);
-  screen_.spawn("keep snapshots", keeper_->run());
   for (const auto& [adapter, error] : setup_.refused)
     CO_CHECK(co_await record_refusal(&machine_.client(), &*setup_.manifests, adapter, error));
   co_return Result<>();
@@ -184,7 +178,7 @@ Async<> ServeGuide::await_models() {
         continue;
       }
       // After a failed update, the first request loads the previous version.
-      const bool serves = found.serves || kinds::accepts_other_source(model, model.status);
+      const bool serves = found.serves || kinds::is_update_pending(model);
       if (found.is_ready() || serves) served_.emplace_back(model.spec.model_name);
       if (!found.is_ready())
         (serves ? setup_.refused_updates : setup_.refusals).push_back(failure_text(model));
@@ -248,8 +242,6 @@ std::string ServeGuide::next_steps() const {
 Task<> ServeGuide::stop() {
   if (follower_) co_await follower_->stop();
   follower_.reset();
-  if (keeper_) co_await keeper_->stop();
-  keeper_.reset();
   const serve::ServePlan& plan = setup_.plan;
   if (plan.engine_url.empty()) co_return;
   RunningEngine engine(*doors_, doors_->env, parse_engine_url(plan.engine_url).value());

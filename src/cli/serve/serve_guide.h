@@ -9,7 +9,6 @@
 #include "cli/machine/start_narrator.h"
 #include "cli/serve/checkpoint_follower.h"
 #include "cli/serve/serve_preparation.h"
-#include "cli/serve/snapshot_keeper.h"
 
 namespace dynamod::cli {
 
@@ -43,7 +42,6 @@ class ServeGuide {
   OneMachine& machine_;
   InstanceScreen& screen_;
   std::unique_ptr<CheckpointFollower> follower_;  // It exists only with --watch.
-  std::unique_ptr<SnapshotKeeper> keeper_;
   std::vector<std::string> served_;
   std::vector<std::string> warnings_;  // about the answers of served adapters
   std::string suggested_;

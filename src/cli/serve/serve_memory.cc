@@ -1,7 +1,6 @@
 #include "cli/serve/serve_memory.h"
 
 #include <algorithm>
-#include <array>
 #include <climits>
 #include <filesystem>
 #include <utility>
@@ -11,25 +10,23 @@
 #include <unistd.h>
 
 #include "adapter/cache/disk.h"
+#include "adapter/cache/retention.h"
 #include "adapter/copies/record_files.h"
 #include "base/document/json_fields.h"
 #include "base/system/folders.h"
 #include "base/text/ascii.h"
 #include "base/text/hash.h"
-#include "cli/serve/serve_directory.h"
 #include "install/install_names.h"
 #include "kinds/model/assessment.h"
+#include "kinds/model/proposal.h"
 #include "kinds/names.h"
-#include "kube/decode.h"
-#include "kube/encode.h"
-#include "local/apiserver/store/sqlite_journal.h"
+#include "local/up/directories.h"
+#include "local/up/stored_models.h"
 
 namespace dynamod::cli {
 
 namespace {
 
-// An object's namespace there is its own collection, and its name is its UID.
-constexpr const char* kParkedCollection = "parked-1";
 // An object there has a model's UID as its name, and its base model's directory as `path`. The one
 // that is named kLastRun stands for the models that the last run has served.
 constexpr const char* kBasePathsCollection = "base-paths-1";
@@ -37,66 +34,17 @@ constexpr const char* kLastRun = "last-run";
 constexpr const char* kTrainedBases = "serve/bases-1";
 constexpr const char* kSecretsCollection = "secrets";
 constexpr std::size_t kLastStartBytesMax = std::size_t{64} << 20;
-constexpr std::size_t kWritesAtOnce = 1024;
-
-Async<std::unique_ptr<apiserver::Store>> open_database(ProcessDoors* doors, Offload* pool,
-                                                       std::string path) {
-  // Clients may still hold versions of the last run. No store takes a write in each microsecond, so
-  // no version is used twice.
-  const apiserver::StoreLimits limits{
-      .first_revision = static_cast<apiserver::Revision>(doors->clock->wall().time_since_epoch() /
-                                                         std::chrono::microseconds(1))};
-  return apiserver::open_store(
-      doors->executor, *doors->clock,
-      apiserver::make_sqlite_journal(*doors->clock, *pool, {.path = std::move(path)}), limits);
-}
-
-// The live objects come first.
-template <class T>
-std::vector<apiserver::ObjectPtr> stored_objects(const apiserver::Store& store) {
-  std::vector<apiserver::ObjectPtr> objects =
-      store.list(T::kType.resource_name(), kDefaultNamespace);
-  std::ranges::copy(store.list(kParkedCollection, T::kType.resource_name()),
-                    std::back_inserter(objects));
-  return objects;
-}
-
-json::object document_of(const apiserver::StoredObject& object) {
-  Result<json::value> document = decode_json(object.bytes);
-  return document && document->is_object() ? std::move(document->get_object()) : json::object();
-}
-
-template <class T>
-T typed_object(const json::object& document) {
-  std::vector<kube::Problem> ignored;
-  return kube::from_json<T>(document, ignored);
-}
-
-serve::RememberedModel remembered_model(const json::object& document) {
-  serve::RememberedModel one{typed_object<kinds::DynamoModel>(document)};
-  for (const json::value& entry : array_at(document, "metadata.managedFields"))
-    one.is_from_command_line |= string_at(entry, "manager") == serve::kServeManager;
-  one.is_from_manifest =
-      !one.model.metadata.annotation("kubectl.kubernetes.io/last-applied-configuration").empty();
-  return one;
-}
 
 // What the last run has refused or failed to load says nothing about this one.
-void prepare_for_start(const kinds::DynamoModel& model, json::object& document) {
-  json::object& metadata = make_object(document, "metadata");
-  json::object& annotations = make_object(metadata, "annotations");
-  for (const auto& [name, value] : model.metadata.annotations) annotations[name] = value;
-  annotations.erase(kinds::kRefusedCheckpointAnnotation);
-  annotations.erase(kinds::kAwaitedAnnotation);
-  annotations.erase(kinds::kRestoringAnnotation);
-  if (model.spec.policy() != kinds::PlacementPolicy::kOnDemand)
-    annotations[kinds::kRestoringAnnotation] = "true";
-  if (model.spec != typed_object<kinds::DynamoModel>(document).spec) {
-    metadata["generation"] = model.metadata.generation + 1;
-    document["spec"] = kube::to_json(model.spec);
-  }
-  if (kinds::assess(model).health != kinds::Health::kReady && document.contains("status"))
-    make_object(document, "status").erase("conditions");
+void prepare_for_start(kinds::DynamoModel model, json::object& document) {
+  kube::Labels& annotations = model.metadata.annotations;
+  for (const std::string_view name : {kinds::kRefusedCheckpointAnnotation,
+                                      kinds::kAwaitedAnnotation, kinds::kRestoringAnnotation})
+    annotations.erase(std::string(name));
+  if (model.spec.policy() != kinds::PlacementPolicy::kOnDemand && !kinds::is_parked(model.metadata))
+    annotations.emplace(kinds::kRestoringAnnotation, "true");
+  if (kinds::assess(model).health != kinds::Health::kReady) model.status.conditions.clear();
+  update_document(model, document);
 }
 
 bool has_log(const std::string& database) {
@@ -151,7 +99,11 @@ Async<> ServeMemory::recall(ProcessDoors* doors, serve::RecallFor start, std::st
   const Result<> read = co_await read_database(doors, &models);
   if (!read && !(start.is_fresh && read.error().kind == Error::Kind::kInvalid))
     co_return std::unexpected(with_fresh_advice(read.error(), data_dir_));
-  if (!read) CO_CHECK(remove_database(data_dir_ + "/dynamod.db"));
+  const std::string cache_dir = machine_cache_dir(data_dir_);
+  if (!read) {
+    CO_CHECK(remove_database(data_dir_ + "/dynamod.db"));
+    CO_CHECK(adapter::remove_tree(cache_dir));
+  }
   base_path_ = std::move(base_path);
   start.other_base_paths = other_base_paths(models, base_path_);
   recalled = serve::recall(std::move(models), start);
@@ -170,10 +122,11 @@ Async<> ServeMemory::recall(ProcessDoors* doors, serve::RecallFor start, std::st
     // Without the database, its adapters would count as deleted.
     if (doors->files->exists(data_dir_ + "/dynamod.db")) last_start = *std::move(decoded);
   }
-  for (serve::RememberedModel& one : recalled.live) note_loads(one, !has_record);
-  for (serve::RememberedModel& one : recalled.of_other_bases)
-    note_loads(one, one.is_from_command_line);
-  co_return protect_snapshots();
+  for (serve::RememberedModel& one : recalled.live) {
+    if (serve::accepted_digest(one.model).empty())
+      serve::adopt_first_load(one.model, adapter::load_record(cache_dir, one.model.metadata.uid));
+  }
+  co_return make_deleted_evictable();
 }
 
 Async<> ServeMemory::read_database(ProcessDoors* doors,
@@ -182,23 +135,15 @@ Async<> ServeMemory::read_database(ProcessDoors* doors,
   if (!doors->files->exists(path)) co_return Result<>();
   const auto pool = make_thread_offload(doors->executor, 1);
   CO_TRY(const auto store, co_await open_database(doors, pool.get(), path));
-  std::map<std::string, std::vector<kinds::SourceRevision>> histories;
-  for (const apiserver::ObjectPtr& object : stored_objects<kinds::SourceRevision>(*store)) {
-    auto revision = typed_object<kinds::SourceRevision>(document_of(*object));
-    stored_[object->uid] = object;
-    std::vector<kinds::SourceRevision>& history =
-        histories[std::string(revision.metadata.label(kinds::kModelUidLabel))];
-    history.push_back(std::move(revision));
-  }
+  StoredModels stored = read_stored_models(*store, kDefaultNamespace);
+  *models = std::move(stored.models);
+  stored_ = std::move(stored.objects);
   std::map<std::string, std::string> base_paths;
   for (const apiserver::ObjectPtr& object : store->list(kBasePathsCollection, kDefaultNamespace))
     base_paths[object->key.name] = text_in(document_of(*object), "path");
-  for (const apiserver::ObjectPtr& object : stored_objects<kinds::DynamoModel>(*store)) {
-    serve::RememberedModel& one = models->emplace_back(remembered_model(document_of(*object)));
-    stored_[object->uid] = object;
-    one.base_path = base_paths[object->key.ns == kDefaultNamespace ? kLastRun : object->uid];
-    one.history = std::move(histories[object->uid]);
-    std::ranges::sort(one.history, {}, &kinds::SourceRevision::revision);
+  for (serve::RememberedModel& one : *models) {
+    const std::string& uid = one.model.metadata.uid;
+    one.base_path = base_paths[stored_.at(uid)->key.ns == kDefaultNamespace ? kLastRun : uid];
   }
   secrets_ = store->list(kSecretsCollection, kDefaultNamespace);
   std::erase_if(secrets_, [](const apiserver::ObjectPtr& secret) {
@@ -208,47 +153,50 @@ Async<> ServeMemory::read_database(ProcessDoors* doors,
   co_return Result<>();
 }
 
-// The last run may have ended between a load and its note.
-void ServeMemory::note_loads(serve::RememberedModel& remembered, bool adopts) const {
-  kinds::DynamoModel& model = remembered.model;
-  std::optional<kinds::Snapshots> snapshots = kinds::snapshots_of(model);
-  if (!snapshots && adopts) snapshots = serve::adopted_snapshots(remembered);
-  if (!snapshots) return;
-  serve::note_first_loads(model, remembered.history,
-                          adapter::load_record(serve_cache_dir(data_dir_), model.metadata.uid),
-                          adapter::local_stamp, *snapshots);
-  model.metadata.annotations[std::string(kinds::kSnapshotsAnnotation)] =
-      kinds::encode_snapshots(*snapshots);
+// They may be what fills the cache, but a start that fails must not have erased them.
+Result<> ServeMemory::make_deleted_evictable() const {
+  adapter::Cache cache({.root = machine_cache_dir(data_dir_)});
+  CHECK_OK(cache.open());
+  placement::RetentionUpdate update;
+  for (const std::string& uid : recalled.deleted) {
+    if (const auto names = adapter::load_record(cache.root(), uid).names)
+      update.named.push_back({.uid = uid, .history = names->all()});
+  }
+  return adapter::apply_retention(cache, update);
 }
 
-Result<> ServeMemory::protect_snapshots() const {
-  adapter::SnapshotList live;
-  adapter::SnapshotList parked;
-  for (const serve::RememberedModel& one : recalled.live)
-    serve::list_snapshots(one.model, one.history, live);
-  for (const auto* models : {&recalled.unpublished, &recalled.of_other_bases}) {
-    for (const serve::RememberedModel& one : *models)
-      serve::list_snapshots(one.model, one.history, parked);
+// The command line may name the files of a model that --fresh deletes, and their new model has no
+// UID yet. The deleted model lets go of those first.
+Result<> ServeMemory::erase_deleted() const {
+  adapter::Cache cache({.root = machine_cache_dir(data_dir_)});
+  CHECK_OK(cache.open());
+  const auto is_fetched = [this](const std::string& hex) {
+    return fetched.contains("sha256:" + hex);
+  };
+  const auto let_go = [&is_fetched](adapter::ModelRecord& record) {
+    const std::set<std::string> digests = adapter::digests_in_record(record);
+    record = {.retired = {digests.begin(), digests.end()}};
+    std::erase_if(record.retired, is_fetched);
+  };
+  for (const std::string& uid : recalled.deleted) {
+    const adapter::ModelRecord record = adapter::load_record(cache.root(), uid);
+    if (std::ranges::any_of(adapter::digests_in_record(record), is_fetched))
+      CHECK_OK(adapter::update_record(cache.root(), uid, let_go));
   }
-  CHECK_OK(adapter::write_snapshot_list(serve_cache_dir(data_dir_), kParkedSnapshots, parked));
-  return adapter::write_snapshot_list(serve_cache_dir(data_dir_), kLiveSnapshots, live);
+  return adapter::apply_retention(cache, {.deleted = recalled.deleted});
 }
 
 Async<> ServeMemory::commit(ProcessDoors* doors) {
   const std::string path = data_dir_ + "/dynamod.db";
   const std::string draft = path + ".new";
-  // Old versions in the cache may be what has filled the disk.
-  const Result<> written = co_await write_draft(doors, path);
-  if (!written) {
-    prune_cache();
-    CO_CHECK(co_await write_draft(doors, path));
-  }
+  // Once the database has forgotten a model, nothing would erase its files.
+  CO_CHECK(erase_deleted());
+  CO_CHECK(co_await write_draft(doors, path));
   // After --fresh, the old record would make its adapters count as deleted.
   CO_CHECK(write_last_start());
   CO_CHECK(adapter::rename_path(draft, path));
   const UniqueFd directory(::open(data_dir_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   (void)::fsync(directory.get());
-  prune_cache();
   stored_.clear();
   secrets_.clear();
   recalled = {};
@@ -287,17 +235,19 @@ std::vector<apiserver::Write> ServeMemory::objects_to_store() const {
   const auto add = [&](const kube::ResourceType& type, const kube::ObjectMeta& metadata,
                        bool is_live) {
     apiserver::Write& write = writes.emplace_back(
-        is_live ? type.resource_name() : kParkedCollection, *stored_.at(metadata.uid));
+        is_live ? type.resource_name() : kHiddenCollection, *stored_.at(metadata.uid));
     write.object.key =
         is_live ? metadata.key() : kube::ObjectKey{type.resource_name(), metadata.uid};
   };
-  for (const auto* models : {&recalled.live, &recalled.unpublished, &recalled.of_other_bases}) {
+  for (const auto* models : {&recalled.live, &recalled.of_other_bases}) {
     const bool is_live = models == &recalled.live;
     for (const serve::RememberedModel& one : *models) {
       add(kinds::DynamoModel::kType, one.model.metadata, is_live);
-      json::object document = document_of(writes.back().object);
-      if (is_live) prepare_for_start(one.model, document);
-      writes.back().object.bytes = encode_json(document);
+      if (is_live) {
+        json::object document = document_of(writes.back().object);
+        prepare_for_start(one.model, document);
+        writes.back().object.bytes = encode_json(document);
+      }
       for (const kinds::SourceRevision& past : one.history)
         add(kinds::SourceRevision::kType, past.metadata, is_live);
       if (!is_live) add_base_path(one.model.metadata.uid, one.base_path);
@@ -315,50 +265,11 @@ std::vector<apiserver::Write> ServeMemory::objects_to_store() const {
 Async<> ServeMemory::write_database(ProcessDoors* doors, std::string path) const {
   const auto pool = make_thread_offload(doors->executor, 1);
   CO_TRY(const auto store, co_await open_database(doors, pool.get(), path));
-  std::vector<apiserver::Write> writes = objects_to_store();
-  Result<> written;
-  for (std::size_t first = 0; written && first < writes.size(); first += kWritesAtOnce) {
-    // The store groups the writes that are decided before one is awaited.
-    std::vector<Async<apiserver::ObjectPtr>> commits;
-    for (std::size_t i = first; i < std::min(writes.size(), first + kWritesAtOnce); ++i) {
-      apiserver::StoredObject& object = writes[i].object;
-      object.revision = store->next_revision();
-      json::object document = document_of(object);
-      make_object(document, "metadata")["resourceVersion"] = std::to_string(object.revision);
-      object.bytes = encode_json(document);
-      commits.push_back(store->commit(std::move(writes[i])));
-    }
-    for (Async<apiserver::ObjectPtr>& commit : commits) {
-      const Result<apiserver::ObjectPtr> stored = co_await std::move(commit);
-      if (!stored && written) written = std::unexpected(stored.error());
-    }
-  }
+  Result<> written = co_await commit_all(store.get(), objects_to_store());
   co_await store->close();
   if (written && has_log(path))
     written = fail(Error::Kind::kUnavailable, path + " cannot be written: free some disk space");
   co_return written;
-}
-
-void ServeMemory::prune_cache() const {
-  std::set<std::string> needed = fetched;
-  const std::string root = serve_cache_dir(data_dir_);
-  for (const auto* models : {&recalled.live, &recalled.unpublished, &recalled.of_other_bases}) {
-    for (const serve::RememberedModel& one : *models) {
-      for (const kinds::ModelSource& source : serve::needed_sources(one.model, one.history))
-        needed.insert(source.digest);
-      const kinds::Snapshots snapshots =
-          kinds::snapshots_of(one.model).value_or(kinds::Snapshots());
-      for (const kinds::SourceRevision& past : one.history)
-        needed.insert({past.data.digest, snapshots.digest_of(past.data.source)});
-      for (const std::string& digest : adapter::load_record(root, one.model.metadata.uid).served)
-        needed.insert("sha256:" + digest);
-    }
-  }
-  adapter::Cache cache({.root = root});
-  for (const adapter::CachedAdapter& one :
-       cache.list().value_or(std::vector<adapter::CachedAdapter>())) {
-    if (!needed.contains("sha256:" + one.digest)) (void)cache.remove(one.digest);
-  }
 }
 
 std::string ServeMemory::recall_trained_base(const std::string& uri) const {

@@ -1,8 +1,8 @@
 // What earlier starts of `dynamod serve` have left in its data directory.
 //
 // Each start builds a new database, so that no pod of the last run starts with its old flags. It
-// gets the remembered models, their history, and the user's Secrets. Models that this start does
-// not serve go into a collection that the API server does not show. The new database replaces the
+// gets the remembered models, their history, and the user's Secrets. Models of other base
+// models go into a collection that the API server does not show. The new database replaces the
 // old one atomically, and only once the start's checks have passed.
 #pragma once
 
@@ -22,10 +22,10 @@ class ServeMemory {
   // With an empty `data_dir` it remembers and stores nothing, as a dry run needs.
   explicit ServeMemory(std::string data_dir = {}) : data_dir_(std::move(data_dir)) {}
 
-  // Reads what is stored, and protects its snapshots in the cache.
+  // Reads what is stored. The files of the models that this start deletes may then be evicted.
   [[nodiscard]] Async<> recall(ProcessDoors* doors, serve::RecallFor start, std::string base_path);
 
-  // Replaces the database, removes from the cache what no model needs, and empties `recalled`.
+  // Erases the files of deleted models, replaces the database, and empties `recalled`.
   [[nodiscard]] Async<> commit(ProcessDoors* doors);
 
   [[nodiscard]] Result<> write_last_start() const;
@@ -35,7 +35,7 @@ class ServeMemory {
   [[nodiscard]] std::string recall_trained_base(const std::string& uri) const;
   void note_trained_base(const std::string& uri, const std::string& base) const;
 
-  // commit() stores changes to the live models' annotations and to their sources' digests.
+  // commit() stores changes to the live models' annotations, specs and statuses.
   serve::Recalled recalled;
   serve::LastStart last_start;    // It becomes this start's, as the command line is applied.
   std::set<std::string> fetched;  // This start has put these digests into the cache.
@@ -44,12 +44,11 @@ class ServeMemory {
 
  private:
   Async<> read_database(ProcessDoors* doors, std::vector<serve::RememberedModel>* models);
-  void note_loads(serve::RememberedModel& remembered, bool adopts) const;
-  [[nodiscard]] Result<> protect_snapshots() const;
+  [[nodiscard]] Result<> make_deleted_evictable() const;
+  [[nodiscard]] Result<> erase_deleted() const;
   [[nodiscard]] std::vector<apiserver::Write> objects_to_store() const;
   Async<> write_database(ProcessDoors* doors, std::string path) const;
   Async<> write_draft(ProcessDoors* doors, std::string path) const;
-  void prune_cache() const;
 
   std::string data_dir_;
   std::string base_path_;

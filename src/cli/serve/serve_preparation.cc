@@ -261,7 +261,7 @@ Async<> ServePreparation::find_base(ServeSetup* setup) {
   std::string base = options_.base;
   const std::string home = env_.get("HOME");
   const serve::AdapterArgument first = serve::parse_adapter_argument(base, home);
-  // A trainer may have emptied the directory, whose snapshot still serves.
+  // A trainer may have emptied the directory, whose last version still serves.
   const std::string earlier = setup->memory.recall_trained_base(first.uri);
   const bool is_emptied = !earlier.empty() && !doors_.files->exists(first.path + "/config.json");
   if (is_emptied || serve::names_adapters(base, home)) {
@@ -329,7 +329,7 @@ Async<> ServePreparation::find_running_engine(ServeSetup* setup) {
 
 Async<> ServePreparation::check_adapters(ServeSetup* setup) {
   const serve::RecallFor start{setup->plan.base_name, !setup->plan.publish_flags.empty(),
-                               options_.fresh};
+                               options_.fresh, options_.folders, doors_.clock->wall()};
   CO_CHECK(co_await setup->memory.recall(&doors_, start, setup->plan.base_path));
   checker_ = std::make_unique<AdapterChecker>(env_, cache_dir_, setup->expected);
   AdapterIntake intake(doors_, options_, *checker_, *setup,

@@ -25,11 +25,11 @@ struct ServeSetup {
   adapter::Expected expected = {};
   std::optional<serve::ModelManifests> manifests = {};
   std::vector<CheckedModel> models = {};  // These adapters are new or changed, and have passed.
-  // These adapters have left the command line. The value is the object's name, or "".
-  std::map<std::string, std::string> leaving = {};
-  std::set<std::string> kept = {};  // These objects are as the last run left them.
+  std::set<std::string> kept = {};        // These objects are as the last run left them.
   // These kept objects are loaded on demand, and their files fail the checks for the given cause.
   std::map<std::string, std::string> unloadable = {};
+  // These objects are parked checkpoints, whose directories have been gone since the given time.
+  std::map<std::string, WallTime> gone = {};
   serve::AdapterTracker tracker = {};  // knows which files were checked
   // Each adapter that did not pass has a line in one of these. In the second, an earlier version of
   // it still serves.

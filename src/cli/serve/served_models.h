@@ -3,7 +3,6 @@
 
 #include <string>
 
-#include "base/system/offload.h"
 #include "kinds/model/dynamo_model.h"
 #include "kube/client/kube_client.h"
 #include "local/serve/serve_manifests.h"
@@ -15,17 +14,19 @@ namespace dynamod::cli {
 struct CheckedModel {
   serve::FoundAdapter adapter = {};
   json::object manifest = {};
-  bool is_update = false;  // An earlier run has left its object.
+  std::string digest = {};  // The check has left these local files in the cache. It may be "".
+  bool is_update = false;   // An earlier run has left its object.
+  // The model has had these files before. It only stops being parked, or reporting a refusal.
+  bool keeps_source = false;
 
   [[nodiscard]] std::string object() const;
-  [[nodiscard]] std::string digest() const;
 };
 
 // Creates the model, or gives the manifest's source to the existing one, whose other settings stay.
-// If the manifest has a digest, the check has left that content in `cache_dir`. Agents then take it
-// from there, also after the trainer has overwritten the source.
-[[nodiscard]] Async<> apply_checked_model(client::KubeClient* client, Offload* pool,
-                                          std::string cache_dir, CheckedModel model);
+// It proposes the digest, so that agents take the checked files from the cache, also after the
+// trainer has overwritten the source.
+[[nodiscard]] Async<> apply_checked_model(client::KubeClient* client, CheckedModel model,
+                                          WallTime now);
 
 // A null `value` removes the annotation.
 [[nodiscard]] Async<> annotate_model(client::KubeClient* client, std::string object,
@@ -36,7 +37,7 @@ struct CheckedModel {
 [[nodiscard]] Async<> record_refusal(client::KubeClient* client, serve::ModelManifests* manifests,
                                      serve::FoundAdapter adapter, Error error);
 
-// Whether its current spec is served, or has failed.
+// Whether its current spec and its last proposal are served, or have failed.
 [[nodiscard]] bool has_outcome(const kinds::DynamoModel& model);
 // "NAME: REASON: what is wrong", and where to find the fix.
 [[nodiscard]] std::string failure_text(const kinds::DynamoModel& model);

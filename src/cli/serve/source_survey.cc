@@ -13,7 +13,7 @@
 #include "base/task_group.h"
 #include "base/wait_for.h"
 #include "kinds/model/folder.h"
-#include "kinds/model/snapshots.h"
+#include "kinds/model/local_source.h"
 #include "local/serve/adapter_search.h"
 
 namespace dynamod::cli {

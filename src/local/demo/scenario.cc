@@ -117,7 +117,6 @@ Variables engine_variables(const DemoSetup& setup) {
   if (!setup.can_mount) variables["KUBECONFIG"] = setup.kubeconfig;
   if (setup.scenario->weights == Weights::kNone) {
     variables["HF_ENDPOINT"] = setup.store_url;
-    variables["TMPDIR"] = setup.directory;  // The adapter cache goes there.
     return variables;
   }
   variables["HF_HUB_CACHE"] = setup.hub_cache;

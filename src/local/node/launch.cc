@@ -122,6 +122,8 @@ Task<Launch> Launcher::prepare(LaunchInput input) {
   auto variables = container_variables(*input.pod, container, *sources, place_, given);
   if (!variables) co_return refused("CreateContainerConfigError", variables.error().message);
   separate_ports(*variables, place_.pod_ip);
+  // A gateway would take the emptyDir that stands for the shared cache for one that ends.
+  if (!options_.cache_dir.empty()) variables->erase("DYNAMOD_REQUIRE_LASTING_CACHE");
   const ImageMapping* mapping = find_mapping(options_.images, container.image, services_.files);
   auto line = command_line(container, mapping, *variables);
   if (!line) co_return refused("CreateContainerError", line.error().message);
@@ -214,6 +216,7 @@ Variables Launcher::given_variables(const PodObject& pod, const ContainerSpec& c
   }
   // Stores run on this machine too, and every pod's address is on loopback.
   variables["DYNAMOD_ALLOW_ADDRESS"] = "127.0.0.0/8,::1/128";
+  if (!options_.cache_dir.empty()) variables.emplace("DYNAMOD_CACHE_DIR", options_.cache_dir);
   if (options_.gpus > 0)
     variables["CUDA_VISIBLE_DEVICES"] = visible_devices(gpus, variables["CUDA_VISIBLE_DEVICES"]);
   return variables;

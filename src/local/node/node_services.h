@@ -55,6 +55,8 @@ struct NodeOptions {
   MountSupport mounts = {};
   std::string memory_folder = {};  // "/dev/shm", or nothing
   EngineHook* engines = nullptr;   // It may be null, and otherwise outlives the node.
+  // Unless it is "", agents share this adapter cache, which outlasts their pods.
+  std::string cache_dir = {};
 
   // How pods reach the API server.
   std::string api_host = "127.0.0.1";

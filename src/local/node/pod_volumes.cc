@@ -16,6 +16,7 @@ namespace dynamod::node {
 namespace {
 
 constexpr std::string_view kTokenVolume = "kube-api-access";
+constexpr std::string_view kAdaptersVolume = "dynamod-adapters";
 constexpr std::string_view kAuthorities = "ca.crt";
 constexpr unsigned kOpenFolder = 0777;        // as kubelet makes emptyDirs
 constexpr std::int64_t kTokenSeconds = 3607;  // as the admission of Kubernetes asks for
@@ -170,7 +171,13 @@ Result<std::string> PodVolumes::source_of(const json::object& volume) const {
       !settings_.memory_folder.empty()) {
     return memory_place() + "/" + name;
   }
-  return settings_.pod_folder + "/volumes/" + name;
+  std::string own = settings_.pod_folder + "/volumes/" + name;
+  // A pod that an earlier release has started goes on with the directory that it has mounted.
+  const bool shares_cache = name == kAdaptersVolume && !settings_.cache_dir.empty() &&
+                            empty != nullptr && object_in(volume, "emptyDir").empty() &&
+                            !services_.folders.status(own);
+  if (shares_cache) return settings_.cache_dir;
+  return own;
 }
 
 // On the Offload.

@@ -22,6 +22,7 @@ struct VolumeSettings {
   std::string pod_folder = {};
   std::string claims_folder = {};    // where PersistentVolumeClaims are folders
   std::string memory_folder = {};    // "/dev/shm": where emptyDirs of medium Memory are
+  std::string cache_dir = {};        // See NodeOptions.
   std::string authorities_pem = {};  // of the API server, for the pods
   std::string node_hosts = {};       // the machine's own /etc/hosts
   std::function<std::string(const std::string& ns)> service_hosts = {};  // service_names.h

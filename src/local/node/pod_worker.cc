@@ -34,6 +34,7 @@ VolumeSettings volume_settings(const PodWorker::Shared& shared, const PodObject&
   return {.pod_folder = folder,
           .claims_folder = fmt::format("{}/volumes/{}", options.folder, pod.metadata.ns),
           .memory_folder = options.memory_folder,
+          .cache_dir = options.cache_dir,
           .authorities_pem = options.api_authorities_pem,
           .node_hosts = shared.services.files.read("/etc/hosts").value_or("127.0.0.1\tlocalhost\n"),
           .service_hosts = shared.service_hosts};

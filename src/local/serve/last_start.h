@@ -21,6 +21,7 @@ struct NamedAdapter {
   std::string uri = {};
   std::string stamp = {};   // It is "" for a remote source, and if release 0.4 has started.
   std::string digest = {};  // It is "" if the files were not read.
+  bool has_left = false;    // The command line no longer names it, and its model is parked.
 
   friend bool operator==(const NamedAdapter&, const NamedAdapter&) = default;
 };
@@ -41,11 +42,22 @@ struct SeenFiles {
   bool accepts_any = false;  // The source is remote, or what the last start found is not known.
 };
 
-// Files that `set`, `canary set` or --watch has taken since then count as seen, so that they stay
+// Files that `set`, `canary set` or --watch has read since then count as seen, so that they stay
 // a canary, or stay rolled back. `model` is null if the adapter has none.
 [[nodiscard]] SeenFiles seen_files(const FoundAdapter& adapter, const LastStart& start,
                                    const kinds::DynamoModel* model,
                                    std::span<const kinds::SourceRevision> history = {});
+
+enum class WatchStep : std::uint8_t {
+  kPropose,
+  kKeep,    // They were read before, and serve, are a canary, or were rejected.
+  kWait,    // A proposal would replace the user's, which the operator has yet to handle.
+  kPinned,  // The user's own digest rules them out.
+};
+
+// Decides what --watch does with the files that it has checked, whose adapter has a model.
+[[nodiscard]] WatchStep watch_step(const kinds::DynamoModel& model, const std::string& uri,
+                                   const std::string& digest);
 
 struct Absent {
   std::set<std::string> leaving = {};   // The command line no longer names them.
@@ -54,7 +66,7 @@ struct Absent {
 };
 
 // Sorts the adapters of the last start that the search has not found. A mistyped path must not
-// delete anything, so none leaves while the search has a problem or a new argument has no adapters.
+// stop anything, so none leaves while the search has a problem or a new argument has no adapters.
 // `awaits_files` takes a URI, and answers as the function of that name.
 [[nodiscard]] Absent absent_adapters(const LastStart& start, const AdapterSearch& search,
                                      const std::function<bool(const std::string&)>& awaits_files);

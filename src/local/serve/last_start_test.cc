@@ -5,24 +5,44 @@
 
 #include <gmock/gmock.h>
 
+#include "base/text/hash.h"
+#include "kinds/model/proposal.h"
+
 namespace dynamod::serve {
 namespace {
 
 constexpr const char* kNamedUri = "file:///out";
 
-kinds::DynamoModel started_model(kinds::ModelSource source,
-                                 std::vector<kinds::Snapshot> entries = {}) {
-  kinds::DynamoModel model{.spec = {.model_name = "m", .source = std::move(source)}};
-  model.metadata.annotations["dynamod.dev/snapshots"] =
-      kinds::encode_snapshots({.entries = std::move(entries)});
+// It serves the digest "a". Unless `seen` is "", those files were read from kNamedUri last.
+kinds::DynamoModel started_model(const kinds::ModelSource& source, const std::string& seen = "") {
+  kinds::DynamoModel model{.spec = {.model_name = "m", .source = source},
+                           .status = {.accepted = kinds::AcceptedVersion{
+                                          .source_hash = sha256_hex(source.uri), .digest = "a"}}};
+  if (!seen.empty()) {
+    model.metadata.annotations[std::string(kinds::kSeenAnnotation)] =
+        kinds::encode_seen({{.source = sha256_hex(kNamedUri), .digest = seen}});
+  }
+  return model;
+}
+
+kinds::DynamoModel with_proposal(kinds::DynamoModel model, const kinds::Proposal& proposal) {
+  model.metadata.annotations[std::string(kinds::kReconcileAnnotation)] =
+      kinds::encode_proposal(proposal, "1");
+  return model;
+}
+
+kinds::DynamoModel with_canary(kinds::DynamoModel model, const std::string& digest) {
+  model.spec.canary = {.source = {.uri = kNamedUri}, .weight = 10};
+  model.status.canary = {.accepted = kinds::AcceptedVersion{.digest = digest}};
   return model;
 }
 
 TEST(LastStart, KeepsItsStoredFormat) {
-  const LastStart start{{"o/a", {kNamedUri, "s", "a"}}, {"b", {"hf://o/b"}}};
+  const LastStart start{{"o/a", {kNamedUri, "s", "a"}},
+                        {"b", {.uri = "hf://o/b", .has_left = true}}};
   EXPECT_EQ(decode_last_start(R"({"format":1,"adapters":{
                 "o/a":{"uri":"file:///out","stamp":"s","digest":"a"},
-                "b":{"uri":"hf://o/b","stamp":"","digest":""}}})")
+                "b":{"uri":"hf://o/b","stamp":"","digest":"","left":true}}})")
                 .value(),
             start);
   for (const LastStart& one : {start, LastStart()})
@@ -56,54 +76,76 @@ TEST(LastStart, IsInferredFromTheFirstSourcesOfTheCommandLinesModels) {
   EXPECT_EQ(infer_last_start(models), (LastStart{{"m", {"file:///1"}}}));
 }
 
-TEST(SeenFiles, AreThoseOfTheLastStartOrOfALaterRelease) {
-  const NamedAdapter named{kNamedUri, "s1", "a"};
-  const kinds::ModelSource pinned{.uri = kNamedUri, .digest = "a"};
-  const kinds::Snapshot a{kNamedUri, "s1", "a"};
-  const kinds::Snapshot b{kNamedUri, "s2", "b"};
+TEST(SeenFiles, AreThoseThatWereReadLast) {
+  const NamedAdapter named{kNamedUri, "s1", "first"};
+  const kinds::ModelSource source{.uri = kNamedUri};
+  const kinds::ModelSource other{.uri = "s3://b/x"};
+  kinds::DynamoModel never_loaded = started_model(source);
+  never_loaded.status.accepted->digest.clear();
+  const std::vector<kinds::SourceRevision> history{{.data = {source, "y"}}, {.data = {other, "z"}}};
+  const SeenFiles any{.is_same_source = true, .accepts_any = true};
   const auto fields = [](const SeenFiles& seen) {
     return std::tuple(seen.is_same_source, seen.stamp, seen.digests, seen.accepts_any);
   };
-  for (const auto& [name, last, model, wanted] : std::vector<
-           std::tuple<const char*, NamedAdapter, std::optional<kinds::DynamoModel>, SeenFiles>>{
-           {"another directory", {"file:///other", "s1", "a"}, started_model(pinned, {a}), {}},
-           {"no release", named, started_model(pinned, {a}), {true, "s1", {"a"}}},
-           {"deleted", named, std::nullopt, {true, "s1", {"a"}}},
-           {"rolled back", named, started_model(pinned, {b, a}), {true, "s2", {"b"}}},
-           {"never read", {kNamedUri, "s1"}, started_model({.uri = kNamedUri}), {true, "s1"}},
-           {"loaded on demand",
-            {kNamedUri, "s1"},
-            started_model({.uri = kNamedUri}, {{kNamedUri, "s1"}, {kNamedUri, "", "a", true}}),
-            {true, "s1", {"a"}}},
-           {"the user's digest", named, started_model(pinned), {true, "s1", {"a"}, true}},
-           {"an interval",
+  for (const auto& [name, last, model, wanted] :
+       std::vector<std::tuple<const char*, NamedAdapter, kinds::DynamoModel, SeenFiles>>{
+           {"another directory", {"file:///other", "s1", "a"}, started_model(source), {}},
+           {"released", named, started_model(source), {true, "s1", {"a"}}},
+           {"rolled back", named, started_model(source, "b"), {true, "s1", {"b"}}},
+           {"a canary", named, with_canary(started_model(source), "c"), {true, "s1", {"a", "c"}}},
+           {"a canary that is yet to be read", named,
+            with_proposal(with_canary(started_model(source), ""),
+                          {kinds::Proposal::Kind::kCanaryFiles}),
+            any},
+           {"another URI serves", named, started_model(other, "b"), {true, "s1", {"b"}}},
+           {"the same, without a record",
             named,
-            started_model({.uri = kNamedUri, .interval = "1m"}),
-            {true, "s1", {"a"}, true}},
-           {"release 0.4", {kNamedUri}, started_model(pinned, {b, a}), {true, "", {"a", "b"}}},
-           {"release 0.4, never loaded",
-            {kNamedUri},
-            started_model({.uri = kNamedUri}),
-            {true, "", {}, true}}}) {
-    EXPECT_EQ(fields(seen_files({"m", kNamedUri}, {{"m", last}}, model ? &*model : nullptr)),
+            started_model(other),
+            {true, "s1", {"first", "y"}}},
+           {"the user's digest", named, started_model({.uri = kNamedUri, .digest = "a"}), any},
+           {"an interval", named, started_model({.uri = kNamedUri, .interval = "1m"}), any},
+           {"release 0.4", {kNamedUri}, started_model(source), {true, "", {"a", "y"}}}}) {
+    EXPECT_EQ(fields(seen_files({"m", kNamedUri, "/out"}, {{"m", last}}, &model, history)),
               fields(wanted))
         << name;
   }
-  EXPECT_FALSE(seen_files({"new", kNamedUri}, {{"m", named}}, nullptr).is_same_source);
-  EXPECT_TRUE(seen_files({"m", "hf://o/m"}, {{"m", {"hf://o/m"}}}, nullptr).accepts_any);
+  EXPECT_EQ(fields(seen_files({"m", kNamedUri, "/out"}, {{"m", named}}, nullptr)),
+            fields({true, "s1", {"first"}}));
+  EXPECT_EQ(fields(seen_files({"m", kNamedUri, "/out"}, {{"m", {kNamedUri, "s1"}}}, &never_loaded)),
+            fields({true, "s1"}));
+  EXPECT_FALSE(seen_files({"new", kNamedUri, "/out"}, {{"m", named}}, nullptr).is_same_source);
+  EXPECT_TRUE(seen_files({"m", "hf://o/m"}, {{"m", {"hf://o/m", "", "a"}}}, nullptr).accepts_any);
 }
 
-TEST(SeenFiles, IncludeTheDigestsThatTheUserHasGiven) {
-  kinds::DynamoModel model = started_model({.uri = kNamedUri, .digest = "a"},
-                                           {{kNamedUri, "s1", "a"}, {kNamedUri, "", "z"}});
-  model.spec.canary = {.source = {.uri = kNamedUri, .digest = "b"}};
-  const std::vector<kinds::SourceRevision> history{
-      {.data = {.source = {.uri = kNamedUri, .digest = "z"}}},
-      {.data = {.source = {.uri = kNamedUri, .digest = "c"}}},
-      {.data = {.source = {.uri = "file:///other", .digest = "d"}}}};
-  EXPECT_THAT(
-      seen_files({"m", kNamedUri}, {{"m", {kNamedUri, "s1", "a"}}}, &model, history).digests,
-      ::testing::ElementsAre("a", "b", "c"));
+TEST(WatchStep, ProposesOnlyNewFilesAndReplacesNoProposalOfTheUser) {
+  using enum WatchStep;
+  using Kind = kinds::Proposal::Kind;
+  const kinds::DynamoModel plain = started_model({.uri = kNamedUri});
+  const kinds::DynamoModel rolled_back = started_model({.uri = kNamedUri}, "b");
+  const kinds::DynamoModel pinned = started_model({.uri = kNamedUri, .digest = "a"});
+  const std::string proposed = "sha256:" + std::string(64, 'd');
+  for (const auto& [name, model, digest, wanted] :
+       std::vector<std::tuple<const char*, kinds::DynamoModel, const char*, WatchStep>>{
+           {"new files", plain, "b", kPropose},
+           {"saved again", plain, "a", kKeep},
+           {"rolled back", rolled_back, "b", kKeep},
+           {"saved after a rollback", rolled_back, "c", kPropose},
+           {"a canary", with_canary(plain, "b"), "b", kKeep},
+           {"an undo is under way", with_proposal(plain, {Kind::kVersion, proposed}), "b", kWait},
+           {"its own proposal", with_proposal(plain, {Kind::kFiles, proposed}), "a", kPropose},
+           {"the user's digest", pinned, "a", kKeep},
+           {"not the user's digest", pinned, "b", kPinned}})
+    EXPECT_EQ(watch_step(model, kNamedUri, digest), wanted) << name;
+}
+
+TEST(AbsentAdapters, ReturnOnlyIfAnArgumentNamesTheirOwnDirectory) {
+  const LastStart start{{"a", {.uri = "file:///runs/a", .has_left = true}}};
+  const auto absent = [&start](const char* uri) {
+    return absent_adapters(start, {.without_adapters = {uri}}, [](const auto&) { return true; });
+  };
+  EXPECT_EQ(absent("file:///runs/a").stranded, std::set<std::string>{"a"});
+  const Absent below = absent("file:///runs");
+  EXPECT_TRUE(below.stranded.empty() && below.leaving.empty() && below.spared.empty());
 }
 
 TEST(AbsentAdapters, LeaveOnlyIfTheCommandLineNoLongerNamesThem) {
@@ -132,12 +174,11 @@ TEST(AbsentAdapters, LeaveOnlyIfTheCommandLineNoLongerNamesThem) {
 
 TEST(KeptText, SaysHowAModelDiffersFromAFirstStart) {
   const LastStart start{{"m", {kNamedUri, "s1", "a"}}};
-  const kinds::ModelSource pinned{.uri = kNamedUri, .digest = "a"};
-  const kinds::DynamoModel plain = started_model(pinned, {{kNamedUri, "s1", "a"}});
-  const kinds::DynamoModel rolled_back =
-      started_model(pinned, {{kNamedUri, "s2", "b"}, {kNamedUri, "s1", "a"}});
-  kinds::DynamoModel canary = rolled_back;
-  canary.spec.canary = {.source = {.uri = kNamedUri, .digest = "b"}, .weight = 10};
+  const kinds::DynamoModel plain = started_model({.uri = kNamedUri});
+  const kinds::DynamoModel rolled_back = started_model({.uri = kNamedUri}, "b");
+  const kinds::DynamoModel canary = with_canary(rolled_back, "b");
+  kinds::DynamoModel parked = plain;
+  park(parked, {});
   kinds::DynamoModel added = plain;
   added.spec.model_name = "other";
   added.spec.suspend = true;
@@ -149,7 +190,8 @@ TEST(KeptText, SaysHowAModelDiffersFromAFirstStart) {
            {canary, "has a canary at 10 %"},
            {added, "added from /out, is suspended"},
            {published, "published"},
-           {started_model(pinned), "has the digest that you gave"},
+           {parked, "is not served until you name or add it again"},
+           {started_model({.uri = kNamedUri, .digest = "a"}), "has the digest that you gave"},
            {started_model({.uri = "hf://o/m"}), "serves hf://o/m"}})
     EXPECT_EQ(kept_text(model, start), wanted);
 }

@@ -5,52 +5,46 @@
 #include <utility>
 
 #include "base/text/hash.h"
+#include "base/text/timestamp.h"
 #include "kinds/model/folder_model.h"
+#include "kinds/model/following.h"
+#include "kinds/model/proposal.h"
 #include "kinds/names.h"
 
 namespace dynamod::serve {
 
 namespace {
 
-// A refusal at the last start has made it, only to report that refusal.
+// Such a model has no version to keep. It was made to report a refusal, or a request makes it
+// again.
 bool is_placeholder(const kinds::DynamoModel& model) {
-  return model.spec.suspend && !model.status.accepted &&
-         !model.metadata.annotation(kinds::kRefusedCheckpointAnnotation).empty();
+  const bool reports_refusal =
+      model.spec.suspend && !model.metadata.annotation(kinds::kRefusedCheckpointAnnotation).empty();
+  return !model.status.accepted && (reports_refusal || kinds::is_folder_model(model.metadata));
 }
 
-bool is_published(const kinds::DynamoModel& model) {
-  return !model.metadata.annotation(kinds::kPublisherAnnotation).empty();
+bool has_its_folder(const kinds::DynamoModel& model, const RecallFor& start) {
+  const kinds::Folder* folder = kinds::find_folder(start.folders, model.spec.model_name);
+  return folder != nullptr && model.spec.source &&
+         kinds::adapter_uri(*folder, model.spec.model_name) == model.spec.source->uri;
 }
 
-bool is_unpinned(const kinds::ModelSource& source) {
-  return source.digest.empty() && kinds::takes_snapshots(source);
+// A quiet model costs the start nothing, and its next request has its source read.
+void make_quiet(kinds::DynamoModel& model, WallTime now) {
+  std::string& used_at = model.metadata.annotations[std::string(kinds::kUsedAtAnnotation)];
+  used_at =
+      format_time(std::min<WallTime>(parse_time(used_at).value_or(now), now - kinds::kQuietAfter));
 }
 
-bool is_accepted(const kinds::DynamoModel& model, const kinds::ModelSource& source) {
-  const auto& accepted = model.status.accepted;
-  return accepted && accepted->source_hash == sha256_hex(source.uri) &&
-         (accepted->digest == source.digest || (source.verify && source.digest.empty()));
-}
-
-std::string current_load(const kinds::DynamoModel& model, const adapter::ModelRecord& record) {
-  if (!is_accepted(model, *model.spec.source)) return "";
-  const kinds::AcceptedVersion& accepted = *model.status.accepted;
-  if (accepted.revision.empty()) return kinds::ready_digest(model.status);
-  const auto read = find_read(
-      record, {.source = accepted.source_hash, .revision = accepted.revision, .had_secret = true});
-  return read ? "sha256:" + read->digest : "";
-}
-
-// The source was replaced before its load was noticed. Every later version has an entry.
-std::string past_load(const std::string& uri, const adapter::ModelRecord& record,
-                      const kinds::Snapshots& snapshots) {
-  if (snapshots.entries.size() >= kinds::kSnapshotsMax) return "";
-  const std::string source = sha256_hex(uri);
-  for (const adapter::ContentRead& read : record.reads) {
-    std::string digest = "sha256:" + read.digest;
-    if (read.source == source && snapshots.find(uri, digest) == nullptr) return digest;
+void fit_to_start(kinds::DynamoModel& model, const RecallFor& start) {
+  const bool is_from_folder = kinds::is_folder_model(model.metadata);
+  if (!is_from_folder && !is_published(model)) return;
+  if (is_from_folder) make_quiet(model, start.now);
+  if (is_from_folder ? has_its_folder(model, start) : start.publishes) {
+    unpark(model);
+  } else {
+    park(model, start.now);
   }
-  return "";
 }
 
 }  // namespace
@@ -59,129 +53,75 @@ Recalled recall(std::vector<RememberedModel> stored, const RecallFor& start) {
   Recalled recalled;
   std::set<std::string> names;
   for (RememberedModel& one : stored) {
-    const kinds::DynamoModel& model = one.model;
-    if (model.metadata.deleting() || is_placeholder(model)) continue;
-    // The folder may have left the command line. If it has not, a request creates the model again.
-    if (kinds::is_folder_model(model.metadata)) continue;
-    if (model.spec.base_model_name != start.base_name ||
-        start.other_base_paths.contains(one.base_path)) {
-      recalled.of_other_bases.push_back(std::move(one));
-    } else if (start.is_fresh) {
+    kinds::DynamoModel& model = one.model;
+    const bool has_other_base = model.spec.base_model_name != start.base_name ||
+                                start.other_base_paths.contains(one.base_path);
+    if (model.metadata.deleting() || is_placeholder(model)) {
+      recalled.deleted.push_back(model.metadata.uid);
+    } else if (start.is_fresh && !has_other_base) {
+      recalled.deleted.push_back(model.metadata.uid);
       ++recalled.forgotten;
-    } else if ((is_published(model) && !start.publishes) ||
-               !names.insert(model.metadata.name).second) {
-      recalled.unpublished.push_back(std::move(one));
+    } else if (has_other_base || !names.insert(model.metadata.name).second) {
+      recalled.of_other_bases.push_back(std::move(one));
     } else {
+      fit_to_start(model, start);
       recalled.live.push_back(std::move(one));
     }
   }
   return recalled;
 }
 
-std::optional<kinds::Snapshots> adopted_snapshots(const RememberedModel& remembered) {
-  const kinds::DynamoModel& model = remembered.model;
-  const auto& source = model.spec.source;
-  if (!source || model.spec.model_type != kinds::ModelType::kLora || is_published(model))
-    return std::nullopt;
-  if (!remembered.is_from_command_line &&
-      (remembered.is_from_manifest || !source->digest.empty() || !is_unpinned(*source)))
-    return std::nullopt;
-  kinds::Snapshots snapshots;
-  const auto add = [&](const kinds::ModelSource& one, const std::string& served) {
-    const std::string& digest = one.digest.empty() ? served : one.digest;
-    if (digest.empty() || !kinds::takes_snapshots(one)) return;
-    snapshots.note_seen({.uri = one.uri, .digest = digest}, model.spec);
-    if (one.digest.empty()) snapshots.note_loaded(one.uri, digest);
-  };
-  for (const kinds::SourceRevision& past : remembered.history)
-    add(past.data.source, past.data.digest);
-  add(*source, kinds::ready_digest(model.status));
-  if (model.spec.canary && model.status.canary)
-    add(model.spec.canary->source, model.status.canary->digest);
-  return snapshots;
+void park(kinds::DynamoModel& model, WallTime now) {
+  model.metadata.annotations.emplace(kinds::kParkedAnnotation, format_time(now));
 }
 
-void note_first_loads(const kinds::DynamoModel& model,
-                      std::span<const kinds::SourceRevision> history,
-                      const adapter::ModelRecord& record,
-                      const std::function<std::string(const std::string&)>& stamp_of,
-                      kinds::Snapshots& snapshots) {
-  if (!model.spec.source) return;
-  const kinds::ModelSource& source = *model.spec.source;
-  for (const kinds::SourceRevision& past : history) {
-    const kinds::ModelSource& earlier = past.data.source;
-    if (!is_unpinned(earlier) || earlier.has_content_of(source) ||
-        !snapshots.digest_of(earlier).empty())
-      continue;
-    const std::string digest =
-        past.data.digest.empty() ? past_load(earlier.uri, record, snapshots) : past.data.digest;
-    if (!digest.empty()) snapshots.note_loaded(earlier.uri, digest);
-  }
-  const std::string digest = is_unpinned(source) ? current_load(model, record) : "";
-  if (digest.empty() || digest == snapshots.digest_of(source)) return;
-  const kinds::Snapshot* seen = snapshots.last_seen(source.uri);
-  if (seen == nullptr || seen->digest.empty() || seen->loaded) {
-    // A stamp from before the load that still holds is that of the loaded files.
-    const bool has_stamp = seen != nullptr && seen->digest.empty() &&
-                           seen->stamp == stamp_of(kinds::local_path(source.uri));
-    snapshots.note_seen({source.uri, has_stamp ? seen->stamp : "", digest}, model.spec);
-  }
-  snapshots.note_loaded(source.uri, digest);
+void unpark(kinds::DynamoModel& model) {
+  model.metadata.annotations.erase(std::string(kinds::kParkedAnnotation));
+}
+
+bool is_published(const kinds::DynamoModel& model) {
+  return !model.metadata.annotation(kinds::kPublisherAnnotation).empty();
+}
+
+std::string accepted_digest(const kinds::DynamoModel& model) {
+  return model.status.accepted ? model.status.accepted->digest : "";
+}
+
+void adopt_first_load(kinds::DynamoModel& model, const adapter::ModelRecord& record) {
+  std::optional<kinds::AcceptedVersion>& accepted = model.status.accepted;
+  if (!accepted || !accepted->digest.empty() || accepted->revision.empty()) return;
+  const auto read = find_read(
+      record,
+      {.source = accepted->source_hash, .revision = accepted->revision, .had_secret = true});
+  if (read) accepted->digest = "sha256:" + read->digest;
 }
 
 std::vector<kinds::ModelSource> needed_sources(const kinds::DynamoModel& model,
                                                std::span<const kinds::SourceRevision> history) {
-  constexpr std::size_t kServedVersions = 2;
   if (!model.spec.source) return {};
-  const kinds::Snapshots snapshots = kinds::snapshots_of(model).value_or(kinds::Snapshots());
-  const auto with_digest = [&snapshots](kinds::ModelSource source, const std::string& served) {
-    if (source.digest.empty()) source.digest = served;
-    source.digest = snapshots.digest_of(source);
-    return source;
-  };
-  std::vector<kinds::ModelSource> needed{
-      with_digest(*model.spec.source, kinds::ready_digest(model.status))};
-  std::vector<kinds::ModelSource> served;
-  if (is_accepted(model, *model.spec.source)) {
-    served.push_back(needed.front());
-  } else if (const auto& accepted = model.status.accepted) {
-    // The operator has not yet recorded the source that this one replaces.
-    for (const kinds::Snapshot& one : snapshots.entries) {
-      const bool has_content =
-          accepted->digest.empty() ? one.loaded : one.digest == accepted->digest;
-      if (has_content && sha256_hex(one.uri) == accepted->source_hash)
-        served = {{.uri = one.uri, .digest = one.digest}};
-    }
-  }
-  for (const kinds::SourceRevision& past : history | std::views::reverse) {
-    if (served.size() == kServedVersions) break;
-    kinds::ModelSource source = with_digest(past.data.source, past.data.digest);
-    const bool is_repeated = std::ranges::any_of(served, [&](const kinds::ModelSource& later) {
-      return source.digest.empty() ? later.uri == source.uri : later.digest == source.digest;
+  std::vector<kinds::ModelSource> needed;
+  const auto add = [&needed](kinds::ModelSource source, const std::string& digest) {
+    if (source.digest.empty()) source.digest = digest;
+    const bool is_new = std::ranges::none_of(needed, [&](const kinds::ModelSource& other) {
+      return source.digest.empty() ? other.uri == source.uri : other.digest == source.digest;
     });
-    if (past.data.served && !is_repeated) served.push_back(std::move(source));
+    if (is_new) needed.push_back(std::move(source));
+    return is_new;
+  };
+  const kinds::ModelSource& source = *model.spec.source;
+  const auto& accepted = model.status.accepted;
+  const bool is_accepted = accepted && accepted->source_hash == sha256_hex(source.uri);
+  add(source, is_accepted ? accepted->digest : "");
+  // During an update to another URI, the history has the accepted version too.
+  int missing = is_accepted ? 1 : 2;
+  for (const kinds::SourceRevision& past : history | std::views::reverse) {
+    if (missing > 0 && past.data.served && add(past.data.source, past.data.digest)) --missing;
   }
-  if (model.spec.canary) {
-    needed.push_back(with_digest(model.spec.canary->source,
-                                 model.status.canary ? model.status.canary->digest : ""));
-  }
-  for (kinds::ModelSource& source : served) {
-    if (!source.has_content_of(needed.front())) needed.push_back(std::move(source));
-  }
+  if (kinds::has_pending_proposal(model) || kinds::is_update_pending(model))
+    add(source, kinds::proposal_of(model).digest);
+  if (const auto& canary = model.status.canary; model.spec.canary)
+    add(model.spec.canary->source, canary && canary->accepted ? canary->accepted->digest : "");
   return needed;
-}
-
-void list_snapshots(const kinds::DynamoModel& model, std::span<const kinds::SourceRevision> history,
-                    adapter::SnapshotList& list) {
-  const kinds::Snapshots snapshots = kinds::snapshots_of(model).value_or(kinds::Snapshots());
-  const bool is_in_training = model.spec.policy() != kinds::PlacementPolicy::kOnDemand ||
-                              model.spec.canary || !history.empty();
-  for (const kinds::ModelSource& source : needed_sources(model, history)) {
-    if (source.digest.empty() || !kinds::takes_snapshots(source)) continue;
-    const kinds::Snapshot* seen = snapshots.find(source.uri, source.digest);
-    list.insert({source.digest, kinds::local_path(source.uri), seen == nullptr ? "" : seen->stamp,
-                 is_in_training});
-  }
 }
 
 }  // namespace dynamod::serve

@@ -3,16 +3,14 @@
 #pragma once
 
 #include <cstddef>
-#include <functional>
-#include <map>
 #include <set>
 #include <span>
 #include <string>
 #include <vector>
 
-#include "adapter/cache/snapshot_list.h"
 #include "adapter/copies/model_record.h"
-#include "kinds/model/snapshots.h"
+#include "kinds/model/dynamo_model.h"
+#include "kinds/model/folder.h"
 #include "kinds/model/source_history.h"
 
 namespace dynamod::serve {
@@ -24,48 +22,47 @@ struct RememberedModel {
   kinds::DynamoModel model = {};
   std::vector<kinds::SourceRevision> history = {};  // oldest first
   bool is_from_command_line = false;
-  bool is_from_manifest = false;  // `apply` has written it.
-  std::string base_path = {};     // It was served on this directory. It is "" if that is unknown.
+  std::string base_path = {};  // It was served on this directory. It is "" if that is unknown.
 };
 
 struct RecallFor {
   std::string base_name = {};
   bool publishes = false;
   bool is_fresh = false;
+  std::vector<kinds::Folder> folders = {};
+  WallTime now = {};
   // These directories hold other base models, although a directory's name is its model's name.
   std::set<std::string> other_base_paths = {};
 };
 
-// Each model is in one of the three lists, or is forgotten.
+// Each model is in one of the three lists.
 struct Recalled {
-  std::vector<RememberedModel> live = {};
-  std::vector<RememberedModel> unpublished = {};  // They return with --publish-from.
+  std::vector<RememberedModel> live = {};  // The API server shows these, parked or not.
   std::vector<RememberedModel> of_other_bases = {};
-  std::size_t forgotten = 0;  // by --fresh
+  std::vector<std::string> deleted = {};  // The cache must erase the files of these UIDs.
+  std::size_t forgotten = 0;              // --fresh has deleted this many.
 };
 
-// If two models have one object name, the earlier one is live.
+// Parks a published model unless the start publishes, and a folder's model unless the start has its
+// folder. If two models have one object name, the earlier one is live.
 [[nodiscard]] Recalled recall(std::vector<RememberedModel> stored, const RecallFor& start);
 
-// Returns the annotation for a model that release 0.4 has left, from the versions that it names.
-// Returns nothing if it has no local source, or if a manifest or the user's digest decides it.
-[[nodiscard]] std::optional<kinds::Snapshots> adopted_snapshots(const RememberedModel& remembered);
+// A parked model does not serve, but keeps its versions and their files.
+void park(kinds::DynamoModel& model, WallTime now);
+void unpark(kinds::DynamoModel& model);
 
-// Adds what workers have loaded for the model's sources without a digest, which its status or the
-// cache's `record` shows. `stamp_of` returns a path's present stamp.
-void note_first_loads(const kinds::DynamoModel& model,
-                      std::span<const kinds::SourceRevision> history,
-                      const adapter::ModelRecord& record,
-                      const std::function<std::string(const std::string&)>& stamp_of,
-                      kinds::Snapshots& snapshots);
+[[nodiscard]] bool is_published(const kinds::DynamoModel& model);
 
-// Returns the sources that the model needs, each with its digest if that is known: the spec's, the
-// canary's, and the two that have served last.
+// Returns the digest of the accepted version, or "" if there is none or it was never loaded.
+[[nodiscard]] std::string accepted_digest(const kinds::DynamoModel& model);
+
+// A run may end between a version's first load and the status that reports it. This takes the
+// digest from the cache's record of that load.
+void adopt_first_load(kinds::DynamoModel& model, const adapter::ModelRecord& record);
+
+// Returns the sources that the engine must have room for, each with its digest if that is known.
+// The spec's comes first, and then the previous version, a proposed one and the canary.
 [[nodiscard]] std::vector<kinds::ModelSource> needed_sources(
     const kinds::DynamoModel& model, std::span<const kinds::SourceRevision> history);
-
-// Adds those of needed_sources() that are snapshots.
-void list_snapshots(const kinds::DynamoModel& model, std::span<const kinds::SourceRevision> history,
-                    adapter::SnapshotList& list);
 
 }  // namespace dynamod::serve

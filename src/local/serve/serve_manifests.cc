@@ -175,8 +175,7 @@ bool ModelManifests::is_kept(const std::string& name) const {
   return objects_.contains(name) ? kept_.contains(name) : kept_.size() < kept_max_;
 }
 
-Result<json::object> ModelManifests::manifest(const FoundAdapter& adapter,
-                                              const std::string& digest) {
+Result<json::object> ModelManifests::manifest(const FoundAdapter& adapter) {
   const auto known = objects_.find(adapter.name);
   std::string object = known == objects_.end() ? ui::object_name_for(adapter.name) : known->second;
   if (known == objects_.end() && (object.empty() || taken_.contains(object))) {
@@ -188,7 +187,7 @@ Result<json::object> ModelManifests::manifest(const FoundAdapter& adapter,
   json::object manifest = ui::model_manifest({.name = object,
                                               .model_name = adapter.name,
                                               .base = base_name_,
-                                              .source = {.uri = adapter.uri, .digest = digest},
+                                              .source = {.uri = adapter.uri},
                                               .policy = keeps ? "" : "OnDemand"});
   if (adapter.name.empty() || adapter.name == base_name_) {
     return fail(Error::Kind::kInvalid,
@@ -207,12 +206,10 @@ void ModelManifests::remember(const std::string& name, const std::string& object
   if (objects_.emplace(name, object).second && is_kept) kept_.insert(name);
 }
 
-std::string ModelManifests::forget(const std::string& name) {
-  const auto entry = objects_.extract(name);
-  if (entry.empty()) return "";
+std::string ModelManifests::release(const std::string& name) {
   kept_.erase(name);
-  taken_.erase(entry.mapped());
-  return entry.mapped();
+  const auto entry = objects_.find(name);
+  return entry == objects_.end() ? "" : entry->second;
 }
 
 std::map<std::string, std::string> inherited_variables(const Env& env) {

@@ -72,15 +72,14 @@ class ModelManifests {
 
   [[nodiscard]] std::size_t kept_max() const { return kept_max_; }
 
-  // `digest` pins the content unless it is "". Error kInvalid if the API would refuse the model.
-  [[nodiscard]] Result<json::object> manifest(const FoundAdapter& adapter,
-                                              const std::string& digest);
+  // Error kInvalid if the API would refuse the model.
+  [[nodiscard]] Result<json::object> manifest(const FoundAdapter& adapter);
 
   // Registers an object that an earlier run has left.
   void remember(const std::string& name, const std::string& object, bool is_kept);
 
-  // Returns the object's name; "" if there was no manifest.
-  std::string forget(const std::string& name);
+  // Frees the host slot of an adapter that is parked. Returns its object's name, or "".
+  std::string release(const std::string& name);
 
  private:
   std::string base_name_;

@@ -92,18 +92,18 @@ TEST(ServeGraph, HasAValidNameForAnyModel) {
 TEST(ServeModels, KeepTheirObjectAndPlacement) {
   ModelManifests models({.base_name = "base", .engine_flags = {.host_slots = 2}});
   const auto of = [&models](const std::string& name) {
-    return models.manifest({.name = name, .uri = "s3://b/x"}, "").value();
+    return models.manifest({.name = name, .uri = "s3://b/x"}).value();
   };
   EXPECT_EQ(text_at(of("a_b"), "metadata.name"), "a-b");
   const json::object second = of("a-b");
   EXPECT_NE(text_at(second, "metadata.name"), "a-b");
   EXPECT_EQ(text_at(second, "spec.placement.policy"), "OnDemand");
   EXPECT_EQ(text_at(of("a_b"), "spec.placement.policy"), "");
-  EXPECT_EQ(models.forget("a_b"), "a-b");
+  EXPECT_EQ(models.release("a_b"), "a-b");
   EXPECT_EQ(of("a-b"), second);
   EXPECT_EQ(text_at(of("模型-"), "spec.placement.policy"), "");
-  EXPECT_FALSE(models.manifest({.name = "模型", .uri = "s3://b/x"}, ""));
-  EXPECT_FALSE(models.manifest({.name = "base", .uri = "s3://b/x"}, ""));
+  EXPECT_FALSE(models.manifest({.name = "模型", .uri = "s3://b/x"}));
+  EXPECT_FALSE(models.manifest({.name = "base", .uri = "s3://b/x"}));
 }
 
 TEST(InheritedVariables, HaveCredentialsButNoFlagsOfOurs) {

@@ -88,6 +88,10 @@ std::string_view start_command(const std::string& data_dir) {
   return is_demo_directory(data_dir) ? "dynamod demo" : "dynamod up";
 }
 
+std::string machine_cache_dir(const std::string& data_dir) {
+  return data_dir + "/cache";
+}
+
 Result<> check_not_running(const std::string& data_dir) {
   const auto running = find_running(*make_real_files(), running_file(data_dir));
   if (!running) return {};

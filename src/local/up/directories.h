@@ -21,6 +21,9 @@ inline constexpr std::string_view kServeMarker = "serve-1";
 // Returns "dynamod serve", "dynamod demo" or "dynamod up".
 [[nodiscard]] std::string_view start_command(const std::string& data_dir);
 
+// Returns the adapter cache that all workers of the instance share.
+[[nodiscard]] std::string machine_cache_dir(const std::string& data_dir);
+
 // Fails with kAlreadyExists if an instance runs on the directory.
 [[nodiscard]] Result<> check_not_running(const std::string& data_dir);
 

@@ -3,15 +3,12 @@
 #include <optional>
 #include <utility>
 
-#include <fmt/format.h>
-
-#include "base/document/json_fields.h"
+#include "adapter/cache/retention.h"
 #include "install/install_names.h"
 #include "kinds/names.h"
 #include "local/up/directories.h"
 #include "local/up/engine_outcome.h"
 #include "local/up/running_file.h"
-#include "local/up/snapshot_edits.h"
 
 namespace dynamod::cli {
 namespace {
@@ -20,10 +17,21 @@ namespace {
 constexpr Duration kReadinessPeriod = std::chrono::milliseconds(50);
 // The processes of an engine that has just ended may still hold its GPU.
 constexpr Duration kEngineRefusalLimit = std::chrono::seconds(10);
-constexpr Duration kLostSnapshotsPeriod = std::chrono::milliseconds(250);
 
 bool is_model_key(const ObjectWatch::Key& key) {
   return key.first == kinds::DynamoModel::kType.kind;
+}
+
+// Blocking. No engine reads the cache any more, so the files that deleted models have left can go.
+Result<> end_all_holds(const std::string& root) {
+  adapter::Cache cache({.root = root});
+  for (const adapter::Cache::Holder& holder : cache.other_holders()) {
+    TRY(const std::vector<std::string> names, adapter::list_folder(holder.directory));
+    for (const std::string& name : names) {
+      if (adapter::is_digest(name)) CHECK_OK(adapter::remove_tree(holder.directory + "/" + name));
+    }
+  }
+  return adapter::apply_retention(cache, {});
 }
 
 }  // namespace
@@ -66,43 +74,7 @@ Async<> Instance::start() {
   watch_ = std::make_unique<ObjectWatch>(services, [this] { changed.notify_all(); });
   watch_->start();
   tasks_.spawn("wait for a stop signal", interrupt_at_signal());
-  tasks_.spawn("replace lost snapshots", replace_lost_snapshots());
   co_return Result<>();
-}
-
-void report_lost_snapshot(MachineDoors& doors, const kube::ObjectKey& model) {
-  doors.log.warning("A snapshot is lost; the model takes its directory's present files",
-                    {{"model", model.text()}});
-  doors.engine_notes.push_back(
-      fmt::format("warning: the snapshot of {} is lost, so it takes its directory's present files",
-                  model.name));
-}
-
-// The alternative is a model that answers nothing until the user sets it again.
-Async<> Instance::replace_lost_snapshots() {
-  for (;;) {
-    co_await changed.wait();
-    co_await doors.clock->sleep_for(kLostSnapshotsPeriod);
-    std::vector<kube::ObjectKey> mismatched;
-    for (const auto& [key, object] : watch_->objects()) {
-      if (is_model_key(key) && object.state.reason == kinds::Reason::kDigestMismatch)
-        mismatched.push_back(key.second);
-    }
-    for (const kube::ObjectKey& key : mismatched) {
-      const auto model = co_await machine.client().get<kinds::DynamoModel>(key);
-      if (!model || !has_lost_snapshot(*model)) continue;
-      const std::string request = fmt::format("lost snapshot {}", model->metadata.generation);
-      if (model->metadata.annotation(kinds::kReconcileAnnotation) == request) continue;
-      json::object patch;
-      make_object(make_object(patch, "metadata"), "annotations")[kinds::kReconcileAnnotation] =
-          request;
-      const client::PatchOptions options{.resource_version = model->metadata.resource_version};
-      const Result<json::value> patched = co_await machine.client().merge_patch(
-          kinds::DynamoModel::kType, key, std::move(patch), options);
-      if (!patched) continue;
-      report_lost_snapshot(doors, key);
-    }
-  }
 }
 
 Async<> Instance::stop() {
@@ -110,6 +82,11 @@ Async<> Instance::stop() {
   if (watch_) co_await watch_->stop();
   const Result<> stopped = co_await machine.stop();
   if (stop_service_) co_await stop_service_();
+  // If this fails, the next start completes the erasure.
+  if (watch_ && stopped) {
+    auto job = [root = machine_cache_dir(plan.options.data_dir)] { return end_all_holds(root); };
+    (void)co_await offload(*doors.offload, std::move(job));
+  }
   co_return stopped;
 }
 

@@ -69,7 +69,6 @@ class Instance {
 
  private:
   Async<> interrupt_at_signal();
-  Async<> replace_lost_snapshots();
 
   std::unique_ptr<ObjectWatch> watch_;
   ObjectKeys applied_;
@@ -78,8 +77,5 @@ class Instance {
   std::shared_ptr<Interruption> stopping_ = std::make_shared<Interruption>();
   TaskGroup tasks_;
 };
-
-// Tells the user, on the terminal and in the log.
-void report_lost_snapshot(MachineDoors& doors, const kube::ObjectKey& model);
 
 }  // namespace dynamod::cli

@@ -11,6 +11,7 @@
 #include "local/up/apiserver_folder.h"
 #include "local/up/directories.h"
 #include "local/up/manifest_input.h"
+#include "local/up/migration.h"
 #include "local/up/operator_mirror.h"
 #include "local/up/runtime_tools.h"
 #include "ui/console.h"
@@ -54,6 +55,7 @@ Result<InstancePlan> plan_instance(UpOptions given, const Env& env) {
   TRY(plan.manifests, load_manifests(options));
   for (const std::string& warning : plan.manifests.warnings) print_warning(warning);
   CHECK_OK(make_data_folder(options.data_dir));
+  CHECK_OK(migrate_data_directory(env, options.data_dir));
   if (!options.forget_flags) {
     TRY(plan.flags, read_remembered_flags(*make_real_files(), options.data_dir));
   }

@@ -196,6 +196,7 @@ Async<node::NodeOptions> NodeHost::look_at_machine(NodeFlags flags, ApiPlace api
   }
   if (folders_->status(std::string(kMemoryFolder))) options.memory_folder = kMemoryFolder;
   options.engines = flags.engines;
+  options.cache_dir = flags.cache_dir;
   options.api_host = std::move(api.host);
   options.api_port = api.port;
   options.api_authorities_pem = std::move(api.authorities_pem);

@@ -28,6 +28,7 @@ struct NodeFlags {
   Gpus found_gpus = {};
   node::EngineHook* engines = nullptr;  // See NodeOptions.
   std::string pod_network = {};         // "10.1": of pods' addresses; empty: a part of 127.0.0.0/8
+  std::string cache_dir = {};           // See NodeOptions.
 };
 
 // How pods reach the API server.

@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "adapter/cache/retention.h"
 #include "base/text/url.h"
 #include "base/with_timeout.h"
 #include "controllers/operator/token_transport.h"
@@ -10,10 +11,10 @@
 #include "kube/documents.h"
 #include "kube/runtime/leader_election.h"
 #include "local/controllers/caches.h"
+#include "local/up/directories.h"
 #include "local/up/engine_launches.h"
 #include "local/up/operator_mirror.h"
 #include "local/up/served_kinds.h"
-#include "local/up/snapshot_edits.h"
 
 namespace dynamod::cli {
 
@@ -47,14 +48,20 @@ OperatorOptions machine_operator_options(const UpOptions& options) {
 ControlPlaneExtensions extensions(kube::PodStreams& streams,
                                   const kinds::CurrentSourcePolicy& policy,
                                   const ControlPlane* plane) {
-  // Hashing a directory blocks the API server briefly, but only when a user asks for it.
-  apiserver::Completions completions = served_completions();
-  completions[kinds::DynamoModel::kType.resource_name()] =
-      std::bind_front(complete_snapshots, adapter::read_local_content);
   return {.admissions = machine_admissions(policy, std::bind_front(&ControlPlane::serves, plane)),
-          .completions = std::move(completions),
+          .completions = served_completions(),
           .conversions = served_conversions(),
           .streams = &streams};
+}
+
+// The cache is on this machine, so it follows the operator even while no worker runs.
+Async<> update_machine_cache(Offload* pool, std::string root, placement::RetentionUpdate update) {
+  auto apply = [root = std::move(root), update = std::move(update)] -> Result<> {
+    adapter::Cache cache({.root = root});
+    CHECK_OK(cache.open());
+    return adapter::apply_retention(cache, update);
+  };
+  co_return co_await offload(*pool, std::move(apply));
 }
 
 // Stored pods start before the controllers do, and would otherwise mount the CA of an earlier run.
@@ -145,7 +152,8 @@ Async<> OneMachine::start_node(const client::ClusterAccess* access) {
                        .images = options_.images,
                        .gpus = options_.gpus,
                        .found_gpus = options_.found_gpus.value_or(Gpus()),
-                       .engines = engines_.get()};
+                       .engines = engines_.get(),
+                       .cache_dir = machine_cache_dir(options_.data_dir)};
   ApiPlace api{access->server.host, access->server.port, access->certificate_authority_pem};
   CO_CHECK(co_await node_->start(std::move(node_flags), std::move(api)));
   streams_.use(&node_->streams());
@@ -212,7 +220,9 @@ void OneMachine::make_operator() {
                                      .list = operator_options_.list_timeout});
   operator_ = std::make_unique<OperatorControllers>(
       OperatorControllers::Services{doors_.context(), doors_.faults, *client_, *worker_client_,
-                                    *workers_, source_policy_.policy()},
+                                    *workers_, source_policy_.policy(),
+                                    std::bind_front(update_machine_cache, doors_.offload.get(),
+                                                    machine_cache_dir(options_.data_dir))},
       operator_options_, "dynamod");
 }
 

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from conftest import EXAMPLES, WORKERS, eventually
+from conftest import EXAMPLES, eventually
 from harness import tiny_model
 from harness.paths import DYNAMOD
 from harness.ports import free_port
@@ -22,7 +22,7 @@ from trainer import BASE, FEW_SLOTS, Trainer
 
 WEIGHTS = "adapter_model.safetensors"
 CANARY = {"x_dynamod_version": "canary"}
-RELEASES = ["3e5fac71", "522072c1"]
+RELEASES = ["3e5fac71", "8eefb9a6"]
 OWN_MOUNTS = ("unshare", "--user", "--map-root-user", "--mount")
 
 
@@ -69,7 +69,7 @@ def test_a_reused_directory_has_canaries_and_a_way_back_across_restarts(user):
     user.await_weights("support", first)
 
 
-def test_commands_pin_a_directory_while_the_workers_are_idle(user):
+def test_commands_read_and_erase_files_while_the_workers_are_idle(user):
     def wait_until_idle():
         workers = "--selector=nvidia.com/dynamo-component-type=worker"
         eventually(lambda: not user.get("pods", workers)["items"], "the end of the workers")
@@ -93,11 +93,15 @@ def test_commands_pin_a_directory_while_the_workers_are_idle(user):
     assert [user.weights("support"), user.weights("support", **CANARY), user.weights("added")] == [second, third, added]
     assert revisions(user, "support") == [first, second, third]
 
+    wait_until_idle()
+    user.do("delete", "support")
+    assert user.cached() == {added}
 
-def test_an_adapter_on_demand_is_pinned_when_it_is_first_loaded(user):
+
+def test_an_adapter_on_demand_gets_its_digest_when_it_is_first_loaded(user):
     digests = {name: user.train(f"all/{name}") for name in ("a", "b", "called", "uncalled", "untouched")}
     user.serve("all", *FEW_SLOTS)
-    assert user.snapshots() == {digests["a"], digests["b"]}
+    assert user.cached() == {digests["a"], digests["b"]}
     assert user.weights("called") == digests["called"]
     newer = {name: user.train(f"all/{name}") for name in ("called", "uncalled")}
     assert user.weights("uncalled") == newer["uncalled"]
@@ -112,38 +116,51 @@ def test_an_adapter_on_demand_is_pinned_when_it_is_first_loaded(user):
     assert (user.weights("called"), user.weights("uncalled")) == (digests["called"], latest)
     user.do("rollout", "undo", "uncalled")
     user.await_weights("uncalled", newer["uncalled"])
-    assert digests["untouched"] not in user.snapshots()
+    assert digests["untouched"] not in user.cached()
 
 
-def test_kubectl_edits_a_pinned_model_as_it_would_an_unpinned_one(user):
+def test_kubectl_edits_a_model_of_the_command_line_like_any_other(user):
     first, other = user.train("output"), user.train("other")
     user.serve("support=output")
     second = user.train("output")
-    user.kubectl("annotate", "dynamomodel/support", "dynamod.dev/reconcile=1")
+    user.kubectl("annotate", "--overwrite", "dynamomodel/support", "dynamod.dev/reconcile=1")
     user.await_weights("support", second)
     user.do("rollout", "undo", "support")
     user.await_weights("support", first)
+    assert user.spec("support")["source"] == {"uri": f"file://{user.folder}/output"}
 
     user.patch("support", source={"uri": f"file://{user.folder}/other"})
     user.await_weights("support", other)
+    user.patch("support", source={"uri": f"file://{user.folder}/output", "digest": first})
+    user.await_weights("support", first)
+    user.train("output")
+    assert "support: has the digest that you gave" in user.restart("support=output")
+    assert user.weights("support") == first
+    assert "dynamod.dev/reconcile" not in user.run("serve", BASE, "output", "--dry-run", "-o", "yaml").stdout
+
+
+def test_an_adapter_that_leaves_the_command_line_is_kept_until_it_is_deleted(user):
+    good, other = user.train("output"), user.train("other")
+    user.serve("support=output")
+    bad = user.train("output")
     user.do("set", "support", "output")
-    user.patch("support", source={"interval": "5s"})
-    assert "digest" not in user.spec("support")["source"]
-    user.await_weights("support", user.train("output"))
+    user.do("rollout", "undo", "support")
 
+    assert "support is no longer served" in user.restart("other")
+    assert user.weights("support") == 404
+    assert "Kept" in user.do("list")
+    assert "Nothing needs attention" in user.do("status")
+    assert "support is served again" in user.restart("support=output")
+    assert (user.weights("support"), user.weights("other")) == (good, 404)
+    assert user.cached() == {good, bad, other}
 
-def test_only_a_model_that_is_meant_to_stay_gets_a_digest(user):
-    digest = user.train("output")
-    user.serve()
-    user.do("add", "plain", "output")
-    user.do("add", "moving", "output", "--interval=5s")
-    user.do("set", "moving", "output")
-    user.do("add", "own", "output", f"--digest={digest}")
-    assert [user.spec(name)["source"].get("digest") for name in ("plain", "moving")] == [digest, None]
-    assert "is pinned to a digest" in user.run("set", "own", "s3://loras/other").stderr
-    assert "changed" in user.do("set", "plain", "s3://loras/other", "--dry-run")
-    assert "digest" not in user.do("add", "printed", "output", "--dry-run=client", "-o", "yaml")
-    assert "digest" not in user.run("serve", BASE, "output", "--dry-run", "-o", "yaml").stdout
+    user.do("delete", "other")
+    assert user.cached() == {good, bad}
+    user.restart("other")
+    assert user.weights("other") == other
+    user.do("add", "support", "output")
+    user.restart("other")
+    assert user.weights("support") == bad
 
 
 def test_the_command_line_applies_only_where_it_has_changed(user):
@@ -160,7 +177,7 @@ def test_the_command_line_applies_only_where_it_has_changed(user):
     assert user.weights("leaves") == digests["leaves"]
 
     printed = user.restart("stays", "moves=other", "deleted", "lost")
-    for line in ("added: added from", "deleted: stays deleted", "lost: its directory has no", "leaves is removed"):
+    for line in ("added: added from", "deleted: stays deleted", "lost: its directory has no", "leaves is no longer"):
         assert line in printed
     assert "NOT SERVED" not in printed
     served = {name: user.weights(name) for name in ("stays", "leaves", "moves", "deleted", "lost", "added", "large")}
@@ -171,9 +188,13 @@ def test_the_command_line_applies_only_where_it_has_changed(user):
         "large": large,
     }
 
-    assert "--fresh forgets 5 adapters" in user.restart("deleted", "--fresh")
+    assert "--fresh forgets 6 adapters" in user.restart("deleted", "--fresh")
     assert (user.weights("deleted"), user.weights("added")) == (digests["deleted"], 404)
-    assert user.snapshots() == {digests["deleted"]}
+    assert user.cached() == {digests["deleted"]}
+    user.restart("deleted", "--fresh")
+    user.do("delete", "deleted")
+    user.down()
+    assert not user.cached()
 
 
 @pytest.mark.parametrize("flags", [(), ("--watch",)])
@@ -187,7 +208,7 @@ def test_a_restart_during_training_or_with_a_mistyped_path_deletes_nothing(user,
     user.train("output/checkpoint-500")
     if flags:
         log = user.data / "dynamod.log"
-        eventually(lambda: "support: its files are gone, and its snapshot" in log.read_text(), "the missing files")
+        eventually(lambda: "support: its files are gone, and its last" in log.read_text(), "the missing files")
     user.restart("support=output", "all", *flags)
     assert (user.weights("support"), user.weights("other")) == (first, other)
     assert "support: stays until a start finds adapters" in user.restart("ouptut", "all", *flags)
@@ -203,19 +224,9 @@ def test_a_canary_needs_a_stable_version_with_other_files(user):
         user.train(f"all/{name}")
     user.serve("all", *FEW_SLOTS)
     user.train("all/never")
-    for name, cause in (("never", "has no snapshot"), ("a", "already its stable version")):
+    for name, cause in (("never", "was never loaded"), ("a", "already its stable version")):
         assert cause in user.run("canary", "set", name, f"all/{name}").stderr
         assert "canary" not in user.spec(name)
-
-
-def test_a_failed_update_leaves_the_served_version_at_a_restart(user):
-    good = user.train("output")
-    user.serve("output")
-    user.train("output")
-    os.truncate(user.folder / "output" / WEIGHTS, 5000)
-    assert user.run("set", "output", "output").returncode == 1
-    assert "NOT UPDATED: output: " in user.restart("output")
-    assert user.weights("output") == good
 
 
 def test_base_directories_of_one_name_are_told_apart(user):
@@ -239,7 +250,7 @@ def test_fewer_host_slots_leave_room_for_every_adapter(user):
     assert {name: user.weights(name) for name in digests} == digests
 
 
-def test_an_added_adapter_on_demand_has_its_snapshot_before_its_first_request(user):
+def test_an_added_adapter_on_demand_has_its_digest_before_its_first_request(user):
     for name in ("a", "b", "never"):
         user.train(f"all/{name}")
     first = user.train("rare")
@@ -259,6 +270,7 @@ def test_bad_new_files_leave_the_served_version_at_a_restart(user):
     user.serve("output")
     user.train("output")
     os.truncate(user.folder / "output" / WEIGHTS, 5000)
+    assert user.run("set", "output", "output").returncode == 1
     assert "NOT UPDATED: output: " in user.restart("output")
     assert (user.weights("output"), user.call("/health")[0]) == (good, 200)
     better = user.train("output")
@@ -289,38 +301,42 @@ def test_another_base_model_and_a_failed_start_delete_nothing(user):
 
 
 def test_a_remembered_adapter_that_no_longer_loads_holds_nothing_up(user):
-    good = user.train("good")
-    user.train("gone")
+    good, applied, lost = user.train("good"), user.train("applied"), user.train("gone")
     user.serve("good")
-    user.apply(lora("gone", BASE, f"file://{user.folder}/gone"))
-    user.do("rollout", "status", "gone")
+    for name in ("applied", "gone"):
+        user.apply(lora(name, BASE, f"file://{user.folder}/{name}"))
+        user.do("rollout", "status", name)
+    user.train("applied")
     shutil.rmtree(user.folder / "gone")
     with socket.create_server(("127.0.0.1", 0)) as silent:
         user.do("add", "hangs", f"http://127.0.0.1:{silent.getsockname()[1]}/a.tar", "--wait=false")
-        printed = user.restart("good")
+        user.down()
+        shutil.rmtree(user.cache / lost.removeprefix("sha256:"))
+        printed = user.serve("good")
+        assert user.weights("applied") == applied
         assert "NOT SERVED: gone: " in printed
         assert "NOT SERVED: hangs: " in printed
         assert (user.weights("good"), user.call("/health")[0]) == (good, 200)
 
 
-def test_only_copies_that_fill_the_cache_refuse_a_new_version(user, monkeypatch):
-    first = user.train("output")
-    monkeypatch.setenv("DYNAMOD_CACHE_SIZE", str(int(2.5 * (user.folder / "output" / WEIGHTS).stat().st_size)))
+def test_a_full_cache_gives_up_the_previous_version_and_never_the_serving_one(user, monkeypatch):
+    user.train("output")
+    size = (user.folder / "output" / WEIGHTS).stat().st_size
+    monkeypatch.setenv("DYNAMOD_CACHE_SIZE", str(int(2.5 * size)))
     user.serve("output")
     second = user.train("output")
     user.do("set", "output", "output")
+    third = user.train("output")
+    user.restart("output")
+    assert (user.weights("output"), user.cached()) == (third, {second, third})
+
     user.train("output")
-    refused = user.run("set", "output", "output")
-    assert refused.returncode == 1
-    assert "only copies of serving or previous versions" in " ".join(refused.stderr.split()), refused.stderr
-    assert user.weights("output") == second
-    user.train("output")
-    assert "only copies of serving or previous versions" in " ".join(user.restart("output").split())
-    assert user.weights("output") == second
-    assert user.snapshots() == {first, second}
+    monkeypatch.setenv("DYNAMOD_CACHE_SIZE", str(int(1.5 * size)))
+    assert "NOT UPDATED: output: " in user.restart("output")
+    assert user.weights("output") == third
 
 
-def test_snapshots_that_their_directories_have_make_room(user, monkeypatch):
+def test_copies_that_their_directories_have_make_room(user, monkeypatch):
     digests = {f"n{number}": user.train(f"all/n{number}") for number in range(12)}
     monkeypatch.setenv("DYNAMOD_CACHE_SIZE", str(int(7.5 * (user.folder / "all/n0" / WEIGHTS).stat().st_size)))
     user.serve("all", *FEW_SLOTS)
@@ -329,21 +345,21 @@ def test_snapshots_that_their_directories_have_make_room(user, monkeypatch):
     eventually(lambda: "newer files" in user.do("list"), "the note of the first load")
     for name in [*digests, *digests]:
         user.await_weights(name, digests[name])
-    assert len(user.snapshots()) <= 7
+    assert len(user.cached()) <= 7
 
 
-def test_a_lost_snapshot_gives_way_to_the_present_files(user):
-    user.train("output")
+def test_a_lost_version_fails_until_the_user_sets_another(user):
+    user.train("output"), user.train("added")
     user.serve("output")
+    user.do("add", "added", "added")
     user.down()
-    shutil.rmtree(user.cache)
-    user.serve("output")
-    second = user.train("output")
-    for snapshot in user.cache.iterdir():
-        shutil.rmtree(snapshot)
-    user.kubectl("delete", "pods", *WORKERS)
-    user.await_weights("output", second)
-    assert "A snapshot is lost" in (user.data / "dynamod.log").read_text()
+    shutil.rmtree(user.cache.parent)
+    second = user.train("added")
+    assert "NOT SERVED: added: " in user.serve("output")
+    assert user.weights("output") == user.digest("output")
+    assert user.weights("added") in {502, 503}
+    user.do("set", "added", "added")
+    user.await_weights("added", second)
 
 
 def test_the_base_model_comes_from_the_adapters_config(user):
@@ -370,21 +386,25 @@ def expected(request, user, tmp_path):
 def test_what_a_release_left_is_remembered(user, expected):
     user.serve(*expected["arguments"])
     assert {name: user.weights(name) for name in expected["serving"]} == expected["serving"]
+    assert not {"digest"} & {*user.spec("promoted")["source"], *user.spec("tried")["canary"]["source"]}
+    assert not (user.data / "serve/cache").exists()
     user.await_weights("tried", expected["canary"], **CANARY)
     user.do("rollout", "undo", "promoted")
     user.await_weights("promoted", expected["previous"])
     user.down()
     user.serve(*expected["arguments"])
     assert user.weights("promoted") == expected["previous"]
+    user.do("canary", "promote", "tried")
+    user.await_weights("tried", expected["canary"])
 
 
 @pytest.mark.parametrize("expected", RELEASES[1:], indirect=True)
 def test_what_a_release_has_parked_survives_a_full_cache_and_is_served_again(user, expected):
-    # Without the agents' holds, only the lists of snapshots protect the files.
-    shutil.rmtree(user.cache.parent / "holds")
-    before = user.snapshots()
+    user.serve(*expected["arguments"])
+    user.down()
+    before = user.cached()
     user.do("cache", "gc", f"--cache-dir={user.cache.parent}", "--cache-size=1")
-    assert user.snapshots() < before
+    assert user.cached() < before
 
     user.serve("--publish-from=/mnt/run", *expected["arguments"])
     assert user.weights("policy") == expected["published"]

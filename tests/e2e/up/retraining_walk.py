@@ -43,7 +43,7 @@ class Walk:
             self.user.await_weights(model.name, model.serving)
             if model.canary:
                 self.user.await_weights(model.name, model.canary, x_dynamod_version="canary")
-            assert model.previous in {"", *self.user.snapshots()}, model
+            assert model.previous in {"", *self.user.cached()}, model
 
     def choose(self, model):
         """Returns the words of a command that is possible now, and what it does to the model."""

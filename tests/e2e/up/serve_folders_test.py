@@ -32,7 +32,7 @@ def wait_until_idle(instance, times):
 
 
 @pytest.mark.usefixtures("vllm_runtime")
-def test_a_bucket_and_a_directory_are_served_by_name_and_a_restart_forgets_their_models(served, monkeypatch):  # noqa: F811
+def test_a_bucket_and_a_directory_are_served_by_name_and_a_restart_keeps_their_versions(served, monkeypatch):  # noqa: F811
     remote, local = served.save("upload", rank=64), served.save("own/team/legal", seed=2)
     served.save("own/cut")
     os.truncate(served.folder / "own/cut" / WEIGHTS, 5000)
@@ -51,8 +51,10 @@ def test_a_bucket_and_a_directory_are_served_by_name_and_a_restart_forgets_their
         assert served.ask("my/cut") == "502"
         assert served.stop() == 0
 
+    os.truncate(served.folder / "own/team/legal" / WEIGHTS, 5000)
     served.serve("base", "--adapters-from", "my/=own")
-    assert listed(served) == {"base"}
+    assert "1 adapter from folders: served again with --adapters-from" in served.printed()
+    assert listed(served) == {"base", "my/team/legal"}
     assert "NOT SERVED" not in served.printed()
     assert (served.ask("acme/support"), served.ask("my/team/legal")) == ("404", local)
 

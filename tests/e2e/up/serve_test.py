@@ -160,8 +160,11 @@ def test_watch_serves_a_checkpoint_only_when_it_is_whole(served):
     shutil.rmtree(served.folder / "out/checkpoint-2")
     eventually(lambda: served.ask("checkpoint-2") == "404", "the removal")
     assert "checkpoint-2: served" in served.printed()
+    assert "Kept" in served.dynamod("list", "--data-dir", served.data).stdout
     assert "NOT SERVED: checkpoint-1: " in served.printed()
     assert served.ask("checkpoint-1") == second
+    shutil.copytree(served.folder / "spare/2", served.folder / "out/checkpoint-2")
+    eventually(lambda: served.ask("checkpoint-2") == second, "its return")
 
 
 @pytest.mark.usefixtures("vllm_runtime")

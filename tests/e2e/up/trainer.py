@@ -24,7 +24,7 @@ class Trainer(Machine):
     def __init__(self, folder, program=DYNAMOD, prefix=()):
         super().__init__(folder)
         self.program, self.prefix, self.seed = program, prefix, 0
-        self.cache = self.data / "serve/cache/adapters"
+        self.cache = self.data / "cache/adapters"
 
     def train(self, path, rank=4):
         """Overwrites the directory's files in place, as save_pretrained() does. Returns their digest."""
@@ -97,7 +97,7 @@ class Trainer(Machine):
         """The gateway learns of a change a moment after the command that has waited for it."""
         eventually(lambda: self.weights(model, **headers) == digest, f"{model} with {digest}")
 
-    def snapshots(self):
+    def cached(self):
         return {f"sha256:{path.name}" for path in Path(self.cache).iterdir()}
 
     def spec(self, model):

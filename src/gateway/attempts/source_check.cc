@@ -97,7 +97,6 @@ std::optional<LookupResult> SourceCheck::look_up() {
 
 void SourceCheck::note_new_version() {
   is_outdated_ = false;
-  is_compared_ = true;
   delay_.reset();
 }
 

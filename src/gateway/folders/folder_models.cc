@@ -46,6 +46,12 @@ kinds::DynamoModel model_of_adapter(const FolderAdapter& adapter, const std::str
   return model;
 }
 
+json::value annotation_patch(std::string_view key, json::value value) {
+  json::object annotations;
+  annotations[key] = std::move(value);
+  return json::object{{"metadata", json::object{{"annotations", std::move(annotations)}}}};
+}
+
 // Returns true if only models still name the base model, while another one has workers.
 bool is_replaced(const SharedState& shared, std::string_view name) {
   const BasePtr base = shared.router.find_base(name);
@@ -102,7 +108,13 @@ Task<LookupResult> FolderModels::create(FolderAdapter adapter) {
         co_await with_timeout(context_.clock, kFolderWriteLimit, "the API", std::move(creating));
     if (!stored) done = std::unexpected(stored.error());
   }
-  // Another gateway was faster, or the name's last model is still being deleted.
+  // Another gateway was faster, or the name's last model is being deleted, or it is parked.
+  if (!done && done.error().kind == Error::Kind::kAlreadyExists) {
+    const kube::ObjectKey key{shared_.options.name_space, adapter.object()};
+    json::value change = annotation_patch(kinds::kParkedAnnotation, nullptr);
+    auto writing = client_.merge_patch<kinds::DynamoModel>(key, std::move(change), {});
+    (void)co_await with_timeout(context_.clock, kFolderWriteLimit, "the API", std::move(writing));
+  }
   if (done || done.error().kind == Error::Kind::kAlreadyExists)
     co_return LookupResult{.cause = "its DynamoModel has not appeared yet"};
   created_at_.erase(adapter.name);
@@ -117,8 +129,7 @@ Task<LookupResult> FolderModels::create(FolderAdapter adapter) {
 
 Task<> FolderModels::annotate(ModelPtr model, std::string_view key, std::string value) {
   const kube::ObjectKey object{shared_.options.name_space, model->object.str()};
-  const json::object annotations{{key, value}};
-  json::value change{{"metadata", json::object{{"annotations", annotations}}}};
+  json::value change = annotation_patch(key, json::string(value));
   const client::PatchOptions options{.uid = model->version.uid};
   auto writing = client_.merge_patch<kinds::DynamoModel>(object, std::move(change), options);
   const auto written =
@@ -183,7 +194,14 @@ Async<> FolderModels::review() {
     deleted_ = std::move(still_listed);
     for (const ModelPtr& model : models) {
       std::string why(obsolescence(*model));
-      if (why.empty() && compares_flags) why = flag_change(*model);
+      if (const auto change = why.empty() && compares_flags ? flag_change(*model) : "";
+          !change.empty()) {
+        context_.log.info("The model of a folder is kept, but no longer served",
+                          {{"model", model->name}, {"cause", std::string(change)}});
+        std::string since = format_time(context_.clock.wall());
+        co_await annotate(model, kinds::kParkedAnnotation, std::move(since));
+        co_await context_.clock.sleep_for(kDeletionPause);
+      }
       if (why.empty() || deleted_.contains(model->version.uid)) continue;
       const Result<> removed = co_await remove(model, std::move(why));
       const Duration pause = removed ? kDeletionPause : kFolderReviewPeriod;
@@ -213,8 +231,9 @@ std::string_view FolderModels::flag_change(const Model& model) const {
   if (now - model.created < kFolderInterval) return "";
   const std::optional<FolderAdapter> adapter = find_adapter(shared_, model.name);
   if (!adapter) {
+    // Another gateway may have its folder.
     const WallTime used = std::max(model.used_at, model.created);
-    return now - used >= kGoneModelLife ? "no folder has its name" : "";
+    return now - used >= std::chrono::hours(1) ? "no folder has its name" : "";
   }
   if (!adapter->base)
     return is_replaced(shared_, model.base) ? "another base model has replaced its own" : "";

@@ -5,8 +5,9 @@
 // in the models, and the API server decides between gateways that race.
 //
 // A model stays however long it is quiet, because it has the last good version and the history. It
-// is deleted when another needs its room, when its source has been gone for a day, when a declared
-// model has its name, or when the flag no longer gives its name this URI.
+// is deleted when another needs its room, when its source has been gone for a day, or when a
+// declared model has its name. If the flags no longer give its name this URI, it is only parked,
+// because they may be mistyped. A request under the earlier flags brings it back.
 #pragma once
 
 #include <chrono>
@@ -46,7 +47,7 @@ class FolderModels {
  private:
   // Deletes one unused model if there are too many. Fails with kTooLarge if all are in use.
   Async<> make_room();
-  // These return why the model must be deleted, or "".
+  // These return why the model must be deleted or parked, or "".
   [[nodiscard]] std::string_view obsolescence(const Model& model) const;
   [[nodiscard]] std::string_view flag_change(const Model& model) const;
   Async<> remove(ModelPtr model, std::string why);

@@ -91,6 +91,11 @@ class FolderModelsTest : public GatewayTest {
     return {{"uri", "s3://b/" + name}, {"interval", "30s"}};
   }
 
+  [[nodiscard]] bool is_parked(const std::string& object) {
+    const json::value model = api.find("dynamomodels", "ns", object).value();
+    return object_at(model.as_object(), "metadata.annotations").contains(kinds::kParkedAnnotation);
+  }
+
   void report_gone(const std::string& name) {
     write_status(name, {{"gone", json::object{{"since", format_time(loop.wall())}}}});
   }
@@ -228,7 +233,9 @@ TEST_F(FolderModelsTest, FollowsTheWorkersToAnotherBaseModel) {
   add_worker(json::object(), "new");
   loop.run_for(kFolderInterval + seconds(3));
   begin_and_wait(chat("acme/x"));
-  EXPECT_EQ(string_at(api.all("dynamomodels").at(0), "spec.baseModelName"), "new");
+  EXPECT_TRUE(is_parked("on-the-old-base"));
+  const json::value model = api.find("dynamomodels", "ns", object_of("acme/x")).value();
+  EXPECT_EQ(string_at(model, "spec.baseModelName"), "new");
 }
 
 TEST_F(FolderModelsTest, StaysIfItsNameIsDeclaredOnAnotherBaseModel) {
@@ -238,6 +245,7 @@ TEST_F(FolderModelsTest, StaysIfItsNameIsDeclaredOnAnotherBaseModel) {
   start();
   loop.run_for(2 * kFolderInterval);
   EXPECT_EQ(api.all("dynamomodels").size(), 2);
+  EXPECT_FALSE(is_parked("from-folder"));
 }
 
 TEST_F(FolderModelsTest, OnlyAnAllowedValidNameCausesAReadOrDemand) {
@@ -593,13 +601,27 @@ TEST_F(FolderModelsTest, AModelInUseCostsFewWritesAndAQuietOneStays) {
   EXPECT_TRUE(exists("acme/quiet"));
 }
 
-TEST_F(FolderModelsTest, ReplacesTheModelOfAnEarlierFlag) {
+TEST_F(FolderModelsTest, ParksTheModelOfAnEarlierFlag) {
   put_model("acme/x", loop.wall(), "of-another-uri");
   put_model("other/x", loop.wall(), "of-another-gateway");
   start_with_worker();
   loop.run_for(3 * kFolderInterval);
-  ASSERT_EQ(api.all("dynamomodels").size(), 1);
-  EXPECT_EQ(string_at(api.all("dynamomodels").at(0), "metadata.name"), "of-another-gateway");
+  EXPECT_TRUE(is_parked("of-another-uri"));
+  EXPECT_FALSE(is_parked("of-another-gateway"));
+  loop.run_for(minutes(60));
+  EXPECT_TRUE(is_parked("of-another-gateway"));
+  EXPECT_EQ(send(chat("other/x")).status, 404);
+}
+
+TEST_F(FolderModelsTest, ARequestBringsAParkedModelBack) {
+  start_with_worker();
+  put_model("acme/x", loop.wall(), object_of("acme/x"));
+  api.patch(
+      "dynamomodels", "ns", object_of("acme/x"),
+      parsed(R"({"metadata":{"annotations":{"dynamod.dev/parked":"2026-01-01T00:00:00Z"}}})"));
+  propagate();
+  EXPECT_EQ(send(chat("acme/x")).status, 200);
+  EXPECT_FALSE(is_parked(object_of("acme/x")));
 }
 
 TEST_F(FolderModelsTest, ATrainerMayPublishOverAFolder) {

@@ -64,8 +64,12 @@ json::value folder_terms(const FolderAdapter& adapter) {
   return lora::encode_source_terms({.within = {adapter.within}});
 }
 
+// The listing is of the present files, so the accepted digest must not bind it.
 json::value accepted_terms(const Model& model) {
-  return decode_json(percent_decode(model.terms.view()).value_or("")).value_or(json::object());
+  json::value terms =
+      decode_json(percent_decode(model.terms.view()).value_or("")).value_or(json::object());
+  if (terms.is_object()) terms.get_object().erase("digest");
+  return terms;
 }
 
 }  // namespace

@@ -119,6 +119,34 @@ TEST_F(RevisionTest, AChangedSourceFailsUnlessTheRevisionIsCached) {
   EXPECT_NE(fetch_at(uri, resolve(uri)->revision)->adapter.digest, digest);
 }
 
+TEST_F(RevisionTest, OnlyTheFirstLoadOfADirectoryTakesFilesOfAnotherRevision) {
+  const std::string& uri = uris.back();
+  const std::string revision = resolve(uri)->revision;
+  write_adapter(folder.path() + "/a", {.rank = 8, .content = '\2'});
+  const Result<Fetched> first = fetch_at(uri, revision);
+  ASSERT_TRUE(first) << first.error().message;
+  EXPECT_EQ(first->adapter.revision, revision);
+
+  write_adapter(folder.path() + "/a", {.rank = 16, .content = '\3'});
+  EXPECT_EQ(fetch_at(uri, revision).value().adapter.digest, first->adapter.digest);
+  const Pin later{
+      .revision = revision, .owner = "another", .known_digest = "sha256:" + first->adapter.digest};
+  EXPECT_THAT(answer(loop.await(store->fetch(uri, later, std::make_shared<Watch>()))),
+              StartsWith("SourceChanged"));
+}
+
+TEST_F(RevisionTest, ARequiredDigestIsFoundUnderAnyRevisionAndNothingElseIs) {
+  const std::string uri = "s3://bucket/a";
+  const std::string digest = "sha256:" + fetch_at(uri, resolve(uri)->revision)->adapter.digest;
+  const auto fetch_for = [&](const std::string& owner) {
+    const Pin pin{.revision = "files-earlier", .owner = owner, .terms = {.digest = digest}};
+    return answer(loop.await(store->fetch(uri, pin, std::make_shared<Watch>())));
+  };
+  EXPECT_EQ(fetch_for("second"), "");
+  change_weights();
+  EXPECT_THAT(fetch_for("third"), StartsWith("SourceChanged"));
+}
+
 TEST_F(RevisionTest, AsksTheHubForTheCommit) {
   EXPECT_EQ(answer(fetch_at("hf://org/a", kCommit)), "");
   EXPECT_THAT(web.calls, Contains(std::string("hub.test/api/models/org/a/revision/") + kCommit));

@@ -42,6 +42,16 @@ class CanarySim : public ClusterTest {
     return true;
   }
 
+  // An OnDemand model gains its digest some time after the first request for its stable version.
+  void expect_latest_digests() {
+    const auto has_digest = [&](const std::string& name) {
+      return status_of(name).accepted->digest == "sha256:" + models.latest_digest(name);
+    };
+    const auto have_digests = [&] { return std::ranges::all_of(models.live_names(), has_digest); };
+    for (int i = 0; i < 30 && !have_digests(); ++i) run_for(1s);
+    EXPECT_TRUE(have_digests());
+  }
+
   void patch_canaries(const json::value& canary) {
     for (const std::string& name : models.live_names())
       models.patch_spec(name, json::object{{"canary", canary}});
@@ -67,6 +77,7 @@ TEST_P(CanarySim, OutlastsALeaderAndIsPromotedWithoutAFailedRequest) {
   EXPECT_EQ(status_of("all").canary->ready_endpoints, 3);
   EXPECT_EQ(status_of("demand-0").canary->total_endpoints, 1);
 
+  expect_latest_digests();
   const auto before = environment.api.all("dynamomodels");
   leader()->stop();
   ASSERT_TRUE(environment.loop.run_until([this] { return leader() != nullptr; }, 30s));

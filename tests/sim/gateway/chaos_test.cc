@@ -139,6 +139,8 @@ TEST_P(ChaosSim, InvariantsHoldAndTheClusterRecovers) {
   run_for(30s);
   expect_deleted_models_nowhere();
 
+  expect_latest_weights();
+  run_for(15s);  // The first load of a version writes its digest.
   const std::size_t writes = api_writes;
   expect_latest_weights();
   run_for(15s);  // more than the operator's list period

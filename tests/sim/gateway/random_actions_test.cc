@@ -238,8 +238,9 @@ class RandomActionsSim : public GuaranteesTest {
       apply(rollout::set_canary(model, {.uri = uri, .weight = draw(3) * 50, .digest = ""}, {}));
     } else if (kind == "promote") {
       if (model.spec.canary) change_content(name);
-      apply(rollout::promote_canary(
-          model, draw(4) == 0 ? rollout::Unready::kPromote : rollout::Unready::kRefuse, {}));
+      const Result<Spec> next = rollout::promote_canary(
+          model, draw(4) == 0 ? rollout::Unready::kPromote : rollout::Unready::kRefuse, {});
+      if (next) models.propose(name, *next, rollout::promotion_proposal(model));
     } else if (kind == "abort") {
       models.edit(name, [](Spec& spec) { spec.canary.reset(); });
     } else if (kind == "undo") {

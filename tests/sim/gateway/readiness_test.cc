@@ -69,9 +69,10 @@ class ReadinessSim : public VersionTest {
   }
 };
 
-TEST_P(ReadinessSim, AnOverwrittenSourceIsReportedUntilAReconcile) {
+TEST_P(ReadinessSim, AVersionThatWasNeverLoadedTakesTheFilesThatOverwroteIt) {
   accept_and_break([&] { models.overwrite_source("m"); });
-  expect_failure_then_recovery([&] { models.request_reconcile("m"); });
+  EXPECT_TRUE(
+      eventually([&] { return is_ready_with("m", models.latest_digest("m")); }, kReportLimit));
 }
 
 TEST_P(ReadinessSim, ARevokedKeyIsReportedUntilItWorksAgain) {

@@ -40,7 +40,8 @@ class ServiceSim : public ClusterTest {
 
 TEST_P(ServiceSim, EvictionFailsNoRequestAndWritesNothing) {
   start_traffic(30, 15);
-  run_for(3s);  // the events of the new models
+  expect_latest_weights();
+  run_for(15s);  // The first load of each model writes its digest.
   const std::size_t writes = api_writes;
   run_for(12s);  // more than the operator's list period
   expect_no_failure();

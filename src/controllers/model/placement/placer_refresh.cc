@@ -31,6 +31,16 @@ bool prefills_every_adapter(const Caches& caches, const WorkerView& worker) {
       });
 }
 
+// Returns nothing for a single worker, which has nobody to pass its files on to.
+std::set<Text> departing_pods(const Fleet& fleet) {
+  std::set<Text> pods;
+  for (const WorkerView& worker : fleet.workers()) {
+    if (fleet.workers().size() > 1 && worker.answers() && !keeps_its_disk(worker))
+      pods.insert(worker.pod_uid);
+  }
+  return pods;
+}
+
 }  // namespace
 
 PlacedBase& Placer::find_or_add(const kinds::DynamoModel& model) {
@@ -188,6 +198,9 @@ std::vector<std::size_t> Placer::rebuild(PlacedBase& base) {
   resolver_.set_workers(base.id, base.fleet.workers());
   follower_.set_workers(base.id, base.fleet.workers());
   second_copies_.set_workers(base.id, base.fleet.workers());
+  // A worker that is leaving may have the only files of a model that has no copy in any engine.
+  if (!std::ranges::includes(departing_pods(before), departing_pods(base.fleet)))
+    enqueue_indexed(policy_key(base.key, PlacementPolicy::kOnDemand), Priority::kBackground);
   retention_.set_workers(base.id, base.fleet.workers());
 
   const auto enqueue_models_on = [&](const Text& pod_uid) {

@@ -47,6 +47,17 @@ void record_content(const ModelWorld& world, const Versions& versions, Applied& 
   next.digest = stored.digest;
 }
 
+// A model that loses its name loses status.accepted too, but not its version.
+void keep_accepted_content(const ModelWorld& world, Applied& next) {
+  const auto& accepted = world.status().accepted;
+  if (!world.conflict_owner || !accepted || accepted->digest.empty() ||
+      accepted->source_hash != next.source || !next.digest.empty() ||
+      (!next.revision.empty() && next.revision != accepted->revision))
+    return;
+  next.revision = accepted->revision;
+  next.digest = accepted->digest;
+}
+
 Applied record_rollout(const ModelWorld& world, const Goal& goal,
                        std::span<const EndpointPlan> endpoints) {
   const Versions& versions = goal.versions;
@@ -105,10 +116,12 @@ std::optional<std::vector<kinds::SeenFiles>> next_seen(const ModelWorld& world,
 std::optional<Applied> next_applied(const ModelWorld& world, const Goal& goal,
                                     std::span<const EndpointPlan> endpoints) {
   const bool withdraws =
-      world.applied && (goal.mode == Mode::kParked ||
-                        (goal.mode == Mode::kConflict && !world.model->spec.suspend));
-  if (goal.mode != Mode::kActive && !withdraws) return world.applied;
-  Applied next = withdraws ? *world.applied : record_rollout(world, goal, endpoints);
+      world.applied &&
+      (goal.mode == Mode::kParked || (goal.mode == Mode::kConflict && !world.model->spec.suspend));
+  std::optional<Applied> stored = world.applied;
+  if (stored && goal.mode != Mode::kDeleting) keep_accepted_content(world, *stored);
+  if (goal.mode != Mode::kActive && !withdraws) return stored;
+  Applied next = withdraws ? *stored : record_rollout(world, goal, endpoints);
   next.names = names_to_keep(world);
   next.unsure = unsure_names(world, next);
   if (withdraws) return next;

@@ -6,6 +6,7 @@
 #include "controllers/model/state/describe.h"
 #include "controllers/model/state/loaded_content.h"
 #include "kinds/model/dynamo_model_validation.h"
+#include "kinds/model/reasons.h"
 #include "protocol/lora/source_uri.h"
 
 namespace dynamod::controllers::model {
@@ -81,6 +82,14 @@ std::string served_digest(const ModelWorld& world, const ModelSource& source) {
   return "";
 }
 
+// An OnDemand version is accepted before its first load, which may then refuse the files.
+bool has_only_failed(const DynamoModel& model, const kinds::PastSource& past) {
+  return past.digest.empty() && is_accepted_on_demand(model, past.source) &&
+         std::ranges::any_of(model.status.conditions, [](const kube::Condition& condition) {
+           return condition.reason == kinds::Reason::kLoadsFailing;
+         });
+}
+
 void forget_last_good(HistoryRecord& record) {
   record.last_good.reset();
   record.last_good_digest.clear();
@@ -115,8 +124,7 @@ std::optional<ModelVersion> earlier_source(const ModelWorld& world, const Histor
   const kinds::ModelSource& source = *record.last_good;
   const kinds::ModelSource& wanted = *model.spec.source;
   const std::string& digest = source.digest.empty() ? record.last_good_digest : source.digest;
-  if (source.uri == wanted.uri && (digest.empty() || digest == wanted.digest))
-    return std::nullopt;
+  if (source.uri == wanted.uri && (digest.empty() || digest == wanted.digest)) return std::nullopt;
 
   const kinds::DynamoModelSpec earlier{.model_name = model.spec.model_name,
                                        .base_model_name = model.spec.base_model_name,
@@ -174,6 +182,7 @@ HistoryView describe_history(const ModelWorld& world, const kinds::SourcePolicy&
       view.replaced = kinds::PastSource{.source = *record.source, .served = record.served};
       if (record.served)
         record.last_good_digest = view.replaced->digest = served_digest(world, *record.source);
+      if (has_only_failed(model, *view.replaced)) view.replaced->served = false;
     }
     replace_source(record, std::move(source), model.metadata.generation);
   }

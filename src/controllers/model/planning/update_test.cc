@@ -72,6 +72,7 @@ class UpdateTest : public ::testing::Test {
     world_.source.lookup = lookup_;
     world_.source.look = look_;
     world_.disk_copies = disks_;
+    world_.conflict_owner = conflict_owner_;
     plan_.emplace(plan_model(world_, kPlanTime));
     auto& annotations = model_.metadata.annotations;
     if (plan_->write_applied)
@@ -163,6 +164,7 @@ class UpdateTest : public ::testing::Test {
   Resolution lookup_;
   SourceLook look_;
   std::vector<DiskCopy> disks_;
+  decltype(ModelWorld::conflict_owner) conflict_owner_;
   ModelWorld world_;
   std::optional<ModelPlan> plan_;
   int requests_ = 0;
@@ -319,6 +321,17 @@ TEST_F(UpdateTest, NothingReplacesAVersionThatIsOnADiskOrMustFail) {
   model_.metadata.annotations[std::string(kinds::kIfLostAnnotation)] = kinds::kIfLostFails;
   step();
   EXPECT_THAT(plan_->agenda.resolves, ::testing::IsEmpty());
+}
+
+TEST_F(UpdateTest, AVersionOutlastsANameConflict) {
+  conflict_owner_.emplace();
+  agents_ = {{"w-0", {}}};
+  step();
+  ASSERT_FALSE(model_.status.accepted);
+  conflict_owner_.reset();
+  step();
+  ASSERT_EQ(plan_->actions.size(), 1U);
+  EXPECT_EQ(plan_->actions[0].terms.digest, content_number(1));
 }
 
 TEST_F(UpdateTest, AParkedModelGivesUpItsCopiesAndKeepsItsVersion) {

@@ -18,6 +18,7 @@ constexpr std::size_t kNamePrefixMax = 200;  // a name has at most 253 character
 constexpr std::size_t kNameHashLength = 8;
 // Others may have created any number of revisions, and the update waits for the deletions.
 constexpr std::size_t kRemovalsMax = 16;
+constexpr std::size_t kProtectedMax = 2;
 
 // The hash separates it from the revisions of an earlier model or a StatefulSet of the same name.
 std::string revision_name(const kube::ObjectMeta& model, std::int64_t number) {
@@ -93,17 +94,20 @@ RevisionChanges plan_revisions(const kinds::DynamoModel& model, const kinds::Pas
     return one.data.source.has_content_of(replaced.source) &&
            (one.data.digest.empty() || one.data.digest == replaced.digest);
   };
-  const auto last_good =
-      replaced.served ? existing.end() : std::ranges::find_if(existing, [&](const auto& one) {
-        return one.data.served && !is_repeated(one);
-      });
-  std::size_t kept = last_good == existing.end() ? 1 : 2;
-  for (auto revision = existing.begin(); revision != existing.end(); ++revision) {
-    if (revision == last_good) continue;
-    if (!is_repeated(*revision) && kept < kinds::kSourceRevisionsMax) {
+  // While an update fails, the newest served entry is the serving version, and the second newest is
+  // the one before it. Failed attempts push out neither.
+  std::size_t served = replaced.served ? 1 : 0;
+  std::erase_if(existing, [&](const SourceRevision& one) {
+    if (served == kProtectedMax || !one.data.served || is_repeated(one)) return false;
+    ++served;
+    return true;
+  });
+  std::size_t kept = served + (replaced.served ? 0 : 1);
+  for (const SourceRevision& revision : existing) {
+    if (!is_repeated(revision) && kept < kinds::kSourceRevisionsMax) {
       ++kept;
     } else if (changes.remove.size() < kRemovalsMax) {
-      changes.remove.push_back(revision->metadata.key());
+      changes.remove.push_back(revision.metadata.key());
     }
   }
   return changes;

@@ -45,11 +45,11 @@ class RevisionList {
   std::vector<kinds::SourceRevision> all;
 };
 
-TEST(PlanRevisions, KeepsFiveSourcesAndTheLastGoodOneAcrossInterruptions) {
+TEST(PlanRevisions, KeepsFiveSourcesAndTheTwoLastGoodOnesAcrossInterruptions) {
   const std::pair<std::string, std::string> cases[] = {
       {"A", "A"},           {"ABCDEFG", "CDEFG"}, {"AA", "A"},           {"ABA", "BA"},
-      {"AbAb", "Ab"},       {"ABa", "Ba"},        {"Abcdefgh", "Aefgh"}, {"ABcdefgH", "defgH"},
-      {"abcdefg", "cdefg"}, {"ABCDEC", "ABDEC"},  {"ABcdeb", "Acdeb"}};
+      {"AbAb", "Ab"},       {"ABa", "Ba"},        {"Abcdefgh", "Aefgh"}, {"ABcdefgH", "BefgH"},
+      {"abcdefg", "cdefg"}, {"ABCDEC", "ABDEC"},  {"ABcdeb", "Acdeb"},   {"ABcdefg", "ABefg"}};
   for (const auto& [replaced, expected] : cases) {
     for (const std::size_t writes : {0U, 1U, 2U}) {
       RevisionList list;

@@ -8,7 +8,7 @@ SHELL := /bin/bash
   bench bench-apiserver bench-engines bench-fetch bench-folders bench-gateway bench-gpu bench-placement bench-publishing bench-rollout clean configure-dev dev release release-for-tests \
   dist test-cluster-upgrade test-cluster-weights deb portable portable-root image-root-arm64 test-arm64 test-multinode test-kubernetes-lws docs \
   test-local test-combinations test-slice test-rebuilds test-go test-root test-real-engines test-dist test-generations test-dynamo-vllm \
-  test-sim-short test-dynamo-short check-gcc test-gcc
+  test-sim-short test-versions test-versions-short test-dynamo-short check-gcc test-gcc
 MAKEFLAGS += --no-print-directory
 
 PYTHON := tools/python
@@ -100,7 +100,7 @@ test-core: configure-dev ## Run the unit tests and the simulations of the operat
 
 # Apart from `test` and `test-combinations`, a suite is a list of targets that need the same things.
 LOCAL_TESTS := test-up test-serve test-browser test-gateway test-dynamo test-monitoring test-streams test-kill test-openapi
-REBUILD_TESTS := test-sim test-threads test-gcc test-standalone test-upgrade
+REBUILD_TESTS := test-sim test-versions test-threads test-gcc test-standalone test-upgrade
 GO_TESTS := test-kubernetes test-generations test-kubernetes-lws test-clients test-differential test-oracles test-sources test-monitoring-go
 ROOT_TESTS := test-cluster test-cluster-weights test-cluster-ipv6 test-cluster-users test-cluster-upgrade test-multinode
 ENGINE_TESTS := test-engines test-dynamo-vllm test-engine-rules test-traces test-trainers
@@ -145,6 +145,15 @@ test-sim: ## Simulate the operator, the agent and the gateway with SEEDS (200) s
 	@cmake --preset $(RELEASE_PRESET) --log-level=WARNING
 	@cmake --build $(RELEASE) --target simulations
 	@DYNAMOD_SIM_SEEDS=$(SEEDS) $(PYTHON) tools/run-ctest $(RELEASE) --tests-regex '^seeds/' --parallel $$(nproc)
+
+test-versions: release-for-tests ## Compare versions with a model in random histories: SEEDS (200) simulated ones, and some on real processes
+	@cmake --build $(RELEASE) --target versions_sim
+	@DYNAMOD_VERSIONS_SIM=$(RELEASE)/tests/sim/versions/versions_sim tests/versions/run simulation --seeds 1-$(SEEDS) --jobs $$(nproc)
+	@tests/versions/run serve up --seeds 1-4 --steps 25 --jobs 4
+
+test-versions-short: release-for-tests configure-dev ## Play the few histories of versions that CI runs
+	@cmake --build $(DEV) --target versions_sim
+	@tests/versions/run simulation serve --seeds 1-2 --steps 12 --quick
 
 test-threads: release-for-tests ## Run the gateway on four threads and its agents under ThreadSanitizer, with load and faults
 	@tools/bootstrap build symbolizer
@@ -337,7 +346,7 @@ bench-placement: release-for-tests ## Measure the first token and misses on simu
 	@cmake --build $(RELEASE) --target ttft_sim model_load bare_client
 	@bench/placement/run --plot build/placement.svg --first-token-plot build/first-token.svg $(if $(TRACES),--traces $(TRACES))
 
-bench-folders: release-for-tests ## Measure the adapters of a folder beside declared ones, with 10,000 folders (2 minutes)
+bench-folders: release-for-tests ## Measure the adapters of a folder beside declared ones, with 10,000 folders, and how they are followed (10 minutes)
 	@bench/folders/run
 
 bench-rollout: release-for-tests ## Count the requests that fail in a rolling update on Dynamo's runtime, with and without the adapter gate

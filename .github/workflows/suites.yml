@@ -45,6 +45,7 @@ jobs:
           - test-threads
           - test-upgrade
           - test-sim
+          - test-versions
           - test-cluster
           - test-cluster-ipv6
           - test-cluster-users

@@ -137,6 +137,7 @@ test-slice: release-for-tests ## Run the five minutes of the combinations that C
 
 test-sim-short: configure-dev ## Run the three seeds of each simulation that CI runs
 	@cmake --build $(DEV) --target simulations
+	@DYNAMOD_VERSIONS_SIM=$(DEV)/tests/sim/versions/versions_sim tests/versions/run simulation --seeds 1-2 --steps 12 --quick
 	@$(PYTHON) tools/run-ctest $(DEV) --build-config short --tests-regex '^short/'
 
 SEEDS := 200
@@ -151,9 +152,8 @@ test-versions: release-for-tests ## Compare versions with a model in random hist
 	@DYNAMOD_VERSIONS_SIM=$(RELEASE)/tests/sim/versions/versions_sim tests/versions/run simulation --seeds 1-$(SEEDS) --jobs $$(nproc)
 	@tests/versions/run serve up --seeds 1-4 --steps 25 --jobs 4
 
-test-versions-short: release-for-tests configure-dev ## Play the few histories of versions that CI runs
-	@cmake --build $(DEV) --target versions_sim
-	@tests/versions/run simulation serve --seeds 1-2 --steps 12 --quick
+test-versions-short: release-for-tests ## Play the two histories of versions on real processes that CI runs
+	@tests/versions/run serve --seeds 1-2 --steps 12 --quick
 
 test-threads: release-for-tests ## Run the gateway on four threads and its agents under ThreadSanitizer, with load and faults
 	@tools/bootstrap build symbolizer

@@ -212,7 +212,7 @@ Async<> run_add(Session& session, Arguments arguments) {
   const kube::ObjectKey key{model.ns, ui::object_name_for(model.name)};
   if (!session.wants_document()) {
     const std::string dry = dry_run == "server" ? " (server dry run)" : " (dry run)";
-    const bool was_kept = find_in(created.as_object(), "status.observedGeneration") != nullptr;
+    const bool was_kept = find_in(created.as_object(), "status.conditions") != nullptr;
     CO_CHECK(Session::print(fmt::format("dynamomodel.nvidia.com/{} {}{}\n", key.name,
                                         was_kept ? "configured" : "created", is_dry ? dry : "")));
   }

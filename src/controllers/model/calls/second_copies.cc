@@ -71,10 +71,12 @@ void SecondCopies::review(const std::string& fleet, ModelWorld& world) {
                                ? *known
                                : std::make_shared<Files>(Files{key, fleet, serving.version.digest});
     forget_departed(files->disks, *world.workers);
-    // The source has the files, so any cache may evict them before the next search.
-    if (!serving.may_be_lost) files->disks.probed.clear();
+    const bool may_search =
+        serving.may_be_lost || !std::ranges::all_of(*world.workers, keeps_its_disk);
+    // Any cache may evict the files before the next search.
+    if (!may_search) files->disks.probed.clear();
     files->disks.holders.insert(serving.loaded.begin(), serving.loaded.end());
-    if (files->disks.holders.empty() && !serving.may_be_lost) continue;
+    if (files->disks.holders.empty() && !may_search) continue;
     models_[key].push_back(files);
     for (const Text& pod_uid : files->disks.holders)
       world.disk_copies.push_back({pod_uid, files->digest});

@@ -156,6 +156,16 @@ TEST_F(SecondCopiesTest, TheFilesFollowTheWorkersThroughARollingUpdate) {
   EXPECT_EQ(disks(), "xxxx");
 }
 
+TEST_F(SecondCopiesTest, AWorkerThatLeavesPassesOnFilesThatTheOperatorDidNotKnowOf) {
+  add_workers({1, 2});
+  agents_[0].has_files = true;
+  workers_[0].is_next_to_stop = true;
+  (void)review();
+  settle();
+  EXPECT_EQ(disks(), "xx");
+  EXPECT_EQ(agents_[1].probes, 0);
+}
+
 TEST_F(SecondCopiesTest, AFailedCopyIsTriedElsewhereAndEverLessOften) {
   add_workers({1, 2});
   agents_[1].is_full = true;

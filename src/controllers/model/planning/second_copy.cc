@@ -75,13 +75,15 @@ SecondCopyPlan plan_second_copy(const ServingVersion& serving, const KnownDisks&
   SecondCopyPlan plan;
   std::vector<const WorkerView*> keepers;
   std::vector<const WorkerView*> candidates;
-  bool has_holder = false;
+  const bool has_holder = std::ranges::any_of(
+      workers, [&](const WorkerView& worker) { return disks.holders.contains(worker.pod_uid); });
   for (const WorkerView& worker : workers) {
     const bool holds = disks.holders.contains(worker.pod_uid);
     const bool can_be_asked = worker.answers() && worker.traits.has_agent;
-    has_holder = has_holder || holds;
-    if (serving.may_be_lost && can_be_asked && !disks.probed.contains(worker.pod_uid) &&
-        !serving.loaded.contains(worker.pod_uid))
+    // An earlier operator may have known that this worker has the files.
+    const bool may_take_them_along = !has_holder && !keeps_its_disk(worker) && workers.size() > 1;
+    if ((serving.may_be_lost || may_take_them_along) && can_be_asked &&
+        !disks.probed.contains(worker.pod_uid) && !serving.loaded.contains(worker.pod_uid))
       plan.probes.push_back(&worker);
     if (!keeps_its_disk(worker)) continue;
     if (holds || serving.assigned.contains(worker.pod_uid)) {

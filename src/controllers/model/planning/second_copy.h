@@ -5,8 +5,8 @@
 // slot. A version that no worker has read is left alone.
 //
 // The operator knows only of the copies that it has seen loaded or has asked for. If a version may
-// be lost, it therefore probes every agent's cache once. That finds the files on lasting volumes
-// after their pods were replaced, and those that an earlier operator knew of.
+// be lost, it therefore probes every agent's cache once, which also finds files on lasting volumes.
+// If it knows of no copy, as after its own restart, it probes each worker that is about to leave.
 #pragma once
 
 #include <cstddef>

@@ -2,6 +2,7 @@
 #include <set>
 
 #include "gateway/gateway_fixture.h"
+#include "protocol/inference/prompt_reader.h"
 
 namespace dynamod::gateway {
 namespace {
@@ -186,6 +187,16 @@ TEST_F(AgentDispatchTest, ASessionOrALongPrefixStaysOnItsWorker) {
   const auto worker_for = [this](const std::string& members) {
     return send(post(fmt::format(R"({{"model":"base",{}}})", members))).worker();
   };
+  // An agent reports these once it has had the request.
+  const auto blocks_of = [](const std::string& members) {
+    const inference::Route& route = *inference::find_route("/v1/chat/completions");
+    const std::string body = fmt::format(R"({{"model":"base",{}}})", members);
+    const inference::RequestFacts facts = inference::scan_request(route, {}, body).value();
+    std::vector<std::uint64_t> keys = inference::read_prompt(route, facts, "", {}).blocks;
+    const placement::PromptScope scope(placement::Version{});
+    for (std::uint64_t& key : keys) key = scope.key_of(key);
+    return keys;
+  };
   std::set<std::string> used;
   for (char id = 'a'; id < 'k'; ++id) {
     const std::string session = fmt::format(R"("prompt_cache_key":"{}")", id);
@@ -193,7 +204,9 @@ TEST_F(AgentDispatchTest, ASessionOrALongPrefixStaysOnItsWorker) {
     for (const std::string& members : {session, prompt}) {
       const std::string worker = worker_for(members);
       used.insert(worker);
-      (worker == "w0" ? first_ : second_).state.requests = 2;
+      placement::HoldingsUpdate& state = (worker == "w0" ? first_ : second_).state;
+      state.requests = 2;
+      state.work.blocks.added = blocks_of(members);
       propagate();
       EXPECT_EQ(worker_for(members), worker);
       first_.state.requests = second_.state.requests = 0;
@@ -247,6 +260,7 @@ TEST_F(AgentDispatchTest, RefusalsEverywhereEndWithTheHold) {
 TEST_F(AgentDispatchTest, AFollowersFailureIsPassedOnIfNoOtherGroupLoads) {
   const std::string message = "Model 'a' cannot be loaded on this worker (FollowerFailed): f1";
   Reply failed = refusal(503, "elsewhere");
+  failed.headers.set(placement::kCauseHeader, "follower");
   failed.pieces = {R"({"error":{"message":")" + message + "\"}}"};
   first_.replies = second_.replies = {failed};
   const ClientCall& call = send(chat("a"));

@@ -276,7 +276,7 @@ spec:
                     description: The part of the allow-list that binds the source's redirects, symbolic links and addresses.
                   digest:
                     type: string
-                    description: The content that every worker loads, if it is pinned or its signature was verified.
+                    description: The content that every agent loads. It is absent until an agent has read the files.
                   integrity:
                     type: string
                     description: A hash of the pinned digest and the keys that the content was checked against.
@@ -299,7 +299,7 @@ spec:
                     description: The placement policy in force. Where it is absent, as for a canary, that of the spec applies.
                   revision:
                     type: string
-                    description: 'The revision that every worker loads: the hub''s commit, or a hash of the source''s file list. Set for OnDemand, for an interval, for a signature without a digest, and while a change of name or placement is rolled out.'
+                    description: 'What the source had when this version was read: the hub''s commit, or a hash of the source''s file list.'
                   secretName:
                     type: string
                     description: The Secret with which agents read the source.
@@ -354,7 +354,7 @@ spec:
                         description: The part of the allow-list that binds the source's redirects, symbolic links and addresses.
                       digest:
                         type: string
-                        description: The content that every worker loads, if it is pinned or its signature was verified.
+                        description: The content that every agent loads. It is absent until an agent has read the files.
                       integrity:
                         type: string
                         description: A hash of the pinned digest and the keys that the content was checked against.
@@ -377,7 +377,7 @@ spec:
                         description: The placement policy in force. Where it is absent, as for a canary, that of the spec applies.
                       revision:
                         type: string
-                        description: 'The revision that every worker loads: the hub''s commit, or a hash of the source''s file list. Set for OnDemand, for an interval, for a signature without a digest, and while a change of name or placement is rolled out.'
+                        description: 'What the source had when this version was read: the hub''s commit, or a hash of the source''s file list.'
                       secretName:
                         type: string
                         description: The Secret with which agents read the source.
@@ -481,7 +481,10 @@ spec:
                   - reason
                   - status
                   - type
-                description: EndpointsReady, ServicesFound and Ready; CanaryReady with a canary; while they are true, also Stalled, Degraded, FetchFailed and ContentDiffers.
+                description: EndpointsReady, ServicesFound and Ready; CanaryReady with a canary; while they are true, also Stalled, Degraded and FetchFailed.
+              declinedRevision:
+                type: string
+                description: 'With an interval: the source''s newest revision, if it was refused or rolled back, or has the accepted content.'
               endpoints:
                 type: array
                 items:
@@ -531,9 +534,25 @@ spec:
                   - address
                   - ready
                 description: 'One entry for each worker pod of the base model, by pod name. With Replicas and OnDemand: for each copy that the operator keeps.'
+              gone:
+                type: object
+                properties:
+                  revision:
+                    type: string
+                    description: The revision that the source had last. The model serves again if that returns.
+                  since:
+                    type: string
+                    format: date-time
+                    description: When the source was found to be gone.
+                required:
+                - since
+                description: 'With an interval: set while the model is not served because its source was deleted.'
               lastHandledReconcileAt:
                 type: string
                 description: The last value of the annotation dynamod.dev/reconcile that was acted on.
+              lastHandledRetry:
+                type: string
+                description: The last value of the annotation dynamod.dev/retry that was acted on.
               loraFallbackCoveredEndpoints:
                 type: integer
                 format: int32

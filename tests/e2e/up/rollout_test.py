@@ -186,7 +186,7 @@ def test_weights_on_demand_are_checked_at_once_or_called_unchecked(plugin):
     plugin.add_model("diverged-3", uri, placement={"policy": "OnDemand"})
     assert "not checked yet" in plugin.dynamo("rollout", "status", "diverged-3").stdout
     assert re.search(r"diverged-3 +adapter +Ready, unchecked", plugin.dynamo("list").stdout)
-    assert "dynamod.dev/retry" in plugin.dynamo("why", "diverged-3").stdout
+    assert "not checked" in plugin.dynamo("why", "diverged-3").stdout
     plugin.kubectl("delete", "dynamomodels", "diverged-1", "diverged-2", "diverged-3")
 
 

@@ -355,13 +355,12 @@ TEST(Why, DescribesTheVersionAndWarnsOfItsAnswers) {
   EXPECT_EQ(world.report().worst()->message, "vLLM ignores alpha_pattern");
 }
 
-TEST(Why, DoesNotPassWeightsThatNoAgentHasRead) {
+TEST(Why, SaysThatNoAgentHasReadTheWeights) {
   World world;
   world.model().spec.placement = kinds::Placement{.policy = kinds::PlacementPolicy::kOnDemand};
   world.model().status.accepted = {.model_name = "my-custom-lora"};
-  const Report report = world.report();
-  EXPECT_EQ(report.worst()->reason, "Unchecked");
-  EXPECT_THAT(report.worst()->remedy.fix, ::testing::ElementsAre(HasSubstr("dynamod.dev/retry")));
+  EXPECT_EQ(world.report().verdict(), kOk);
+  EXPECT_THAT(report_text(world.report()), HasSubstr("its weights are not checked"));
 }
 
 TEST(Why, AdvisesARestartOfServeForAHighRank) {

@@ -7,7 +7,6 @@
 #include <fmt/ranges.h>
 
 #include "kinds/model/warnings.h"
-#include "ui/diagnosis/why/source_remedies.h"
 #include "ui/plugin/new_model.h"
 
 namespace dynamod::diagnosis {
@@ -17,12 +16,7 @@ std::optional<Finding> check_content(const Scene& scene) {
   if (!accepted || !scene.assessment.serves) return std::nullopt;
   if (!scene.facts.digest.empty()) return passed("digest", scene.facts.digest);
   if (!ui::awaits_first_load(scene.model)) return std::nullopt;
-  return Finding{"digest",
-                 Verdict::kWarning,
-                 "Unchecked",
-                 "none yet, so its weights are not checked",
-                 {.advice = "Its first request reads and checks the files. The fix does that now.",
-                  .fix = {retry_command(scene)}}};
+  return passed("digest", "none yet: its weights are not checked before its first request");
 }
 
 std::optional<Finding> check_answers(const Scene& scene) {

@@ -8,7 +8,7 @@
 
 namespace dynamod::diagnosis {
 
-// Names the content by its digest, or warns that no agent has read it yet.
+// Names the content by its digest, or says that no agent has read it yet.
 [[nodiscard]] std::optional<Finding> check_content(const Scene& scene);
 
 // Returns a warning with all of kinds::warnings_of(), if there are any.

@@ -19,8 +19,8 @@
 
 namespace dynamod::ui {
 
-// One `list` hashes no more than this, which takes about a second.
-inline constexpr std::uint64_t kHashedBytesMax = std::uint64_t{512} << 20;
+// One `list` hashes no more than this, so that it stays quick.
+inline constexpr std::uint64_t kHashedBytesMax = std::uint64_t{128} << 20;
 
 // The operator records no files that it has refused. But the token of a command's proposal is its
 // time, so files that were written before it have been proposed. A rollback after a refusal appends

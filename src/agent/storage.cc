@@ -56,10 +56,13 @@ class DiskStorage final : public Storage {
 
   Async<adapter::Fetched> fetch(std::string uri, adapter::Pin pin,
                                 std::shared_ptr<adapter::Watch> watch) override {
-    auto start = [this, uri = std::move(uri), pin, watch = std::move(watch)] {
+    auto start = [this, uri, pin, watch = std::move(watch)] {
       return store_.fetch(uri, pin, watch);
     };
     CO_TRY(adapter::Fetched fetched, co_await with_room<adapter::Fetched>(std::move(start)));
+    keeper_.note_source(
+        fetched.adapter.digest,
+        {.uri = std::move(uri), .terms = pin.terms, .revision = fetched.adapter.revision});
     co_await keeper_.note_read(pin.owner, !fetched.was_cached);
     co_return fetched;
   }

@@ -81,11 +81,12 @@ EvictionRank Cache::checked_rank(const CachedAdapter& adapter, const CopyUses& u
   CopyOrigin origin = presumed_origin(adapter, own);
   const EvictionRank presumed = eviction_rank(own, origin);
   if (origin.directory.empty()) {
-    // A directory is too easily overwritten to assume anything.
-    const bool is_lost = strongest_role(own) == CopyRole::kServing &&
-                         (board_->is_attended() ? !board_->answer_for(adapter.digest).value_or(true)
-                                                : is_local_copy(adapter));
-    return is_lost ? EvictionRank::kNever : presumed;
+    if (presumed == EvictionRank::kNever || strongest_role(own) != CopyRole::kServing)
+      return presumed;
+    if (board_->is_attended())
+      return board_->answer_for(adapter.digest).value_or(true) ? presumed : EvictionRank::kNever;
+    // Nobody can ask. A directory is too easily overwritten even for a last resort.
+    return is_local_copy(adapter) ? EvictionRank::kNever : EvictionRank::kOnlyPrevious;
   }
   origin.has_content = false;
   const EvictionRank without = eviction_rank(own, origin);

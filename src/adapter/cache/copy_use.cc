@@ -25,6 +25,7 @@ RolesByDigest roles_in(const ModelRecord& record) {
     return roles;
   }
   assign(record.retired, kRetired);
+  assign(record.served, kPrevious);
   assign(record.names->history, kHistory);
   assign(record.names->previous, kPrevious);
   assign(record.names->serving, kServing);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -19,13 +20,11 @@ constexpr std::size_t kHolderPodBytesMax = 4096;
 
 // A model that has nothing in this cache gets no record, so that a large catalogue does not slow
 // down a small cache. An agent stores the names when it has read something.
-Result<> store_names(const Cache& cache, placement::NamedDigests named, WallTime at) {
-  named.probe = {};
+Result<> store_names(const Cache& cache, const placement::NamedDigests& named, WallTime at) {
   const ModelRecord stored = load_record(cache.root(), named.uid);
   const auto is_cached = [&cache](const std::string& digest) {
     return ::access(cache.folder_of(hex_of_digest(digest)).c_str(), F_OK) == 0;
   };
-  if (stored.names == named) return {};
   if (stored == ModelRecord() && std::ranges::none_of(named.all(), is_cached)) return {};
   return update_record(cache.root(), named.uid,
                        [&named, at](ModelRecord& record) { set_names(record, named, at); });
@@ -82,7 +81,12 @@ Result<Sweeper::Outcome> Sweeper::sweep(Cache& cache, std::optional<SteadyTime> 
   const auto before = std::exchange(unnamed_, {});
   Cache::LastUses due;
   for (const auto& [digest, used] : cached) {
-    const CopyRole role = strongest_role(uses_of(survey.uses, digest));
+    const std::span<const CopyUse> uses = uses_of(survey.uses, digest);
+    CopyRole role = strongest_role(uses);
+    // That another model once had the files does not delay their erasure.
+    if (role == CopyRole::kRetired &&
+        std::ranges::contains(uses, CopyRole::kDeleted, &CopyUse::role))
+      role = CopyRole::kDeleted;
     const auto about =
         role == CopyRole::kNone && now ? cache.read(digest).value_or(std::nullopt) : std::nullopt;
     const std::optional<Duration> delay = sweep_delay(role, about && about->is_swept);

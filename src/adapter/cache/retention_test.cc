@@ -134,6 +134,35 @@ TEST_F(CacheRetention, NeverSweepsAModelThatNoOperatorNamesOrWhatAUserHasAdded) 
   EXPECT_EQ(cached_after(kAnyAge), "abc");
 }
 
+TEST_F(CacheRetention, KeepsThePreviousVersionThatOnlyAnOlderAgentHasRecorded) {
+  read("m", "abc");
+  ASSERT_TRUE(update_record(cache_.root(), "m",
+                            [](ModelRecord& record) { record.served = {hex('c'), hex('b')}; }));
+  name("m", "c");
+  name("m", "cz");
+  EXPECT_EQ(cached_after(kAnyAge), "bc");
+  read("m", "d");
+  name("m", "d", "c");
+  EXPECT_EQ(cached_after(kAnyAge), "cd");
+}
+
+TEST_F(CacheRetention, NamesThatNobodyRepeatsForAMonthBlockNoDownload) {
+  read("m", "a");
+  name("m", "a");
+  train("m", 'z');
+  const auto age_records = [this] {
+    for (const auto& file :
+         std::filesystem::recursive_directory_iterator(cache_.root() + "/reads-1"))
+      std::filesystem::last_write_time(file, file.last_write_time() - std::chrono::days(31));
+  };
+  age_records();
+  name("m", "a");
+  EXPECT_FALSE(cache_.make_room(60));
+  age_records();
+  EXPECT_EQ(cached_after(kAnyAge), "a");
+  EXPECT_TRUE(cache_.make_room(60));
+}
+
 TEST_F(CacheRetention, SweepsNothingThatAnEngineHolds) {
   read("m", "ab");
   name("m", "b");
@@ -169,6 +198,8 @@ TEST_F(CacheRetention, ADeletionErasesAllVersionsExceptThoseOfOtherModels) {
   read("named", "a");
   name("named", "a");
   read("unmentioned", "b");
+  name("retrained", "c");
+  name("retrained", "z");
   erase("gone");
   EXPECT_EQ(cached(), "ab");
   EXPECT_EQ(load_record(cache_.root(), "gone"), ModelRecord());
@@ -212,9 +243,8 @@ TEST_F(CacheRetention, EvictsInTheOrderOfWhatWouldBeLost) {
   name("overwritten", "c", "b", "a");
   read("intact", "e");
   name("intact", "e");
-  read("unmentioned", "f");
-  std::uint64_t wanted = 0;
-  for (const char* left : {"abcef", "bcef", "bce", "bc"}) {
+  std::uint64_t wanted = 10;
+  for (const char* left : {"abce", "bce", "bc"}) {
     ASSERT_TRUE(cache_.make_room(wanted += 10));
     EXPECT_EQ(cached(), left);
   }
@@ -247,6 +277,12 @@ TEST_F(CacheRetention, AServingVersionGoesOnlyWhileItsDirectoryHasIt) {
   }
   train("m", 'a');
   EXPECT_TRUE(cache_.make_room(60));
+}
+
+TEST_F(CacheRetention, AFirstLoadCountsAsServingBeforeItIsNamed) {
+  read("m", "a");
+  train("m", 'z');
+  EXPECT_FALSE(cache_.make_room(60));
 }
 
 TEST_F(CacheRetention, TheTargetOfFreeSpaceTakesNoOnlyCopyOfADirectory) {

@@ -79,13 +79,19 @@ void set_names(ModelRecord& record, placement::NamedDigests names, WallTime at) 
   if (record.names) {
     for (std::string& digest : named_hexes(record)) retired.push_back(std::move(digest));
   }
-  record.served.clear();
+  const std::vector<std::string> served_before = std::exchange(record.served, {});
   for (const std::vector<std::string>* list : {&names.serving, &names.previous}) {
     if (!list->empty()) record.served.push_back(hex_of_digest(list->front()));
   }
   record.names = std::move(names);
   record.named_at = std::chrono::floor<std::chrono::milliseconds>(at);
   for (const std::string& digest : named_hexes(record)) std::erase(retired, digest);
+  // The history of 0.5.0 may lack the digest of a previous version that its agents have served.
+  for (const std::string& digest : served_before) {
+    if (record.names->previous.empty() && record.served.size() < kServedVersionsMax &&
+        !std::ranges::contains(retired, digest) && !std::ranges::contains(record.served, digest))
+      record.served.push_back(digest);
+  }
   while (retired.size() > kRetiredDigestsMax) retired.erase(retired.begin());
 }
 

@@ -9,6 +9,7 @@
 #include "adapter/copies/record_files.h"
 #include "adapter/local_files.h"
 #include "base/task_scope.h"
+#include "base/text/hash.h"
 #include "protocol/lora/source_uri.h"
 
 namespace dynamod::agent {
@@ -28,6 +29,22 @@ constexpr std::size_t kSourceProbesAtOnce = 8;
 // A source may be overwritten at any moment, but it seldom gets old files back.
 constexpr Duration kSourceAnswerLasts = std::chrono::seconds(10);
 constexpr Duration kChangedSourceAnswerLasts = std::chrono::minutes(10);
+
+placement::SourceProbe accepted_probe(const placement::NamedDigests& named,
+                                      const std::string& digest) {
+  const bool is_accepted =
+      !named.serving.empty() && adapter::hex_of_digest(named.serving.front()) == digest;
+  return is_accepted ? named.probe : placement::SourceProbe();
+}
+
+// A copy records its URI without secrets. That is enough if its model has read it on no terms.
+placement::SourceProbe public_probe(const adapter::ModelRecord& record,
+                                    const std::optional<adapter::CachedAdapter>& copy) {
+  if (!copy) return {};
+  const auto read =
+      adapter::find_read(record, {.source = sha256_hex(copy->uri), .digest = copy->digest});
+  return {.uri = read && read->bounds.empty() ? copy->uri : ""};
+}
 
 }  // namespace
 
@@ -94,6 +111,12 @@ Task<> CacheKeeper::note_read(std::string uid, bool may_be_new) {
   if (!written) unstored_.insert(std::move(uid));
 }
 
+void CacheKeeper::note_source(const std::string& digest, placement::SourceProbe probe) {
+  probe.terms.digest.clear();
+  probe.terms.trust.clear();
+  load_sources_.put(digest, std::move(probe));
+}
+
 Task<> CacheKeeper::check_sources() {
   const AsyncMutex::Lock lock = co_await checking_.lock();
   const adapter::EvictionBoard::Questions asked = cache_.board().take_questions();
@@ -118,40 +141,52 @@ Async<> CacheKeeper::check_source(std::string digest, std::vector<std::string> u
   co_return Result<>();
 }
 
-// It has to assume the content for another fleet's model, and for a source without revisions.
+// Where a source identifies no versions, it is enough that it has an adapter.
 Async<bool> CacheKeeper::source_has(std::string digest, std::string uid) {
-  const auto found = names_.find(uid);
-  if (found == names_.end() && knows_fleet_) co_return true;
-  if (found == names_.end())
+  auto load = [this, digest, uid] {
+    return std::pair(adapter::load_record(cache_.root(), uid), cache_.read(digest));
+  };
+  const auto [record, copy] = co_await offload(offload_, std::move(load));
+  const auto named = names_.find(uid);
+  const bool is_foreign = named == names_.end();
+  placement::SourceProbe probe;
+  if (!is_foreign) {
+    probe = accepted_probe(named->second, digest);
+  } else if (uid.empty()) {  // It is a first load, which no operator has named yet.
+    if (const placement::SourceProbe* loaded = load_sources_.find(digest)) probe = *loaded;
+  } else if (knows_fleet_) {
+    probe = public_probe(record, copy.value_or(std::nullopt));
+  } else {
     co_return fail(Error::Kind::kUnavailable, "no operator has named its source yet");
-  const placement::NamedDigests named = found->second;
-  if (named.probe.uri.empty() || named.serving.empty() ||
-      adapter::hex_of_digest(named.serving.front()) != digest)
-    co_return false;
-  if (named.probe.uri.starts_with("file:")) {
-    CO_TRY(lora::SourceUri uri, lora::parse_source_uri(named.probe.uri));
+  }
+  // Another fleet's catalogue must not take the whole cache for good.
+  if (probe.uri.empty()) co_return is_foreign;
+  if (probe.uri.starts_with("file:")) {
+    CO_TRY(lora::SourceUri uri, lora::parse_source_uri(probe.uri));
     auto read = [path = std::move(uri.path)] { return adapter::read_local_content(path); };
     const std::optional<adapter::LocalContent> content =
         co_await offload(offload_, std::move(read));
     co_return content&& adapter::hex_of_digest(content->digest) == digest;
   }
-  auto load = [root = cache_.root(), uid] { return adapter::load_record(root, uid); };
-  const adapter::ModelRecord record = co_await offload(offload_, std::move(load));
-  std::set<std::string> revisions{named.probe.revision};
+  std::set<std::string> revisions{probe.revision};
   for (const adapter::ContentRead& read : record.reads) {
     if (read.digest == digest) revisions.insert(read.revision);
   }
   revisions.erase("");
   revisions.erase(adapter::content_revision(digest));
-  // The hub keeps every commit.
-  if (revisions.empty() || named.probe.uri.starts_with("hf://")) co_return true;
   adapter::Pin pin;
-  pin.terms = named.probe.terms;
+  pin.terms = probe.terms;
   pin.listing_limit = kSourceProbeLimit;
   pin.only_lists = true;
-  const Result<adapter::Resolved> listed = co_await store_.resolve_for(named.probe.uri, pin);
-  if (listed) co_return revisions.contains(listed->revision);
+  pin.follows = !revisions.empty();  // This also finds an archive whose name lacks an ending.
+  const Result<adapter::Resolved> listed = co_await store_.resolve_for(probe.uri, pin);
+  if (listed) {
+    // The hub keeps every commit.
+    co_return revisions.empty() || revisions.contains(listed->revision) ||
+        probe.uri.starts_with("hf://");
+  }
   if (listed.error().kind == Error::Kind::kNotFound) co_return false;
+  if (is_foreign && listed.error().kind == Error::Kind::kForbidden) co_return true;
   co_return std::unexpected(listed.error());
 }
 

@@ -5,6 +5,7 @@
 // after a change and when a copy is due, so a cache at rest is not read.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -16,9 +17,13 @@
 #include "adapter/store.h"
 #include "agent/demand/revocations.h"
 #include "base/async_mutex.h"
+#include "base/lru_map.h"
 #include "base/system/offload.h"
 
 namespace dynamod::agent {
+
+// The operator names a first load within seconds, so few wait for that at once.
+inline constexpr std::size_t kUnnamedLoadsMax = 1000;
 
 class CacheKeeper {
  public:
@@ -30,6 +35,9 @@ class CacheKeeper {
                                                       SteadyTime now);
   // Call after something was read for the model with this UID, which may be "".
   [[nodiscard]] Task<> note_read(std::string uid, bool may_be_new);
+
+  // Remembers where a load has got its files, in case they are to be evicted before they are named.
+  void note_source(const std::string& digest, placement::SourceProbe probe);
 
   void note_release() { is_due_ |= awaits_release_; }
 
@@ -57,6 +65,7 @@ class CacheKeeper {
   std::uint64_t finished_checks_ = 0;
   SteadyTime now_ = {};                                   // of the last call that has told the time
   std::map<std::string, placement::NamedDigests> names_;  // The key is the model's UID.
+  base::LruMap<std::string, placement::SourceProbe> load_sources_{kUnnamedLoadsMax};  // by digest
   Revocations deleted_;
   std::set<std::string> unstored_;  // the UIDs whose names or deletion are not on the disk
   WallTime sent_at_ = {};           // of the last message

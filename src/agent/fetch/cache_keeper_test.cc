@@ -135,7 +135,8 @@ class RemoteEvictionTest : public ::testing::Test {
            std::filesystem::file_size(sample.path() + "/adapter_model.safetensors");
   }
 
-  // Fetches the model's version, and names it. Returns its directory, or "".
+  // Fetches the model's version, and names it if an operator has seen that. Returns its
+  // directory, or "".
   std::string serve(char name) {
     const std::string uri = "https://store.test" + path_of(name);
     adapter::Pin pin;
@@ -148,11 +149,12 @@ class RemoteEvictionTest : public ::testing::Test {
                                                  .probe = {.uri = uri}}},
                                       .is_first = true,
                                       .is_current = true};
-    (void)loop_.await(storage_->retain(std::move(update), loop_.now()));
+    if (has_operator_) (void)loop_.await(storage_->retain(std::move(update), loop_.now()));
     EXPECT_TRUE(loop_.await(storage_->hold_only({})));
     return fetched->adapter.folder;
   }
 
+  bool has_operator_ = true;
   testing::SimLoop loop_;
   adapter::TemporaryFolder folder_;
   adapter::Store store_{
@@ -172,6 +174,15 @@ TEST_F(RemoteEvictionTest, TakesOnlyWhatItsSourceStillHas) {
   EXPECT_FALSE(std::filesystem::exists(intact));
 }
 
+TEST_F(RemoteEvictionTest, AsksTheSourceOfAFirstLoadThatIsNotNamedYet) {
+  has_operator_ = false;
+  const std::string overwritten = serve('a');
+  ASSERT_NE(serve('b'), "");
+  adapter::write_adapter(path_of('a'), {.rank = 4});
+  EXPECT_NE(serve('c'), "");
+  EXPECT_TRUE(std::filesystem::exists(overwritten));
+}
+
 TEST_F(RemoteEvictionTest, RefusesADownloadRatherThanLoseAServingVersion) {
   ASSERT_NE(serve('a'), "");
   ASSERT_NE(serve('b'), "");
@@ -179,6 +190,16 @@ TEST_F(RemoteEvictionTest, RefusesADownloadRatherThanLoseAServingVersion) {
   std::filesystem::remove_all(path_of('b'));
   EXPECT_EQ(serve('c'), "");
   EXPECT_EQ(store_.cache().list().value().size(), 2U);
+}
+
+TEST_F(RemoteEvictionTest, AsksThePublicSourcesOfAnotherFleetToo) {
+  const std::string overwritten = serve('a');
+  ASSERT_NE(serve('b'), "");
+  adapter::write_adapter(path_of('a'), {.rank = 4});
+  storage_ = make_disk_storage(store_, loop_);
+  (void)loop_.await(storage_->retain({.is_first = true, .is_current = true}, loop_.now()));
+  EXPECT_NE(serve('c'), "");
+  EXPECT_TRUE(std::filesystem::exists(overwritten));
 }
 
 TEST_F(RemoteEvictionTest, TakesNoServingVersionBeforeAnOperatorHasSpoken) {

@@ -80,7 +80,8 @@ TEST(NamedDigests, FollowTheStoredModel) {
       {[](Model& m) { m.status.accepted->digest.clear(); }, "unnamed"},
       {[](Model& m) { m.status.accepted.reset(); }, "unnamed"},
       {[](Model& m) {
-         annotate_model(m, kinds::kHistoryAnnotation, encode_history({.uid = "uid"}));
+         annotate_model(m, kinds::kHistoryAnnotation,
+                        encode_history({.uid = "uid", .generation = 2}));
        },
        "unnamed"}};
   for (const auto& [change, expected] : rows) {

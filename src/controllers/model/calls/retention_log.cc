@@ -19,6 +19,8 @@ constexpr std::size_t kLogEntryBytes = 1200;
 constexpr Duration kDeletionBatchPause = std::chrono::milliseconds(50);
 constexpr Duration kNamesBatchPause = std::chrono::seconds(1);
 constexpr Duration kRetentionCallPeriod = std::chrono::seconds(30);
+// A cache takes names that are not repeated for those of a model whose deletion it has missed.
+constexpr Duration kNamesConfirmedEvery = std::chrono::days(1);
 // Deletions are kept for workers that are idle or unreachable. An entry takes about 500 bytes.
 constexpr Duration kDeletionsKeptFor = std::chrono::days(7);
 constexpr std::size_t kDeletionsKeptMax = 100'000;
@@ -174,9 +176,14 @@ Async<> RetentionLog::send(JournalPtr journal, std::shared_ptr<Cursor> cursor) {
            (!journal->deletions.empty() && journal->deletions.back().first >= cursor->next);
   };
   const auto has_news = [&] { return is_urgent() || cursor->next < journal->end; };
+  SteadyTime begun_at = clock.now();
   for (Duration pause = kDeletionBatchPause;;) {
     co_await clock.sleep_for(pause);
     if (!cursor->answers) break;
+    if (clock.now() - begun_at >= kNamesConfirmedEvery) {
+      begun_at = clock.now();
+      cursor->next = 0;
+    }
     const Result<> sent = co_await send_batch(journal, cursor);
     if (!sent && !cursor->has_failed) {
       services_.log.warning("Failed to tell an agent which versions to keep",

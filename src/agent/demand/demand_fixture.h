@@ -55,7 +55,8 @@ class DemandTest : public AgentTest {
                                         .uri = request.uri,
                                         .uid = request.version.uid,
                                         .revision = request.version.revision,
-                                        .moves = true});
+                                        .moves = true,
+                                        .known_digest = request.known_digest});
   }
 
   std::string keep(const CarriedRequest& request, const std::string& prefer = "") {
@@ -102,6 +103,14 @@ class DemandTest : public AgentTest {
   std::vector<placement::Copy> reported() {
     std::vector<placement::Copy> copies = adapters->slots().table().copies().snapshot();
     for (placement::Copy& copy : copies) copy.content.clear();
+    return copies;
+  }
+
+  // The same for loads that have named no digest, and so have bound their copies to their
+  // content's.
+  std::vector<placement::Copy> reported_as_requested() {
+    std::vector<placement::Copy> copies = reported();
+    for (placement::Copy& copy : copies) copy.version.digest.clear();
     return copies;
   }
 

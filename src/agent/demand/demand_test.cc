@@ -27,7 +27,7 @@ TEST_F(DemandTest, AMissIsFetchedOnceAndThenComesFromTheDisk) {
   EXPECT_THAT(metrics.text(), HasSubstr(R"(dynamod_agent_demand_loads_total{result="disk"} 1)"));
 }
 
-TEST_F(DemandTest, TrafficChangesOnlyResidentInTheList) {
+TEST_F(DemandTest, TrafficChangesOnlyResidentsAndFirstLoadsInTheList) {
   keep(model("kept"));
   json::object before = listing();
   ask(model("a"));
@@ -37,6 +37,7 @@ TEST_F(DemandTest, TrafficChangesOnlyResidentInTheList) {
   EXPECT_EQ(text_in(array_in(after, "resident").at(0).as_object(), "uid"), "uid-b");
   before.erase("resident");
   after.erase("resident");
+  EXPECT_EQ(after.erase("firstLoads"), 1U);
   EXPECT_EQ(before, after);
   EXPECT_THAT(list(), HasSubstr(R"("loras":{"kept":)"));
   EXPECT_THAT(list(), HasSubstr(R"("hostSlots":2,"batchSlots":1,"gateway":false)"));
@@ -117,15 +118,18 @@ TEST_F(DemandTest, AFailureIsRememberedBriefly) {
 
 TEST_F(DemandTest, AChangedSourceFailsUnlessItsRevisionIsCached) {
   const CarriedRequest cached = model("a");
-  const CarriedRequest cold = model("b");
+  CarriedRequest cold = model("b");
+  const CarriedRequest never_loaded = model("e");
   const std::string digest = acquire(cached)->digest();
+  cold.known_digest = "sha256:" + std::string(64, '0');  // Another worker has loaded it.
   ask(model("c"));
   ask(model("d"));
-  for (const char* name : {"/a", "/b"}) write_adapter(folder.path() + name, {.rank = 4});
+  for (const char* name : {"/a", "/b", "/e"}) write_adapter(folder.path() + name, {.rank = 4});
   EXPECT_EQ(acquire(cached)->digest(), digest);
   EXPECT_EQ(acquire(cold).error().reason, lora::EndpointReason::kSourceChanged);
   EXPECT_THAT(acquire(cold).error().message, ::testing::Not(HasSubstr(folder.path())));
   EXPECT_THAT(keep(cold), HasSubstr(R"("reason":"SourceChanged")"));
+  EXPECT_EQ(ask(never_loaded), "fetch") << "a directory's first load takes its present files";
 }
 
 TEST_F(DemandTest, ARequestNeverGetsAnotherVersion) {

@@ -28,11 +28,11 @@ TEST_F(NamesTest, ARestartedAgentReportsWhatTheFrontendCanStillReach) {
   EXPECT_EQ(reported().size(), 6U) << "before the engine's first list";
   engine.state = engine::EngineState::kReady;
   while (engine.held.size() == 6) loop.run_for(10ms);
-  EXPECT_THAT(reported(),
+  EXPECT_THAT(reported_as_requested(),
               ElementsAre(Copy{model("e").version, "e"}, Copy{model("f").version, "f"}));
   EXPECT_EQ(ask(model("f", "newer")), "fetch");
   loop.run_for(1s);
-  EXPECT_THAT(reported(), ElementsAre(Copy{model("f", "newer").version, "f"}));
+  EXPECT_THAT(reported_as_requested(), ElementsAre(Copy{model("f", "newer").version, "f"}));
   EXPECT_THAT(in_engine(), ElementsAre("f"));
 }
 
@@ -74,7 +74,7 @@ TEST_F(NamesTest, ACopyIsReportedWhileItsEvictionFails) {
   engine.unload_failure = {Error::Kind::kTimeout, "no answer"};
   call("POST", "/v1/revocations", R"({"uids":["uid-a"]})");
   loop.run_for(1min);
-  EXPECT_THAT(reported(), ElementsAre(Copy{model("a").version, "a"}));
+  EXPECT_THAT(reported_as_requested(), ElementsAre(Copy{model("a").version, "a"}));
   engine.unload_failure.reset();
   loop.run_for(2s);
   EXPECT_THAT(reported(), IsEmpty());
@@ -84,13 +84,13 @@ TEST_F(NamesTest, ALoadWithoutAnAnswerIsReportedUntilItIsUnloaded) {
   configure_dynamo(2);
   engine.load_failures[""] = {Error::Kind::kTimeout, "no answer"};
   EXPECT_EQ(ask(model("a")), "elsewhere");
-  EXPECT_THAT(reported(), ElementsAre(Copy{model("a").version, "a"}));
+  EXPECT_THAT(reported_as_requested(), ElementsAre(Copy{model("a").version, "a"}));
   loop.run_for(1min);
   EXPECT_THAT(reported(), IsEmpty());
   engine.held["a"] = "";
   engine.unload_failure = {Error::Kind::kTimeout, "no answer"};
   loop.run_for(6s);
-  EXPECT_THAT(reported(), ElementsAre(Copy{model("a").version, "a"}));
+  EXPECT_THAT(reported_as_requested(), ElementsAre(Copy{model("a").version, "a"}));
 }
 
 TEST_F(NamesTest, AModelThatIsRevokedDuringItsLoadIsUnloaded) {
@@ -127,7 +127,8 @@ TEST_F(NamesTest, AKeptCopyServesAgainWhenItsOtherNameIsReleased) {
     keep(model("a"));
     keep(renamed(model("a"), "b"));
     unload("b");
-    EXPECT_THAT(reported(), ElementsAre(Copy{model("a").version, "a", CopyState::kLoaded, true}));
+    EXPECT_THAT(reported_as_requested(),
+                ElementsAre(Copy{model("a").version, "a", CopyState::kLoaded, true}));
     loop.run_for(1min);
     EXPECT_EQ(ask(without_uri(model("a"))), "hit");
     unload("a");

@@ -51,9 +51,13 @@ class PlacementRoutesTest : public DemandTest {
 
   // What a reader of all updates knows of each name.
   [[nodiscard]] std::map<std::string, placement::Copy> view() const {
-    std::map<std::string, placement::Copy> copies;
+    std::map<placement::Version, placement::Copy> versions;
     for (const HoldingsUpdate& update : updates) {
-      for (const placement::Copy& copy : update.copies) copies[copy.name] = copy;
+      for (const placement::Copy& copy : update.copies) versions[copy.version] = copy;
+    }
+    std::map<std::string, placement::Copy> copies;
+    for (const auto& [version, copy] : versions) {
+      if (copy.state != CopyState::kGone || !copies.contains(copy.name)) copies[copy.name] = copy;
     }
     return copies;
   }
@@ -91,10 +95,11 @@ TEST_F(PlacementRoutesTest, HoldingsBeginWithASnapshotAndReportChangesAtOnce) {
   EXPECT_EQ(updates[0].base_model, "tiny");
   EXPECT_THAT(updates[0].capabilities, Contains("carry"));
   const std::string content = string_at(listing().at("adapters").at(0), "digest");
-  EXPECT_THAT(
-      updates[0].copies,
-      ElementsAre(placement::Copy{
-          .version = model("kept").version, .name = "kept", .is_kept = true, .content = content}));
+  placement::Version loaded = model("kept").version;
+  loaded.digest = content;
+  EXPECT_THAT(updates[0].copies,
+              ElementsAre(placement::Copy{
+                  .version = loaded, .name = "kept", .is_kept = true, .content = content}));
   engine.latency = 1s;
   Pending request = begin(model("a"));
   loop.run_for(1ms);
@@ -284,7 +289,7 @@ TEST_F(PlacementRoutesTest, WhatAFrontendCanReachIsReportedUnderOneVersion) {
   recreated.version.uid = "recreated";
   begin_ensure(model("a"));
   begin_ensure(recreated);
-  EXPECT_THAT(reported(), ElementsAre(placement::Copy{recreated.version, "a"}));
+  EXPECT_THAT(reported_as_requested(), ElementsAre(placement::Copy{recreated.version, "a"}));
   call("POST", "/v1/revocations", R"({"uids":["recreated"]})");
   loop.run_for(kEnsuredFor - 1ms);
   EXPECT_THAT(reported(), SizeIs(1));

@@ -83,7 +83,8 @@ TEST_P(AgentTermsTest, TheLastGoodVersionServesAfterTheSourceIsTamperedWith) {
   EXPECT_EQ(post(pinned), "") << "the cache has read it for this model";
   CarriedRequest recreated = pinned;
   recreated.version.uid = "recreated";
-  EXPECT_EQ(post(recreated), "DigestMismatch");
+  EXPECT_EQ(post(recreated), "") << "a model that may read any path could name the cache's copy";
+  EXPECT_EQ(report().digest, pinned.terms.digest);
   EXPECT_EQ(acquire(pinned)->digest(), pinned.terms.digest);
 }
 
@@ -127,7 +128,7 @@ TEST_P(AgentTermsTest, ARequestIsNeverServedByACopyWithAnotherDigest) {
   const CarriedRequest plain = model("a");
   ASSERT_EQ(ask(plain), "fetch");
   EXPECT_EQ(ask(under(plain, wrong)), "failed");
-  EXPECT_EQ(ask(under(plain, {.digest = digest_at_source()})), "disk");
+  EXPECT_EQ(ask(under(plain, {.digest = digest_at_source()})), "hit");
   EXPECT_EQ(engine.calls.size(), 1U);
 }
 

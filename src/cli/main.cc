@@ -34,11 +34,18 @@
 #include "cli/uninstall_command.h"
 #include "install/version.h"
 #include "local/shim/pod_shim.h"
+#include "local/up/directories.h"
 #include "ui/console.h"
 
 namespace dynamod::cli {
 
 namespace {
+
+Result<> run_machine_cache(CacheCommandFlags flags, const Env& env) {
+  for (const std::string& data_dir : known_directories(env))
+    flags.instance_caches.push_back(machine_cache_dir(data_dir));
+  return run_cache(flags, env);
+}
 
 void add_commands(Commands& commands, const Env& env) {
   const auto with_env = [&env](auto act) {
@@ -79,7 +86,7 @@ void add_commands(Commands& commands, const Env& env) {
                           add_push_flags, with_env(run_push));
   commands
       .add<CacheCommandFlags>("cache", "manage the cache of fetched adapters",
-                              add_cache_command_flags, with_env(run_cache))
+                              add_cache_command_flags, with_env(run_machine_cache))
       .run = {};
   // For trying a node alone: `dynamod up` has one.
   commands

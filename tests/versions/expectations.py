@@ -65,7 +65,7 @@ class State:
     has_failed: bool = False  # The last proposal was not accepted.
     is_retried: bool = False  # That proposal may still succeed, with the files that its source has then.
     is_gone: bool = False
-    has_unread_past: bool = False  # An earlier URI never got a digest, so an undo can only go back to that URI.
+    unread: Source | None = None  # This earlier source never got a digest, so an undo can only go back to its URI.
 
     def accept(self, release: Release) -> State:
         """Rule 2: every update takes this path."""
@@ -94,6 +94,7 @@ class Expectation:
     is_deleted: bool = False
     last_taken: Version | None = None  # A start of `serve` releases an argument's files if they are others.
     written: set[Version] = field(default_factory=set)  # Its sources have had these.
+    aborted: set[Version] = field(default_factory=set)  # An engine may hold these canaries until it needs their slots.
     # These updates may have read their files before the source changed. Each may be accepted until its time.
     under_way: dict[Release, float] = field(default_factory=dict)
 
@@ -129,6 +130,8 @@ class Expectation:
         for release in self.under_way:
             if release.source is source and release.version not in {*state.history, *state.declined}:
                 yield state.accept(release)
+        if not state.stable and state.unread and state.unread.good_version:
+            yield replace(state, stable=Release(state.unread.good_version, state.unread))
         if not world.can_read(source) or self.way == "published":
             return
         if self.way in {"folder", "interval"} and not source.version:
@@ -211,6 +214,7 @@ class Expectation:
             return set()
         versions = [one.version for state in self.states for one in state.named()]
         versions += [one for state in self.states for one in (*state.history, state.source.version) if one]
+        versions += self.aborted
         if not all(state.stable for state in self.states):
             versions += self.written  # Files that were refused may be all that the model has.
         return {version.weights for version in versions}

@@ -123,7 +123,7 @@ class Observer:
         target: Version | str | None = None
 
         def targets(state: State) -> set[Version | str | None]:
-            unread = {_UNREAD} if state.has_unread_past and not state.previous else set()
+            unread = {_UNREAD} if state.unread and not state.previous else set()
             return {one and one.version for one in state.undo_targets()} | unread
 
         def is_explained() -> bool:

@@ -148,7 +148,7 @@ class Player:
 
         def propose(state: State) -> list[State]:
             if not state.stable and state.source is not source:
-                state = replace(state, has_unread_past=True)
+                state = replace(state, unread=state.source)
             return [state.accept(release) if release else fail(state)]
 
         model.change(propose)
@@ -214,6 +214,7 @@ class Player:
             return [replace(state, canary=None, declined=state.declined | {state.canary.version})]
 
         if all(state.canary for state in model.states):
+            model.aborted |= {state.canary.version for state in model.states if state.canary}
             self._run(model, self.fleet.abort, abort)
 
     def on_undo(self, model: Expectation) -> None:
@@ -239,6 +240,8 @@ class Player:
             self.observer.note_command(model)
             model.is_deleted, model.is_quiet = True, model.way == "folder"
             self._run(model, self.fleet.unload if model.way == "published" else self.fleet.delete, lambda one: [one])
+            if self.fleet.setting.fleet == "simulation" and self.fleet.setting.idling == "idling":
+                self._wake()  # On a cluster, only a running worker can erase a lasting volume.
             self.observer.check_erased(model, _ERASE_SECONDS)
 
     def on_hush(self, model: Expectation) -> None:
@@ -249,9 +252,12 @@ class Player:
 
     def on_wake(self, model: Expectation) -> None:
         """A request for the base model wakes the workers, and the model's own follows at once."""
-        self.fleet.post("/v1/completions", {"model": BASE, "prompt": "Hi"}, {}, 1)
+        self._wake()
         self.observer.check_answers(model)
         model.is_quiet = False
+
+    def _wake(self) -> None:
+        self.fleet.post("/v1/completions", {"model": BASE, "prompt": "Hi"}, {}, 1)
 
     def on_park(self, model: Expectation) -> None:
         if model.way in {"argument", "watched"}:

@@ -109,19 +109,19 @@ class HistorySim : protected HistoryWorld, public SimTest {
 
 DYNAMOD_SIM_WORKLOAD(HistorySim);
 
-TEST_P(HistorySim, FailedUpdatesNeverPushOutTheLastGoodSource) {
+TEST_P(HistorySim, FailedUpdatesNeverPushOutTheLastTwoGoodSources) {
   add_workers(2);
   start();
   EXPECT_EQ(cluster.api.count("list controllerrevisions"), 0U);
   update('2');
   for (const char source : kMissingSources) update(source, 3s);
-  EXPECT_EQ(recorded(), "2v!w!x!y!");
+  EXPECT_EQ(recorded(), "12w!x!y!");
   EXPECT_EQ(held(), "22");
   const std::size_t calls = cluster.posts() + cluster.deletes();
   update('2');
   ASSERT_CONVERGES(1s);
   EXPECT_EQ(cluster.posts() + cluster.deletes(), calls) << "the rollback reloads nothing";
-  EXPECT_EQ(recorded(), "2w!x!y!z!");
+  EXPECT_EQ(recorded(), "12x!y!z!");
 }
 
 TEST_P(HistorySim, ChangesWhileNoOperatorRunsRecordTheSourceThatServed) {

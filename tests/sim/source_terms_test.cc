@@ -158,7 +158,8 @@ TEST_P(SourceTermsSim, ANewPinIsRolledOutAndAMismatchKeepsTheLastGoodVersion) {
 
   edit(pin('9'));
   cluster.run_for(10s);
-  EXPECT_THAT(cluster.message("m", "Ready"), ::testing::ContainsRegex("paused: a-.: DigestMismatch"));
+  EXPECT_THAT(cluster.message("m", "Ready"),
+              ::testing::ContainsRegex("paused: a-.: DigestMismatch"));
   EXPECT_EQ(versions(), "11111111");
   EXPECT_EQ(accepted().digest, digest_number('1'));
 
@@ -465,11 +466,12 @@ TEST_P(SourceTermsSim, ARestartSpreadsResolvesOverTheInterval) {
   start(1, specs);
   cluster.stop_operator();
   const std::size_t writes_before = writes();
+  const std::size_t resolves_before = resolves();
   cluster.start_operator();
   cluster.run_for(30s);
-  EXPECT_LE(resolves(), 61U + 15);
+  EXPECT_LE(resolves(), resolves_before + 15);
   cluster.run_for(10min);
-  EXPECT_GE(resolves(), 2 * 61U);
+  EXPECT_GE(resolves(), resolves_before + 61);
   EXPECT_EQ(writes(), writes_before);
 }
 

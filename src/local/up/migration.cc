@@ -89,9 +89,14 @@ Result<> link_or_copy(const fs::path& from, const fs::path& to) {
 }
 
 // An adapter counts once its description is there, so that comes last.
-Result<> take_files(const std::string& from, const std::string& root,
-                    const std::set<std::string>& digests) {
-  for (const std::string& digest : names_in(from + "/adapters")) {
+Result<> take_files(const EarlierCache& earlier_cache, const std::string& root,
+                    std::set<std::string> digests) {
+  const std::string& from = earlier_cache.root;
+  const std::vector<std::string> cached = names_in(from + "/adapters");
+  // The first releases did not record for which model they had read an adapter.
+  if (earlier_cache.is_replaced && !is_there(from + "/reads-1"))
+    digests.insert(cached.begin(), cached.end());
+  for (const std::string& digest : cached) {
     const std::string about = fmt::format("/about/{}.json", digest);
     if (!digests.contains(digest) || is_there(root + about) || !is_there(from + about)) continue;
     CHECK_OK(
@@ -161,8 +166,7 @@ Result<std::vector<apiserver::Write>> convert_models(const StoredModels& stored,
     if (!record.reads.empty()) digests.insert(record.reads.front().digest);
     if (!named.serving.empty() || !named.previous.empty()) update.named.push_back(std::move(named));
   }
-  for (const EarlierCache& earlier : caches)
-    CHECK_OK(take_files(earlier.root, cache.root(), digests));
+  for (const EarlierCache& earlier : caches) CHECK_OK(take_files(earlier, cache.root(), digests));
   CHECK_OK(adapter::apply_retention(cache, update));
   return writes;
 }

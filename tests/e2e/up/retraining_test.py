@@ -385,6 +385,8 @@ def expected(request, user, tmp_path):
 
 def test_what_a_release_left_is_remembered(user, expected):
     user.serve(*expected["arguments"])
+    if followed := expected["serving"].get("my/legal"):  # Its files were just unpacked, and must settle first.
+        user.await_weights("my/legal", followed)
     assert {name: user.weights(name) for name in expected["serving"]} == expected["serving"]
     assert not {"digest"} & {*user.spec("promoted")["source"], *user.spec("tried")["canary"]["source"]}
     assert not (user.data / "serve/cache").exists()

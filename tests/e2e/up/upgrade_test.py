@@ -146,10 +146,10 @@ def test_up_keeps_objects_and_fetches_no_adapter_again(programs, state, expected
     for endpoint in model_status(data)["endpoints"]:
         assert endpoint["digest"] == expected["adapter"]["digest"]
         assert LOAD in kubectl(data, "logs", endpoint["podName"], "--container=main")
+    check_first_update_keeps_the_old_source(data, expected["adapter"]["digest"])
     requests = kubectl(data, "logs", "deployment/store")
     assert "list-type=2" in requests
     assert "adapter_model.safetensors" not in requests
-    check_first_update_keeps_the_old_source(data, expected["adapter"]["digest"])
 
 
 def check_first_update_keeps_the_old_source(data, digest):

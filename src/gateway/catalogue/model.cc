@@ -13,7 +13,6 @@
 #include "kinds/model/folder_model.h"
 #include "kinds/model/reasons.h"
 #include "kinds/model/serving.h"
-#include "kinds/model/snapshots.h"
 #include "kinds/names.h"
 #include "kube/decode.h"
 #include "protocol/lora/source_terms.h"
@@ -127,10 +126,17 @@ boost::intrusive_ptr<const Canary> canary_of(const Model& stable, const kinds::S
   return placement::accepts_canary_copy(canary->model.version) ? canary : nullptr;
 }
 
-void read_folder_state(const json::object& object, Model& model) {
+void read_source_state(const json::object& object, Model& model) {
   const json::object& annotations = object_in(object_in(object, "metadata"), "annotations");
   model.used_at = parse_time(text_in(annotations, kinds::kUsedAtAnnotation)).value_or(WallTime());
   model.handled_request = text_at(object, "status.lastHandledReconcileAt");
+  model.declined_revision = text_at(object, "status.declinedRevision");
+  const std::string_view uri = text_at(object, "spec.source.uri");
+  if (model.uri.view() == uri) {
+    model.followed_uri = model.uri;
+  } else if (sha256_hex(uri) == model.version.source) {
+    model.followed_uri = uri;
+  }
   for (const json::value& item : array_in(object_in(object, "status"), "conditions")) {
     const json::object* condition = item.if_object();
     if (condition == nullptr) continue;
@@ -140,9 +146,19 @@ void read_folder_state(const json::object& object, Model& model) {
                                   : model.failure == reason;
     if (!is_of_source) continue;
     model.source_failure = reason;
-    model.failure_message = without_location(std::string(text_in(*condition, "message")),
-                                             text_at(object, "spec.source.uri"), model.name);
+    model.failure_message = without_location(std::string(text_in(*condition, "message")), uri,
+                                             model.name);
   }
+}
+
+// The model keeps its name, but has no version that could answer.
+void withdraw_version(const json::object& gone, TextPool& texts, Model& model) {
+  model.gone_at = parse_time(text_in(gone, "since")).value_or(WallTime::max());
+  model.failure = texts.get(to_string(kinds::Reason::kSourceGone));
+  model.is_accepted = model.is_on_demand = model.has_ready_endpoint = false;
+  model.version = {.uid = model.version.uid};
+  model.uri = Text();
+  model.canary = nullptr;
 }
 
 }  // namespace
@@ -152,7 +168,8 @@ std::optional<Model> read_model(const json::object& object, TextPool& texts) {
   kinds::DynamoModelSpec spec;
   decode_member(object, "spec", spec);
   if (spec.model_type != kinds::ModelType::kLora ||
-      value_in(metadata, "deletionTimestamp") != nullptr) {
+      value_in(metadata, "deletionTimestamp") != nullptr ||
+      object_in(metadata, "annotations").contains(kinds::kParkedAnnotation)) {
     return std::nullopt;
   }
   const json::object& status = object_in(object, "status");
@@ -196,8 +213,9 @@ std::optional<Model> read_model(const json::object& object, TextPool& texts) {
   if (text_in(annotations, kinds::kRestoringAnnotation) == "true")
     model.startup = Startup::kLoading;
   model.is_from_folder = text_in(object_in(metadata, "labels"), kinds::kFromFolderLabel) == "true";
-  if (model.is_from_folder) read_folder_state(object, model);
+  if (model.is_from_folder || model.has_interval) read_source_state(object, model);
   model.canary = canary_of(model, serving, texts);
+  if (value_in(status, "gone") != nullptr) withdraw_version(object_in(status, "gone"), texts, model);
   return model;
 }
 

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include <boost/smart_ptr/intrusive_ptr.hpp>
 #include <boost/smart_ptr/intrusive_ref_counter.hpp>
@@ -33,6 +34,7 @@ struct Model {
   Text publisher = {};  // "" unless a trainer has published it
   WallTime created = {};
   WallTime used_at = {};        // The stored last use is read only for a model from a folder.
+  std::optional<WallTime> gone_at = {};  // It is set while its source is gone. Nothing is accepted.
   bool is_from_folder = false;  // See kinds/model/folder.h.
   bool is_accepted = false;     // if not, it is known only to explain why it is not served
   bool is_on_demand = false;    // Agents may load the accepted version for a request.
@@ -49,17 +51,26 @@ struct Model {
   Text uri = {};
   Text terms = {};    // the value of placement::kTermsHeader; "" if there are none
   Text failure = {};  // the reason why no worker has loaded it, if waiting will not help
-  // These three are read only for a model from a folder. The first is the reason why the operator
-  // cannot use the files that it saw last, or "". The second explains it.
+  // These five are read only for a model from a folder or with an interval. The first is the reason
+  // why the operator cannot use the files that it saw last, or "". The second explains it.
   Text source_failure = {};
   Text failure_message = {};
   Text handled_request = {};  // This is status.lastHandledReconcileAt.
+  Text declined_revision = {};
+  Text followed_uri = {};  // It is "" unless the spec still has the accepted version's URI.
   // It is null unless the operator has accepted a canary. An intrusive_ptr takes half the space of
   // a shared_ptr.
   boost::intrusive_ptr<const Canary> canary = {};
 
   // Returns whether it stands for a name under a folder that has no DynamoModel yet.
   [[nodiscard]] bool is_placeholder() const { return is_from_folder && version.uid.empty(); }
+
+  // Returns whether the operator has finished with the files of this revision. For "", it returns
+  // whether the operator knows that the source cannot be read.
+  [[nodiscard]] bool has_judged(std::string_view revision) const {
+    if (revision.empty()) return !source_failure.empty();
+    return revision == version.revision || revision == declined_revision.view();
+  }
 
   [[nodiscard]] Demand demand() const {
     return {.key = rendezvous_key, .copies_max = uri.empty() ? 0 : copies_max};
@@ -71,7 +82,7 @@ struct Canary : boost::intrusive_ref_counter<Canary> {
   std::uint32_t weight = 0;  // The weight is a percentage.
 };
 
-// Returns nothing for an object that is not a lora or is being deleted.
+// Returns nothing for an object that is not a lora, is parked, or is being deleted.
 [[nodiscard]] std::optional<Model> read_model(const json::object& object, TextPool& texts);
 
 }  // namespace dynamod::gateway

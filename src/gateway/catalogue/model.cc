@@ -146,8 +146,8 @@ void read_source_state(const json::object& object, Model& model) {
                                   : model.failure == reason;
     if (!is_of_source) continue;
     model.source_failure = reason;
-    model.failure_message = without_location(std::string(text_in(*condition, "message")), uri,
-                                             model.name);
+    model.failure_message =
+        without_location(std::string(text_in(*condition, "message")), uri, model.name);
   }
 }
 
@@ -215,7 +215,8 @@ std::optional<Model> read_model(const json::object& object, TextPool& texts) {
   model.is_from_folder = text_in(object_in(metadata, "labels"), kinds::kFromFolderLabel) == "true";
   if (model.is_from_folder || model.has_interval) read_source_state(object, model);
   model.canary = canary_of(model, serving, texts);
-  if (value_in(status, "gone") != nullptr) withdraw_version(object_in(status, "gone"), texts, model);
+  if (value_in(status, "gone") != nullptr)
+    withdraw_version(object_in(status, "gone"), texts, model);
   return model;
 }
 

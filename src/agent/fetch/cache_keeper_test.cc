@@ -6,6 +6,7 @@
 
 #include "adapter/copies/record_files.h"
 #include "agent/demand/demand_fixture.h"
+#include "agent/group/group_cache.h"
 
 namespace dynamod::agent {
 namespace {
@@ -113,6 +114,21 @@ TEST_F(CacheKeeperTest, AVersionWhoseDirectoryHasMovedCanStillBeEvicted) {
   EXPECT_FALSE(adapter::Cache({store->cache().root(), cache_bytes}).make_room(1));
   EXPECT_EQ(ask(model("b")), "fetch");
   EXPECT_FALSE(is_cached(digest));
+}
+
+TEST_F(CacheKeeperTest, AFollowerErasesOnlyItsUnusedCopiesThatTheLeaderHasLost) {
+  const std::string of_a_model = read_version("one");
+  const auto copied = loop.await(store->fetch(uri("two"), std::make_shared<adapter::Watch>()));
+  const std::string copy = copied.value().adapter.digest;
+  const std::string leader = "file://" + folder.path();
+  ASSERT_TRUE(erase_stale_copies(store->cache(), leader, {}));
+  ASSERT_TRUE(store->cache().release(copy));
+  ASSERT_TRUE(erase_stale_copies(store->cache(), leader, {copy}));
+  ASSERT_TRUE(erase_stale_copies(store->cache(), "http://another", {}));
+  EXPECT_TRUE(is_cached(copy));
+  ASSERT_TRUE(erase_stale_copies(store->cache(), leader, {}));
+  EXPECT_FALSE(is_cached(copy));
+  EXPECT_TRUE(is_cached(of_a_model));
 }
 
 // The cache has room for two adapters. Its web server is played by a directory.

@@ -169,6 +169,9 @@ Result<kinds::DynamoModelSpec> promote_canary(const kinds::DynamoModel& model, U
 std::optional<kinds::Proposal> promotion_proposal(const kinds::DynamoModel& model) {
   if (!model.spec.canary || !model.spec.canary->source.digest.empty()) return std::nullopt;
   const std::string digest = canary_digest(model);
+  // Without a digest, another URI alone already means the revision that the canary has served.
+  if (digest.empty() && model.spec.canary->source.uri != model.spec.source->uri)
+    return std::nullopt;
   return kinds::Proposal{.kind = digest.empty() ? ProposalKind::kFiles : ProposalKind::kVersion,
                          .digest = digest};
 }

@@ -82,7 +82,9 @@ TEST(PromoteCanary, MovesTheWholeSourceOfAReadyCanary) {
 TEST(PromoteCanary, ProposesTheContentThatWasTested) {
   kinds::DynamoModel model = model_with_canary();
   EXPECT_EQ(promotion_proposal(model), (kinds::Proposal{Proposed::kVersion, "sha256:3333"}));
-  // The status still describes the canary before this one.
+  // The status still describes the canary before these.
+  model.spec.canary->source.uri = "s3://loras/v4";
+  EXPECT_FALSE(promotion_proposal(model));
   model.spec.canary->source.uri = "s3://loras/v2";
   EXPECT_EQ(promotion_proposal(model), kinds::Proposal{.kind = Proposed::kFiles});
   model.spec.canary->source.digest = "sha256:4444";

@@ -166,7 +166,7 @@ Async<bool> CacheKeeper::source_has(std::string digest, std::string uid) {
     auto read = [path = std::move(uri.path)] { return adapter::read_local_content(path); };
     const std::optional<adapter::LocalContent> content =
         co_await offload(offload_, std::move(read));
-    co_return content&& adapter::hex_of_digest(content->digest) == digest;
+    co_return content.has_value() && adapter::hex_of_digest(content->digest) == digest;
   }
   std::set<std::string> revisions{probe.revision};
   for (const adapter::ContentRead& read : record.reads) {

@@ -86,7 +86,9 @@ def test_from_the_previous_release(
         upgrade(namespace)
         check_traffic()
         assert "Loaded LoRA" not in installation.operator_log(namespace)
-        assert (hub.sent_bytes, store.sent_bytes) == (base_bytes, adapter_bytes)
+        assert hub.sent_bytes == base_bytes
+        # A worker that gets the second copy of "rare" from its peer reads one byte of each file to prove its access.
+        assert store.sent_bytes - adapter_bytes <= 2 * len(TEAMS)
         assert [gateway.ask("unused") for gateway in gateways] == [unused] * 2
         wait_for_answer(gateways, "added", declare(store, "added", "All"))
         assert workers() == before

@@ -140,8 +140,7 @@ void Invariants::check_unload(const PlayedPod& pod, const WorkerAsk& ask) {
       continue;
     const auto model = stored_model(api_, key.substr(0, key.rfind('/')));
     const auto applied = model ? applied_of(*model) : std::nullopt;
-    // A model whose source is gone gives up its copies.
-    const bool is_owner = applied && applied->holds(ask.name) && !model->status.gone;
+    const bool is_owner = applied && applied->holds(ask.name);
     // placement_test.cc checks when a placed model may lose a copy.
     if (is_owner && !applied->from && !controllers::model::is_placed(*model)) {
       add(fmt::format("{} unloads {} from {}, which {} wants there", ask.client, ask.name, pod.name,

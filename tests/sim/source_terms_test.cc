@@ -401,7 +401,11 @@ TEST_P(SourceTermsSim, AFailedResolveOrBadNewContentKeepsTheOldVersion) {
 TEST_P(SourceTermsSim, ASourceThatIsGoneStopsServingUntilItReturns) {
   start(3, {R"({"source":{"interval":"20s"}})"});
   script.missing_uris = {"s3://adapters/m"};
+  // The deletion is a change by the user, which the operator learns of only by its looks.
+  cluster.invariants.note_spec("m");
+  cluster.invariants.patience().spec = 1min;
   cluster.run_for(1min);
+  cluster.invariants.patience() = {};
   EXPECT_EQ(ready(), "False SourceGone");
   EXPECT_TRUE(cluster.has_event("m", "SourceGone"));
   EXPECT_EQ(versions(), "...");

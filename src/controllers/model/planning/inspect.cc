@@ -113,14 +113,6 @@ CopyState state_of(const ModelWorld& world, const Goal& goal, const EndpointPlan
              : CopyState::kOutdated;
 }
 
-// Returns whether the load found other files at a followed source, which may soon be the update.
-bool awaits_followed_files(const ModelWorld& world, const Versions& versions,
-                           const Failure& failure) {
-  const SourceView& view = world.source;
-  return failure.reason == EndpointReason::kSourceChanged && view.interval && !versions.is_update &&
-         (view.look.is_pending || (!versions.read_request.empty() && !view.read.failure));
-}
-
 void examine(const ModelWorld& world, const Goal& goal, EndpointPlan& copy) {
   const Versions& versions = goal.versions;
   const AdapterView& adapter = copy.adapter;
@@ -141,7 +133,7 @@ void examine(const ModelWorld& world, const Goal& goal, EndpointPlan& copy) {
     copy.last_failed = failed;
   // An unload that waits for the requests that use the adapter is no failure of the new source.
   if (is_of_wanted && failed->failure.reason != EndpointReason::kUnreachable &&
-      !adapter.unload_may_run && !awaits_followed_files(world, versions, failed->failure))
+      !adapter.unload_may_run)
     copy.failure = &failed->failure;
   // An OnDemand model may have no endpoint, so its conditions report a failed resolve.
   const std::optional<Failure>& unresolved = awaited_resolution(world, versions).failure;

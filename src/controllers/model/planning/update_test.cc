@@ -241,6 +241,18 @@ TEST_F(UpdateTest, ARefusalStaysUntilTheNextProposal) {
   EXPECT_THAT(plan_->actions, ::testing::IsEmpty());
 }
 
+TEST_F(UpdateTest, ARefusalEndsWhenAnotherVersionIsAccepted) {
+  propose({ProposalKind::kFiles});
+  answer(2, "r2");
+  propose({ProposalKind::kFiles});
+  answer(0, "", Failure{lora::EndpointReason::kInvalidAdapter, "NaN"});
+  step();
+  ASSERT_TRUE(has_condition(kinds::kFetchFailedCondition));
+  roll_out();
+  EXPECT_EQ(accepted_digest(), content_number(2));
+  EXPECT_FALSE(has_condition(kinds::kFetchFailedCondition));
+}
+
 TEST_F(UpdateTest, ARetryRepeatsALoadAndReadsNothing) {
   agents_["w-1"] = {};
   agents_["w-1"].failed = FailedOperation{{.source = source_hash("s3://b/x")},

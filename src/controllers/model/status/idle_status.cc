@@ -39,7 +39,10 @@ bool is_conclusive(const ModelWorld& world, const kinds::Assessment& found) {
   const bool lacks_slots = found.reason == Reason::kCapacityExceeded && found.pod.empty();
   if (found.outlook() >= Outlook::kRetried && !lacks_slots) {
     // The interval may be about to replace a revision that was overwritten meanwhile.
-    if (world.source.look.is_pending || world.source.read.is_running) return false;
+    const SourceView& source = world.source;
+    if (source.look.is_pending || source.read.is_running ||
+        (source.look.state == SourceState::kChanged && !source.read.failure))
+      return false;
     return !world.is_lora() || std::ranges::any_of(*world.workers, &WorkerView::takes_trials);
   }
   const auto is_starting = [](const WorkerView& one) {

@@ -34,6 +34,13 @@ std::optional<Failure> canary_refusal(const ModelWorld& world, const CanaryResul
   return canary.resolve_failure;
 }
 
+bool accepts_other_version(const ModelWorld& world, const ModelPlan& plan) {
+  const auto& stored = world.status().accepted;
+  if (!stored || !plan.accepted) return false;
+  return stored->source_hash != plan.accepted->source_hash ||
+         (!stored->digest.empty() && stored->digest != plan.accepted->digest);
+}
+
 }  // namespace
 
 std::optional<Obstacle> fetch_failure(const ModelWorld& world, const ModelPlan& plan) {
@@ -54,9 +61,10 @@ std::optional<Obstacle> fetch_failure(const ModelWorld& world, const ModelPlan& 
         fmt::format("The source cannot be used, so what is loaded stays{}: {}",
                     view.interval ? "" : " until its files are proposed again", failure->message)};
   }
+  if (accepts_other_version(world, plan)) return std::nullopt;
   // The stored condition holds until the source has been tried again.
-  const bool is_reading = !versions.read_request.empty() &&
-                          view.read.answered_request != versions.read_request;
+  const bool is_reading =
+      !versions.read_request.empty() && view.read.answered_request != versions.read_request;
   const bool is_untried = view.interval ? view.look.state == SourceState::kUnknown || is_reading
                                         : view.resolution.revision.empty();
   return is_untried && !kinds::has_pending_proposal(*world.model) && !versions.begins_update
@@ -72,8 +80,9 @@ Text declined_revision(const ModelWorld& world, const ModelPlan& plan,
   if (plan.goal.mode != Mode::kActive) return stored;
   if (read_failure(world, plan) && versions.read_request == followed_request(world))
     return world.source.look.revision;
-  const bool is_known = world.source.look.state != SourceState::kUnknown &&
-                        (versions.read_request.empty() || world.source.read.has_found(versions.read_request));
+  const bool is_known =
+      world.source.look.state != SourceState::kUnknown &&
+      (versions.read_request.empty() || world.source.read.has_found(versions.read_request));
   if (versions.seen && (is_known || stored.empty())) return versions.seen->revision;
   if (!is_known) return stored;
   const kube::Condition* degraded =

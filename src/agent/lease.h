@@ -49,7 +49,7 @@ struct CarriedRequest {
   // If it is set, the time behind other requests is counted there, and not against `hold`. It must
   // outlive the wait for the lease.
   WaitingRequest* waiting = nullptr;
-  bool has_waited = false;  // It has lost an earlier lease in this agent's queue.
+  bool has_waited = false;      // It has lost an earlier lease in this agent's queue.
   std::int64_t generation = 0;  // See placement::kGenerationHeader.
 
   friend bool operator==(const CarriedRequest&, const CarriedRequest&) = default;

@@ -106,7 +106,8 @@ Async<http::Response> ScriptedAgent::resolve(json::value body) {
   if (tells_digest || !lora::integrity_hash(terms_in(body)).empty())
     answer["digest"] = script_.digest;
   // As in a registry, a version appears whole, so no update waits for its files to settle.
-  if (true_in(body.as_object(), "listOnly")) lora::put_listing({.age = lora::kListedAgeMax}, answer);
+  if (true_in(body.as_object(), "listOnly"))
+    lora::put_listing({.age = lora::kListedAgeMax}, answer);
   if (!script_.missing_uris.contains(string_at(body, "source.uri")))
     co_return agent_response(answer);
   co_return agent_response(

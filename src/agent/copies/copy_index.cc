@@ -57,8 +57,8 @@ CopyPtr CopyIndex::find(const placement::Version& version,
        next != copies_.end() && any_digest.is_served_by(next->first); ++next) {
     const CopyPtr& copy = next->second;
     if (!version.is_served_by(copy->version)) continue;
-    const bool is_identified = placement::accepts_canary_copy(version) ||
-                               copy->version.revision == version.revision;
+    const bool is_identified =
+        placement::accepts_canary_copy(version) || copy->version.revision == version.revision;
     if (copy->is_canary && !is_identified) continue;
     if (copy->is_overwritten && !placement::accepts_canary_copy(version)) continue;
     if (!copy->resident || !is_usable(*copy->resident)) continue;

@@ -81,7 +81,8 @@ class Leases final : public LeaseSource {
   // Refuses requests for these models. Only the latest kRevocationsMax UIDs are remembered, and
   // only in memory. Kept copies stay until the operator releases them.
   void revoke(const std::vector<std::string>& uids);
-  // Refuses the new requests that the replacement outdates. Those that wait or run are not affected.
+  // Refuses the new requests that the replacement outdates. Those that wait or run are not
+  // affected.
   void replace(placement::Replacement replacement);
   // Makes held requests test whether they are now refused.
   void wake_requests();

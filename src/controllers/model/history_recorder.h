@@ -1,5 +1,5 @@
-// Stores each version that a model replaces as a ControllerRevision, so that a rollback can find it.
-// Revisions are listed when needed and not watched, so they cost no memory. For existing models
+// Stores each version that a model replaces as a ControllerRevision, so that a rollback can find
+// it. Revisions are listed when needed and not watched, so they cost no memory. For existing models
 // that lack the history annotation, the recorder also spreads the writes that add it over time.
 #pragma once
 

@@ -109,7 +109,8 @@ Async<const Upload*> SimStorage::choose(std::string uri, adapter::Pin pin) {
     co_return fail(Error::Kind::kUnavailable, "this agent's cache does not have the content");
   // A checkpoint is first read before its model exists, so only --publish-from limits that.
   // The same holds for a folder's adapter and --adapters-from.
-  const bool is_from_gateway = pin.owner.empty() && (pin.wants_digest || pin.only_lists) && !pin.follows;
+  const bool is_from_gateway =
+      pin.owner.empty() && (pin.wants_digest || pin.only_lists) && !pin.follows;
   const bool is_limited = !(is_from_gateway ? pin.terms.within : pin.terms.allowed).empty();
   if (environment_.options.is_strict && !is_limited)
     environment_.violate(uri + " is read without the allow-list");

@@ -1,5 +1,5 @@
-// Resolves sources: it asks one agent for the revision or the digest of a model's files, so that all
-// workers then load the same content. Calls are queued for each fleet (the workers of one base
+// Resolves sources: it asks one agent for the revision or the digest of a model's files, so that
+// all workers then load the same content. Calls are queued for each fleet (the workers of one base
 // model) and spread over its agents. A failure is recorded with a retry time; the planner submits
 // the retry.
 #pragma once

@@ -134,7 +134,8 @@ PlacementView Placer::view_of(const PlacedBase& base, const ModelWorld& world) {
     view.groups.push_back(group);
     if (is_published(model) && endpoints < view.copies) view.small_groups.emplace(group, endpoints);
   }
-  if (model.metadata.deleting()) view.unrevoked = retention_.unconfirmed(base.id, model.metadata.uid);
+  if (model.metadata.deleting())
+    view.unrevoked = retention_.unconfirmed(base.id, model.metadata.uid);
   return view;
 }
 
@@ -220,9 +221,8 @@ std::vector<EndpointView> Placer::assign(ModelWorld& world, const std::vector<st
   std::map<std::size_t, bool> assigned;  // The key is the worker's index.
   for (const std::size_t index : own) assigned.emplace(index, false);
   // Copies stay where they are while the spec or the workers are unreliable, or no load may start.
-  const bool is_frozen =
-      (world.discovery_failure || !world.problems.empty() || is_halted(world)) &&
-      mode_of(world) != Mode::kParked;
+  const bool is_frozen = (world.discovery_failure || !world.problems.empty() || is_halted(world)) &&
+                         mode_of(world) != Mode::kParked;
   std::vector<AdapterView> published_copies;
   std::set<Text> unable_to_store;
   for (const KeptCopy& copy : base.ledger.find(model.metadata.key()).copies) {

@@ -152,9 +152,8 @@ ModelVersion version_to_try(const ModelWorld& world, const ActiveCanary& canary)
 // A stable version that was never loaded would get the canary's files too.
 bool has_stable_files(const ModelVersion& canary, const kinds::AcceptedVersion& stable) {
   if (canary.source != stable.source_hash || canary.revision.empty()) return false;
-  return stable.digest.empty() ||
-         (canary.digest.empty() ? canary.revision == stable.revision
-                                : canary.digest == stable.digest);
+  return stable.digest.empty() || (canary.digest.empty() ? canary.revision == stable.revision
+                                                         : canary.digest == stable.digest);
 }
 
 }  // namespace

@@ -73,7 +73,8 @@ void desire_former_name(const ModelWorld& world, const Goal& goal, const std::st
 // the failure is then likely that of one worker.
 bool is_update_paused(const ModelWorld& world, const Goal& goal,
                       std::span<const EndpointPlan> endpoints) {
-  if (goal.versions.is_unresolved() && awaited_resolution(world, goal.versions).failure) return true;
+  if (goal.versions.is_unresolved() && awaited_resolution(world, goal.versions).failure)
+    return true;
   const auto fails = [](const EndpointPlan& one) {
     return one.view.should_hold && one.has_failed();
   };

@@ -21,11 +21,10 @@ Holders holders_of(const ModelWorld& world, const ModelVersion& version) {
       if (!adapter.listed || !adapter.told || adapter.told->uid != world.model->metadata.uid)
         continue;
       const worker::AdapterReport& told = *adapter.told;
-      const bool is_same =
-          version.digest.empty()
-              ? told.integrity == version.integrity &&
-                    (version.revision.empty() || told.revision == version.revision)
-              : told.digest == version.digest;
+      const bool is_same = version.digest.empty()
+                               ? told.integrity == version.integrity &&
+                                     (version.revision.empty() || told.revision == version.revision)
+                               : told.digest == version.digest;
       if (told.source == version.source && is_same) add(told.digest, *endpoint.worker);
     }
   }

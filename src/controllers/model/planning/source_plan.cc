@@ -31,7 +31,8 @@ std::vector<std::string> best_agents(const ModelWorld& world, std::size_t count)
 }
 
 // Returns whether a repetition of this call is due, and otherwise schedules a reconcile for it.
-bool is_call_due(const Resolution& resolution, SteadyTime now, Agenda& agenda, Duration pause = {}) {
+bool is_call_due(const Resolution& resolution, SteadyTime now, Agenda& agenda,
+                 Duration pause = {}) {
   if (resolution.is_running) return false;
   const SteadyTime due = resolution.next_at + pause;
   if (due > now) wake_at(agenda.recheck_at, due);
@@ -172,10 +173,9 @@ void plan_read(const ModelWorld& world, const ModelPlan& plan, SteadyTime now, A
   const bool is_fresh =
       read.asked_request != request || (plan.goal.handles_request && read.failure);
   // Files that the follower has found bad stay so, unless the workers' settings change.
-  const bool is_refused =
-      request == followed_request(world) && read.failure &&
-      (read.failure->reason == lora::EndpointReason::kInvalidAdapter ||
-       read.failure->reason == lora::EndpointReason::kRankTooHigh);
+  const bool is_refused = request == followed_request(world) && read.failure &&
+                          (read.failure->reason == lora::EndpointReason::kInvalidAdapter ||
+                           read.failure->reason == lora::EndpointReason::kRankTooHigh);
   const Duration pause =
       is_refused ? std::max(kRefusedFilesPause, world.source.look.period) : Duration::zero();
   if (!is_fresh && !is_call_due(read, now, agenda, pause)) return;

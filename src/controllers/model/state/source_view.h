@@ -46,8 +46,8 @@ struct ResolveCall {
   // The agents at these addresses are asked in turn. With `takes_cache` they may have the files.
   // Otherwise it is one that will load them, so that reading them also fills its cache.
   std::vector<std::string> caches = {};
-  bool reads_files = false;  // The agent fetches and checks all files, and answers their digest.
-  std::string digest = {};   // Only this content is wanted.
+  bool reads_files = false;    // The agent fetches and checks all files, and answers their digest.
+  std::string digest = {};     // Only this content is wanted.
   bool is_unattended = false;  // No user waits for the call, so others go first.
 };
 

@@ -39,7 +39,7 @@ struct CheckResult {
   };
 
   State state = State::kPassing;
-  Failure failure = {};  // set in the last three states
+  Failure failure = {};      // set in the last three states
   bool is_answered = false;  // A worker has loaded it, or all that were asked cannot.
 };
 
@@ -62,7 +62,7 @@ enum class CanaryState : std::uint8_t {
 
 enum class CanaryCause : std::uint8_t {
   kNone,
-  kSpec,  // see CanaryView::rejection
+  kSpec,       // see CanaryView::rejection
   kSameFiles,  // It has the stable version's URI, and no other content.
   kNoGateway,
   kOneVersionPerName,
@@ -82,7 +82,7 @@ struct CanaryResult {
   kinds::CanaryStatus status = {};  // it has a weight only in kServing and kPromoting
   std::optional<Failure> load_failure = {};
   std::optional<Failure> resolve_failure = {};
-  bool is_active = false;  // it calls workers; otherwise its resolution can be discarded
+  bool is_active = false;    // it calls workers; otherwise its resolution can be discarded
   bool owes_answer = false;  // The outcome of CanaryView::request is not known yet.
 
   [[nodiscard]] bool is_ready() const {

@@ -132,8 +132,9 @@ class Announcer {
   void announce_revision() {
     const Versions& versions = plan_.goal.versions;
     if (versions.begins_update && world_.source.interval && !versions.wanted.revision.empty())
-      report_.events.push_back({false, "NewRevision",
-                                "Rolling out revision " + lora::worker_text(versions.wanted.revision)});
+      report_.events.push_back(
+          {false, "NewRevision",
+           "Rolling out revision " + lora::worker_text(versions.wanted.revision)});
   }
 
   // There may be thousands of OnDemand models, so they get no event for becoming ready, nor for a

@@ -71,10 +71,10 @@ void put_handled_requests(const ModelWorld& world, const ModelPlan& plan,
     const std::string_view value = world.model->metadata.annotation(annotation);
     return value.empty() || is_pending ? stored : cut_utf8(value, kinds::kHandledRequestBytesMax);
   };
-  status.last_handled_reconcile_at = handled(
-      kinds::kReconcileAnnotation,
-      (!world.source.request.empty() && !is_handled) || plan.canary.owes_answer,
-      world.status().last_handled_reconcile_at);
+  status.last_handled_reconcile_at =
+      handled(kinds::kReconcileAnnotation,
+              (!world.source.request.empty() && !is_handled) || plan.canary.owes_answer,
+              world.status().last_handled_reconcile_at);
   status.last_handled_retry =
       Text(handled(kinds::kRetryAnnotation,
                    (!world.source.retry.empty() && !is_handled) || awaits_check(world, plan),

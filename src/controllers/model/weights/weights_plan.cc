@@ -29,9 +29,9 @@ constexpr std::size_t kRetryTokenBytesMax = 128;
 
 // A new value of either annotation ends the pause after a failure.
 std::string retry_token(const kube::ObjectMeta& metadata) {
-  return fmt::format("{}{}",
-                     cut_utf8(metadata.annotation(kinds::kReconcileAnnotation), kRetryTokenBytesMax),
-                     cut_utf8(metadata.annotation(kinds::kRetryAnnotation), kRetryTokenBytesMax));
+  return fmt::format(
+      "{}{}", cut_utf8(metadata.annotation(kinds::kReconcileAnnotation), kRetryTokenBytesMax),
+      cut_utf8(metadata.annotation(kinds::kRetryAnnotation), kRetryTokenBytesMax));
 }
 
 // What holds for all workers.

@@ -137,8 +137,8 @@ def wait_for_status(team, text):
     return status()
 
 
-def reconcile_now(team):
-    kubectl("annotate", "-n", team, f"dynamomodel/{ADAPTER}", "--overwrite", f"dynamod.dev/reconcile={time.time()}")
+def retry_now(team):
+    kubectl("annotate", "-n", team, f"dynamomodel/{ADAPTER}", "--overwrite", f"dynamod.dev/retry={time.time()}")
 
 
 def test_strict_defaults(namespace, store_env):
@@ -169,11 +169,11 @@ def test_strict_defaults(namespace, store_env):
     [same] = installation.operator_pods(namespace)
     assert same["status"]["containerStatuses"] == operator["status"]["containerStatuses"]
 
-    reconcile_now(TEAM_A)
+    retry_now(TEAM_A)
     wait_for_status(TEAM_A, OPT_IN)
     assert [worker["loads"] for worker in workloads.worker_history(TEAM_A).values()] == [0]
     kubectl("label", "-n", TEAM_A, "secret", SECRET, f"{OPT_IN}=true")
-    reconcile_now(TEAM_A)
+    retry_now(TEAM_A)
     workloads.wait_for_adapter(TEAM_A, endpoints=1)
     eventually(lambda: ask(TEAM_A, ADAPTER) == ADAPTER_ANSWER, "an answer through the graph's gateway")
     [worker] = workloads.worker_history(TEAM_A)

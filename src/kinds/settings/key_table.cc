@@ -127,9 +127,6 @@ struct KeyTable {
       {"refused-checkpoint", kState,
        "`GENERATION MESSAGE`. Newer files than those of that generation failed the check. `status` "
        "and `why` report it as `CheckpointRefused`."},
-      {"snapshots", kState,
-       "On one machine, the digests that dynamod has read from a model's "
-       "[directories](../retraining.md)."},
       {"restoring", kState, "`serve` has just started, and `/health` waits for this model."},
       {"applied", kState, "What the model may have on workers."},
       {"pin", kState,

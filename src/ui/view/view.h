@@ -15,6 +15,7 @@
 #include "kinds/worker/idle_state.h"
 #include "protocol/placement/slots.h"
 #include "ui/view/capacity.h"
+#include "ui/view/command_style.h"
 #include "ui/view/symptoms.h"
 #include "ui/view/traffic.h"
 #include "ui/view/weights.h"
@@ -204,15 +205,6 @@ struct RefusedTenant {
   std::string name = {};
   std::string last_model = {};  // the clients' name; "" if none of its requests succeeded
   Symptom symptom = {};
-};
-
-// How the commands of Attention reach the cluster that is shown.
-struct CommandStyle {
-  std::string plugin_name = "kubectl dynamo";
-  std::string cluster_flags = {};            // such as " --context prod", quoted for a shell
-  std::string logs_command = {};             // See ui::ShellCommands.
-  std::string plugin_flags = cluster_flags;  // dynamod's own commands may need fewer.
-  bool is_serve = false;  // `dynamod serve` runs the cluster, and chooses its workers' flags.
 };
 
 // What no model's status shows, and `why` and `doctor` therefore take from a view.

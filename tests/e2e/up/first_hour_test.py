@@ -99,7 +99,7 @@ def test_nothing_changes_while_several_targets_could_be_meant(user):
     (user.home / ".kube/config").write_text(CLUSTER)
     *_, cluster, instance = user.run("dynamod apply -f support.yaml", status=1).splitlines()
     assert "support" not in user.run(f"dynamod list {instance}")
-    for command in (f"list {cluster}", "kubectl status", "ask support Hello"):
+    for command in (f"list {cluster}", "kubectl status", f"ask support Hello {cluster}"):
         assert "127.0.0.1:9" in user.run(f"dynamod {command}", status=1)
     assert instance.strip() in user.run("dynamod ask support Hello", status=1)
     assert "Nothing needs attention" in user.run("dynamod status")

@@ -127,6 +127,8 @@ struct KeyTable {
       {"refused-checkpoint", kState,
        "`GENERATION MESSAGE`. Newer files than those of that generation failed the check. `status` "
        "and `why` report it as `CheckpointRefused`."},
+      {"snapshots", kState,
+       "Only `serve` and `up` read it, when they convert a data directory of 0.5.0."},
       {"restoring", kState, "`serve` has just started, and `/health` waits for this model."},
       {"applied", kState, "What the model may have on workers."},
       {"pin", kState,

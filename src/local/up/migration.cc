@@ -51,7 +51,8 @@ std::vector<EarlierCache> find_earlier_caches(const Env& env, const std::string&
     const std::string pod = fmt::format("{}/node/pods/{}", data_dir, uid);
     const bool may_run = is_there(fmt::format("{}/{}", pod, shim::kShimSocket));
     caches.push_back({pod + "/volumes/dynamod-adapters", !may_run});
-    caches.push_back({pod + "/work/adapters"});
+    const std::string working_directory = pod + "/work";
+    caches.push_back({working_directory + "/adapters"});
   }
   // Mock workers, and agents without --cache-dir, had their caches here.
   for (const std::string& directory : {data_dir + "/demo", std::string("/tmp")})

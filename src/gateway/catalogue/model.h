@@ -33,11 +33,11 @@ struct Model {
   Text labels = {};     // labels_text() produces this form.
   Text publisher = {};  // "" unless a trainer has published it
   WallTime created = {};
-  WallTime used_at = {};        // The stored last use is read only for a model from a folder.
+  WallTime used_at = {};  // The stored last use is read only for a model from a folder.
   std::optional<WallTime> gone_at = {};  // It is set while its source is gone. Nothing is accepted.
-  bool is_from_folder = false;  // See kinds/model/folder.h.
-  bool is_accepted = false;     // if not, it is known only to explain why it is not served
-  bool is_on_demand = false;    // Agents may load the accepted version for a request.
+  bool is_from_folder = false;           // See kinds/model/folder.h.
+  bool is_accepted = false;              // if not, it is known only to explain why it is not served
+  bool is_on_demand = false;             // Agents may load the accepted version for a request.
   bool has_ready_endpoint = false;
   bool has_interval = false;       // The operator accepts new files at its source by itself.
   bool is_scaled_to_zero = false;  // see kinds::Availability

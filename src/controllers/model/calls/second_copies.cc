@@ -28,7 +28,7 @@ bool has_no_answer(const worker::ResolveOutcome& outcome) {
 
 void forget_departed(KnownDisks& disks, const std::vector<WorkerView>& workers) {
   const auto has_left = [&](const Text& pod_uid) {
-    return !std::ranges::contains(workers, pod_uid, &WorkerView::pod_uid);
+    return std::ranges::count(workers, pod_uid, &WorkerView::pod_uid) == 0;
   };
   std::erase_if(disks.holders, has_left);
   std::erase_if(disks.probed, has_left);

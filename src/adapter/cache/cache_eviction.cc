@@ -29,7 +29,7 @@ CopyOrigin presumed_origin(const CachedAdapter& adapter, std::span<const CopyUse
   if (!is_local_copy(adapter)) return {};
   const std::string directory = sha256_hex(adapter.uri);
   const bool has_other_source = std::ranges::any_of(uses, [&directory](const CopyUse& use) {
-    return use.role == CopyRole::kServing && !std::ranges::contains(use.sources, directory);
+    return use.role == CopyRole::kServing && std::ranges::count(use.sources, directory) == 0;
   });
   return {.directory = has_other_source ? "" : directory};
 }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "adapter/cache/digest.h"
+
 namespace dynamod::adapter {
 
 namespace {
@@ -38,7 +40,7 @@ EvictionRank rank_of_use(const CopyUse& use, const CopyOrigin& origin) {
   if (use.role < CopyRole::kPrevious) return kHistory;
   // Another model's directory is of no use to this one.
   const bool is_in_directory =
-      origin.has_content && std::ranges::contains(use.sources, origin.directory);
+      origin.has_content && std::ranges::count(use.sources, origin.directory) > 0;
   const bool is_only_copy = use.is_only_copy || (!origin.directory.empty() && !is_in_directory);
   if (use.role == CopyRole::kPrevious) return is_only_copy ? kOnlyPrevious : kPrevious;
   if (is_only_copy) return kNever;
@@ -55,13 +57,14 @@ void add_uses(const ModelRecord& record, CopyUses& uses) {
     }
     if (const auto& names = record.names) {
       // A previous version from the present URI has been overwritten.
-      use.is_only_copy = names->is_only_copy || (role == CopyRole::kPrevious &&
-                                                 std::ranges::contains(use.sources, names->source));
+      use.is_only_copy =
+          names->is_only_copy ||
+          (role == CopyRole::kPrevious && std::ranges::count(use.sources, names->source) > 0);
       use.sources.push_back(names->source);
       use.uid = names->uid;
       use.is_evicted_last = names->is_evicted_last;
     } else {
-      use.is_only_copy = std::ranges::contains(record.served, digest);
+      use.is_only_copy = std::ranges::count(record.served, digest) > 0;
     }
     uses[digest].push_back(std::move(use));
   }

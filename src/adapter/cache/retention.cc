@@ -37,7 +37,7 @@ Result<> end_holds_of_gone_pods(const Cache& cache, const placement::RetentionUp
     const std::string pod =
         read_small(holder.directory + "/" + kHolderPodFile, kHolderPodBytesMax).value_or("");
     if (!holder.is_silent || !pod.starts_with(prefix) ||
-        std::ranges::contains(update.pods, pod.substr(prefix.size())))
+        std::ranges::count(update.pods, pod.substr(prefix.size())) > 0)
       continue;
     TRY(const std::vector<std::string> names, list_folder(holder.directory));
     for (const std::string& name : names) {
@@ -85,7 +85,7 @@ Result<Sweeper::Outcome> Sweeper::sweep(Cache& cache, std::optional<SteadyTime> 
     CopyRole role = strongest_role(uses);
     // That another model once had the files does not delay their erasure.
     if (role == CopyRole::kRetired &&
-        std::ranges::contains(uses, CopyRole::kDeleted, &CopyUse::role))
+        std::ranges::count(uses, CopyRole::kDeleted, &CopyUse::role) > 0)
       role = CopyRole::kDeleted;
     const auto about =
         role == CopyRole::kNone && now ? cache.read(digest).value_or(std::nullopt) : std::nullopt;

@@ -89,7 +89,7 @@ void set_names(ModelRecord& record, placement::NamedDigests names, WallTime at) 
   // The history of 0.5.0 may lack the digest of a previous version that its agents have served.
   for (const std::string& digest : served_before) {
     if (record.names->previous.empty() && record.served.size() < kServedVersionsMax &&
-        !std::ranges::contains(retired, digest) && !std::ranges::contains(record.served, digest))
+        std::ranges::count(retired, digest) == 0 && std::ranges::count(record.served, digest) == 0)
       record.served.push_back(digest);
   }
   while (retired.size() > kRetiredDigestsMax) retired.erase(retired.begin());

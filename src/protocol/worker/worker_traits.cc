@@ -15,7 +15,7 @@ WorkerTraits traits_of(const LoraAnswer& list) {
           .is_sick = list.progress == placement::EngineProgress::kStalled ||
                      list.progress == placement::EngineProgress::kPaused,
           .is_paused = list.progress == placement::EngineProgress::kPaused,
-          .finds_digests = std::ranges::contains(list.capabilities, placement::kCanFindDigests)};
+          .finds_digests = std::ranges::count(list.capabilities, placement::kCanFindDigests) > 0};
 }
 
 }  // namespace dynamod::worker

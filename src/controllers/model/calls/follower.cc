@@ -263,7 +263,7 @@ void Follower::start_looks(const AgentsPtr& agents) {
 Async<> Follower::run_look(LookLane lane, FollowedPtr followed) {
   const auto pace =
       followed->is_overdue ? SourceWatch::Pace::kOverdue : SourceWatch::Pace::kRegular;
-  Report report = co_await ask_agents(followed);
+  const Report report = co_await ask_agents(followed);
   followed->is_running = false;
   followed->agents->queue.finish(lane);
   if (const auto found = followed_.find(followed->model);

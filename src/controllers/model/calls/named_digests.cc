@@ -54,7 +54,7 @@ std::optional<placement::NamedDigests> named_digests(const kinds::DynamoModel& m
                                 .is_only_copy = source_may_lack_accepted(model)};
   // Each digest enters only the first list for which it qualifies.
   const auto add = [&named](std::vector<std::string>& list, const std::string& digest) {
-    if (lora::is_content_digest(digest) && !std::ranges::contains(named.all(), digest))
+    if (lora::is_content_digest(digest) && std::ranges::count(named.all(), digest) == 0)
       list.push_back(digest);
   };
   std::vector<std::string>& serving = has_lost_source(model) ? named.previous : named.serving;

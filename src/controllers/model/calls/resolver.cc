@@ -114,7 +114,7 @@ Resolution Resolver::find(const kinds::DynamoModel& model, Track track,
 void Resolver::forget(const kube::ObjectKey& model, std::span<const Track> kept) {
   auto job = jobs_.lower_bound({model, Track::kWanted});
   while (job != jobs_.end() && job->first.first == model)
-    job = std::ranges::contains(kept, job->first.second) ? std::next(job) : jobs_.erase(job);
+    job = std::ranges::count(kept, job->first.second) > 0 ? std::next(job) : jobs_.erase(job);
 }
 
 void Resolver::submit(const std::string& fleet, const kinds::DynamoModel& model,

@@ -41,6 +41,14 @@ std::set<Text> departing_pods(const Fleet& fleet) {
   return pods;
 }
 
+bool concerns_all_models(const Fleet& before, const Fleet& after) {
+  // A generation serves or stops as a whole, which concerns the copies on its other workers too.
+  const bool generations_changed =
+      (before.has_generations() || after.has_generations()) && before.workers() != after.workers();
+  // The copies that stayed for the length of an update can go when it ends.
+  return generations_changed || (before.is_updating() && !after.is_updating());
+}
+
 }  // namespace
 
 PlacedBase& Placer::find_or_add(const kinds::DynamoModel& model) {
@@ -198,10 +206,10 @@ std::vector<std::size_t> Placer::rebuild(PlacedBase& base) {
   resolver_.set_workers(base.id, base.fleet.workers());
   follower_.set_workers(base.id, base.fleet.workers());
   second_copies_.set_workers(base.id, base.fleet.workers());
+  retention_.set_workers(base.id, base.fleet.workers());
   // A worker that is leaving may have the only files of a model that has no copy in any engine.
   if (!std::ranges::includes(departing_pods(before), departing_pods(base.fleet)))
     enqueue_indexed(policy_key(base.key, PlacementPolicy::kOnDemand), Priority::kBackground);
-  retention_.set_workers(base.id, base.fleet.workers());
 
   const auto enqueue_models_on = [&](const Text& pod_uid) {
     for (const kube::ObjectKey& model : base.ledger.models_on(pod_uid))
@@ -226,12 +234,7 @@ std::vector<std::size_t> Placer::rebuild(PlacedBase& base) {
     enqueue_listed(base, worker);
     enqueue_with_spares(worker.pod_uid);
   }
-  // A generation serves or stops as a whole, which concerns the copies on its other workers too.
-  const bool generations_changed = (before.has_generations() || base.fleet.has_generations()) &&
-                                   before.workers() != base.fleet.workers();
-  // The copies that stayed for the length of an update can go when it ends.
-  const bool concerns_all =
-      generations_changed || (before.is_updating() && !base.fleet.is_updating());
+  const bool concerns_all = concerns_all_models(before, base.fleet);
   if (before.groups() == base.fleet.groups() && !concerns_all) return opened;
   // A new role needs copies of every model, and a short model reports the number of workers.
   const bool has_other_roles =

@@ -40,14 +40,14 @@ Holders holders_of(const ModelWorld& world, const ModelVersion& version) {
     if (version.digest.empty() || call->digest != version.digest) continue;
     for (const WorkerView& worker : *world.workers) {
       if (worker.origin == call->agent && worker.takes_trials() &&
-          !std::ranges::contains(holders.agents, worker.pod_uid, &WorkerView::pod_uid))
+          std::ranges::count(holders.agents, worker.pod_uid, &WorkerView::pod_uid) == 0)
         holders.agents.push_back(&worker);
     }
   }
   for (const DiskCopy& copy : world.disk_copies) {
     const auto worker = std::ranges::find(*world.workers, copy.pod_uid, &WorkerView::pod_uid);
     if (copy.digest == version.digest && worker != world.workers->end() && worker->is_reachable() &&
-        !std::ranges::contains(holders.agents, copy.pod_uid, &WorkerView::pod_uid))
+        std::ranges::count(holders.agents, copy.pod_uid, &WorkerView::pod_uid) == 0)
       holders.agents.push_back(&*worker);
   }
   return holders;

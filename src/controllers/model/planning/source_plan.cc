@@ -115,7 +115,7 @@ bool may_have_files(const ModelWorld& world, const ModelVersion& accepted) {
            (!worker.answers() && !worker.terminating && (worker.has_answered || worker.callable));
   };
   return world.searches_disks ||
-         std::ranges::contains(world.disk_copies, accepted.digest, &DiskCopy::digest) ||
+         std::ranges::count(world.disk_copies, accepted.digest, &DiskCopy::digest) > 0 ||
          std::ranges::any_of(world.endpoints, lists_it) ||
          std::ranges::any_of(world.demand, is_spare) ||
          std::ranges::any_of(*world.workers, is_silent);

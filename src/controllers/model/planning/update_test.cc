@@ -80,7 +80,7 @@ class UpdateTest : public ::testing::Test {
     if (plan_->write_seen)
       annotations[std::string(kinds::kSeenAnnotation)] = kinds::encode_seen(*plan_->write_seen);
     model_.status = report_model(world_, *plan_, kPlanTime, {}).status;
-    if (!std::ranges::contains(plan_->agenda.resolutions, Track::kRead)) read_ = {};
+    if (std::ranges::count(plan_->agenda.resolutions, Track::kRead) == 0) read_ = {};
   }
 
   void propose(const kinds::Proposal& proposal) {

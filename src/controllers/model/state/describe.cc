@@ -42,7 +42,7 @@ bool meets_signature_rules(const kinds::SourceRules& rules,
 
 // Returns the hash of a request, or "" if it is the handled one.
 std::string pending_request(std::string_view value, std::string_view handled) {
-  std::string hash = hash_or_empty(value);
+  const std::string hash = hash_or_empty(value);
   return hash == handled ? "" : hash;
 }
 

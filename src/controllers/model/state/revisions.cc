@@ -47,7 +47,7 @@ SourceRevision new_revision(const kube::ObjectMeta& model, const kinds::PastSour
 std::vector<std::string> served_digests(std::vector<SourceRevision> existing,
                                         const RevisionChanges& changes) {
   std::erase_if(existing, [&](const SourceRevision& one) {
-    return std::ranges::contains(changes.remove, one.metadata.key());
+    return std::ranges::count(changes.remove, one.metadata.key()) > 0;
   });
   existing.insert(existing.end(), changes.create.begin(), changes.create.end());
   std::ranges::sort(existing, std::greater(), &SourceRevision::revision);
@@ -55,7 +55,7 @@ std::vector<std::string> served_digests(std::vector<SourceRevision> existing,
   for (const SourceRevision& one : existing) {
     const std::string& digest = one.data.digest;
     if (one.data.served && lora::is_content_digest(digest) &&
-        digests.size() < kinds::kSourceRevisionsMax && !std::ranges::contains(digests, digest))
+        digests.size() < kinds::kSourceRevisionsMax && std::ranges::count(digests, digest) == 0)
       digests.push_back(digest);
   }
   return digests;

@@ -12,7 +12,7 @@ namespace dynamod::controllers::model {
 namespace {
 
 bool is_read_planned(const ModelPlan& plan) {
-  return std::ranges::contains(plan.agenda.resolutions, Track::kRead);
+  return std::ranges::count(plan.agenda.resolutions, Track::kRead) > 0;
 }
 
 // The failure of a lost version's read is left to the condition Degraded.

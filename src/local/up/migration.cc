@@ -126,8 +126,9 @@ void add_writes(const serve::RememberedModel& before, const serve::RememberedMod
     const bool is_hidden = object.key.name == uid;
     writes.emplace_back(is_hidden ? kHiddenCollection : type.resource_name(), std::move(object));
   };
-  for (const auto& [old, past] : std::views::zip(before.history, after.history)) {
-    if (old == past) continue;
+  for (std::size_t index = 0; index < after.history.size(); ++index) {
+    const kinds::SourceRevision& past = after.history[index];
+    if (before.history.at(index) == past) continue;
     add(kinds::SourceRevision::kType, past.metadata.uid,
         [&data = past.data](json::object& document) { document["data"] = kube::to_json(data); });
   }
@@ -179,9 +180,13 @@ Async<> migrate_database(ProcessDoors* doors, std::vector<EarlierCache> caches,
   CO_TRY(const auto store, co_await open_database(doors, pool.get(), path));
   auto writes = convert_models(read_stored_models(*store, ""), caches, data_dir);
   Result<> written;
-  if (writes) written = co_await commit_all(store.get(), *std::move(writes));
+  if (writes) {
+    written = co_await commit_all(store.get(), *std::move(writes));
+  } else {
+    written = std::unexpected(writes.error());
+  }
   co_await store->close();
-  co_return writes ? written : std::unexpected(writes.error());
+  co_return written;
 }
 
 }  // namespace

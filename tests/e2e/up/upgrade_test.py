@@ -494,7 +494,7 @@ def store():
 
 
 def date_the_last_uses(data):
-    """Makes one of the folder's models expired and the other not, however old the recording is."""
+    """Makes one of the folder's models quiet and the other not, however old the recording is."""
     models = stored_idle.models(data)
     for name, year in ((stored_idle.UNUSED, "2000"), (stored_idle.USED, "2096")):
         metadata = models[name][0]["metadata"]
@@ -509,17 +509,17 @@ def test_an_idle_graph_stays_idle_until_a_request_and_keeps_its_folder(programs,
     start_apiserver_of_up(programs, data)
     kubectl(data, "config", "set-context", "--current", "--namespace=dynamo-system")
     date_the_last_uses(data)
-    used = stored_idle.models(data)[stored_idle.USED][0]["metadata"]["uid"]
+    recorded = stored_idle.models(data)
+    uids = {name: [recorded[name][0]["metadata"]["uid"]] for name in (stored_idle.USED, stored_idle.UNUSED)}
+    [used] = uids[stored_idle.USED]
     kubectl(data, "patch", "dgd/sleepy", "--subresource=status", "--type=merge", '--patch={"status":null}')
     programs.stop()
 
     programs.up(data, store=store.variables())
-    eventually(lambda: stored_idle.UNUSED not in stored_idle.models(data), "the expiry of the unused model")
     eventually(lambda: stored_idle.is_idle(data), "the condition Idle")
     # The Deployment's generation would show even a short start of the workers.
     workloads = {name: one for name, one in expected["idle"]["objects"].items() if "/sleepy" in name}
     assert workloads.items() <= stored_state.objects(data).items()
-    del statuses[stored_idle.UNUSED]
     assert stored_idle.statuses(data) == statuses
     assert statuses["kept"]["ready"] == [["True", "Idle"]]
     assert statuses["missing"]["ready"] == [["False", "SourceNotFound"]]
@@ -529,8 +529,10 @@ def test_an_idle_graph_stays_idle_until_a_request_and_keeps_its_folder(programs,
     # The waking request gets the files that the folder has now, through the recorded model.
     newer = store.put(stored_idle.USED, adapter_files(9))
     assert outcome(stored_fleet.ask(data, stored_idle.USED)) == newer
-    assert outcome(stored_fleet.ask(data, "kept")) == digests["kept"]
-    assert [model["metadata"]["uid"] for model in stored_idle.models(data)[stored_idle.USED]] == [used]
+    for name in ("kept", stored_idle.UNUSED):
+        assert outcome(stored_fleet.ask(data, name)) == digests[name]
+    # A quiet model is kept too.
+    assert {name: [model["metadata"]["uid"] for model in stored_idle.models(data)[name]] for name in uids} == uids
     stored_state.dynamod_apply(data, stored_idle.model("trial", modelName=stored_idle.USED))
     eventually(lambda: used not in json.dumps(stored_idle.models(data)), "its replacement by a declared model")
 

@@ -38,6 +38,13 @@ Verdict verdict_on(const Assignment& failed, const Assignment& answering) {
                                                                 : Verdict::kUnproven;
 }
 
+// The operator replaces the lost files of a model that follows its source, unless it has declined
+// the present ones.
+bool awaits_present_files(const Model& model) {
+  return model.has_interval && model.declined_revision.empty() &&
+         model.failure.view() == to_string(lora::EndpointReason::kSourceChanged);
+}
+
 Async<> wait_in_queue(GatewayQueue::Ticket* ticket, Duration limit) {
   (void)co_await ticket->wait(limit);
   co_return Result<>();
@@ -269,7 +276,8 @@ Task<std::optional<Answer>> Attempts::on_shortage(Shortage shortage) {
   if (shortage == Shortage::kRetries) {
     cause_ = "a worker failed, and too many requests are being retried";
   } else if (const ModelPtr& model = exchange_.target.model; model && model->uri.empty()) {
-    if (!model->failure.empty() && !lookup) co_return error_or(unusable_model(*model));
+    if (!model->failure.empty() && !lookup && !awaits_present_files(*model))
+      co_return error_or(unusable_model(*model));
   }
   if (stays_stranded(shortage)) co_return error_or(stranded_response(exchange_.target.name()));
   co_return co_await pause(!tried_.empty());

@@ -68,9 +68,10 @@ Duration SourceCheck::pause_limit() const {
 void SourceCheck::read(Attempt& attempt) {
   using enum lora::EndpointReason;
   const ModelPtr& model = exchange_.target.model;
-  // The operator reads an interval's source as soon as a worker has woken.
+  // The operator reads an interval's source when a worker has woken, and when its files are lost.
   const bool may_be_replaced =
-      model && model->has_interval && exchange_.record.has_awaited_waking();
+      model && model->has_interval &&
+      (exchange_.record.has_awaited_waking() || model->declined_revision.empty());
   if (!attempt.answer || (!is_from_folder() && !may_be_replaced)) return;
   Answer& answer = *attempt.answer;
   const auto refusal = placement::read_refusal(answer.response.status, answer.response.headers, "");

@@ -75,6 +75,16 @@ TEST_P(ReadinessSim, AVersionThatWasNeverLoadedTakesTheFilesThatOverwroteIt) {
       eventually([&] { return is_ready_with("m", models.latest_digest("m")); }, kReportLimit));
 }
 
+TEST_P(ReadinessSim, ARequestWaitsForThePresentFilesOfAModelWithAnInterval) {
+  probes.is_paused = true;
+  models.create("m", kOnDemandOnly);
+  models.patch_spec("m", json::object{{"source", json::object{{"interval", "1h"}}}});
+  ASSERT_TRUE(settles(10s));
+  run_for(1min);
+  models.overwrite_source("m");
+  EXPECT_EQ(traffic.ask(*gateways.front(), "m"), models.latest_digest("m"));
+}
+
 TEST_P(ReadinessSim, ARevokedKeyIsReportedUntilItWorksAgain) {
   accept_and_break([&] { store.refused_secrets.insert("key"); });
   expect_failure_then_recovery([&] { store.refused_secrets.erase("key"); });

@@ -68,6 +68,11 @@ SourceWatch::Stored stored_source(const ModelWorld& world) {
           .is_gone = world.status().gone.has_value()};
 }
 
+bool has_loaded_copy(const ModelWorld& world) {
+  const auto is_loaded = [](const DemandReport& one) { return !one.failure && !one.is_past; };
+  return world.is_listed(world.name()) || std::ranges::any_of(world.demand, is_loaded);
+}
+
 }  // namespace
 
 struct Follower::Followed {
@@ -93,6 +98,7 @@ struct Follower::Followed {
   bool is_stale = false;      // It has begun before the operator last read the files.
   bool is_overdue = false;
   bool is_awaited = false;  // A gateway has asked for the look.
+  bool is_loaded = false;
   unsigned source_failures = 0;
   unsigned agent_failures = 0;
 
@@ -158,6 +164,7 @@ SourceLook Follower::observe(const std::string& fleet, const ModelWorld& world) 
   const FollowedPtr followed = is_new ? add(fleet, world) : found->second;
   const Duration earlier_period = period_of(*followed);
   followed->interval = world.source.interval.value_or(kQuietLookPeriod);
+  followed->is_loaded = has_loaded_copy(world);
   followed->used_at.reset();
   if (kinds::is_folder_model(metadata))
     followed->used_at =
@@ -193,6 +200,7 @@ void Follower::look_soon(const kube::ObjectKey& model) {
   const SteadyTime now = context_.clock.now();
   if (now < followed->hurried_at + kSettleTime) return;
   followed->hurried_at = now;
+  followed->is_overdue = true;
   enqueue(followed);
 }
 
@@ -352,7 +360,11 @@ bool Follower::record(Followed& followed, const Report& report, SourceWatch::Pac
     return false;
   followed.source_failures = failed ? followed.source_failures + 1 : 0;
   if (!failed) {
-    followed.watch.see_files(report.outcome.revision, report.outcome.listing, pace, now);
+    lora::Listing listing = report.outcome.listing;
+    // While nothing answers the waiting requests, only files that are known to be new must settle.
+    if (pace == SourceWatch::Pace::kOverdue && !followed.is_loaded && !listing.age)
+      listing.age = lora::kListedAgeMax;
+    followed.watch.see_files(report.outcome.revision, listing, pace, now);
     if (!followed.used_at) return true;
     Neighbours& neighbours = followed.agents->folders[followed.origin];
     std::erase(neighbours, followed.uri);

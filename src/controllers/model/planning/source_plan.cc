@@ -159,8 +159,10 @@ void plan_read(const ModelWorld& world, const ModelPlan& plan, SteadyTime now, A
   std::string request = versions.read_request;
   if (request.empty() && needs_replacement(world, plan)) {
     // Only the follower can tell whether an upload has ended.
-    agenda.wants_look = world.source.look.state == SourceState::kSame ||
-                        (world.source.interval && world.source.look.state == SourceState::kUnknown);
+    const SourceLook& look = world.source.look;
+    agenda.wants_look =
+        world.source.interval && (look.state == SourceState::kUnknown ||
+                                  look.state == SourceState::kSame || look.is_pending);
     if (!world.source.interval) request = lost_request(*versions.accepted);
   }
   if (!request.empty() || versions.begins_update ||

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "agent/fetch/room_wait.h"
 #include "protocol/lora/discovery_slug.h"
 #include "protocol/lora/lora_id.h"
 #include "protocol/placement/capabilities.h"
@@ -173,7 +174,14 @@ Task<Reply> Adapters::serve(std::string name, std::shared_ptr<Request> request) 
   if (const auto fetch = std::exchange(request->fetch, nullptr)) {
     entries_.at(name).progress = {fetch};
     const Fetcher::Fetch::Wait hold = std::bind_front(&Adapters::hold_while_asleep, this, name);
-    const auto files = co_await fetch->run(hold);
+    const SteadyTime deadline = services_.clock.now() + kRoomWaitLimit;
+    auto files = co_await fetch->run(hold);
+    // A later request for the name must not wait behind this one.
+    while (lacks_cache_room(files) && entries_.at(name).requests.size() == 1) {
+      const RoomWait waited = co_await await_room(services_.clock, services_.storage, *this);
+      if (waited == RoomWait::kHopeless || services_.clock.now() >= deadline) break;
+      if (waited == RoomWait::kReleased) files = co_await fetch->run(hold);
+    }
     entries_.at(name).progress.reset();
     apply(name, event::Fetched{content_of(files), check_name(name)});
   }

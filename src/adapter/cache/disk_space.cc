@@ -16,24 +16,13 @@ namespace {
 constexpr std::uint64_t kReserveBytesMax = std::uint64_t{256} << 20;
 constexpr std::uint64_t kReserveDivisor = 20;
 
-}  // namespace
-
-Result<DiskSpace> disk_space(const std::string& path) {
-  struct statvfs disk{};
-  if (::statvfs(path.c_str(), &disk) != 0) return disk_error("read", path, errno);
-  return DiskSpace{.size_bytes = disk.f_blocks * disk.f_frsize,
-                   .free_bytes = disk.f_bavail * disk.f_frsize};
+// An update waits for such files by itself, but a request or a trial load does not.
+std::string wait_advice(const NoRoom& state) {
+  if (state.held_bytes < state.wanted_bytes) return "";
+  return ". If adapters were just replaced or unloaded, it may be enough to try again in a minute";
 }
 
-std::uint64_t reserve_of(const DiskSpace& disk) {
-  return std::min(kReserveBytesMax, disk.size_bytes / kReserveDivisor);
-}
-
-std::uint64_t free_target_of(const DiskSpace& disk, unsigned percent) {
-  return std::max(reserve_of(disk), disk.size_bytes / 100 * percent);
-}
-
-std::string no_room_text(const NoRoom& state) {
+std::string limit_text(const NoRoom& state) {
   const std::uint64_t reserve = reserve_of(state.disk);
   const bool fits_volume =
       state.wanted_bytes + reserve <= state.disk.free_bytes + state.removable_bytes;
@@ -59,6 +48,27 @@ std::string no_room_text(const NoRoom& state) {
       "Use "
       "a larger volume, or unload adapters",
       start, size_text(state.disk.free_bytes), size_text(reserve), size_text(state.held_bytes));
+}
+
+}  // namespace
+
+Result<DiskSpace> disk_space(const std::string& path) {
+  struct statvfs disk{};
+  if (::statvfs(path.c_str(), &disk) != 0) return disk_error("read", path, errno);
+  return DiskSpace{.size_bytes = disk.f_blocks * disk.f_frsize,
+                   .free_bytes = disk.f_bavail * disk.f_frsize};
+}
+
+std::uint64_t reserve_of(const DiskSpace& disk) {
+  return std::min(kReserveBytesMax, disk.size_bytes / kReserveDivisor);
+}
+
+std::uint64_t free_target_of(const DiskSpace& disk, unsigned percent) {
+  return std::max(reserve_of(disk), disk.size_bytes / 100 * percent);
+}
+
+std::string no_room_text(const NoRoom& state) {
+  return limit_text(state) + wait_advice(state);
 }
 
 }  // namespace dynamod::adapter

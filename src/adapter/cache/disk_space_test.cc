@@ -23,6 +23,9 @@ TEST(NoRoomText, BlamesTheLimitThatApplies) {
   EXPECT_THAT(no_room_text(state), HasSubstr("(limit: 100.0 MB): engines hold 0 B of it. Raise"));
   state.disk.free_bytes = 155'000'000;
   EXPECT_THAT(no_room_text(state), HasSubstr("has 155.0 MB free, of which 10.0 MB are kept free"));
+  EXPECT_THAT(no_room_text(state), ::testing::Not(HasSubstr("try again")));
+  state.held_bytes = state.wanted_bytes;
+  EXPECT_THAT(no_room_text(state), HasSubstr("it may be enough to try again in a minute"));
 }
 
 }  // namespace

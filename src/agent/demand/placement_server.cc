@@ -10,6 +10,7 @@
 
 #include "agent/carrier/rules.h"
 #include "agent/carrier/stage_reporter.h"
+#include "agent/fetch/room_wait.h"
 #include "agent/queue/waiting_requests.h"
 #include "base/count_guard.h"
 #include "base/document/json_fields.h"
@@ -178,10 +179,18 @@ Async<http::Response> PlacementServer::resolve(http::Request request) {
   placement::Version stored{.uid = stores ? pin->owner : "", .source = sha256_hex(uri)};
   const bool may_fetch = !pin->only_lists;
   // Files that peers have too are only a second copy, for which no adapter leaves the engine.
-  auto resolving = pin->peers.empty()
-                       ? services_.adapters.fetcher().resolve(std::move(uri), *std::move(pin))
-                       : services_.storage.resolve(std::move(uri), *std::move(pin));
-  const Result<adapter::Resolved> resolved = co_await std::move(resolving);
+  auto resolving = pin->peers.empty() ? services_.adapters.fetcher().resolve(uri, *pin)
+                                      : services_.storage.resolve(uri, *pin);
+  Result<adapter::Resolved> resolved = co_await std::move(resolving);
+  const SteadyTime deadline = services_.clock.now() + kRoomWaitLimit;
+  while (lacks_cache_room(resolved) && pin->peers.empty() && !is_from_gateway &&
+         services_.clock.now() < deadline) {
+    const RoomWait waited =
+        co_await await_room(services_.clock, services_.storage, services_.adapters);
+    if (waited == RoomWait::kHopeless) break;
+    if (waited == RoomWait::kReleased)
+      resolved = co_await services_.adapters.fetcher().resolve(uri, *pin);
+  }
   if (may_fetch) services_.adapters.holds().note_change();  // it may have fetched the adapter
   if (!resolved) {
     const Error& error = resolved.error();

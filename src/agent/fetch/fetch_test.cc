@@ -227,6 +227,27 @@ TEST_F(FetchTest, AnIdleCopyGivesWayWhenTheCacheIsSmallerThanTheSlots) {
   EXPECT_NE(ask(model("fifth")), "fetch");
 }
 
+TEST_F(FetchTest, AnUpdateWaitsForTheFilesOfReplacedVersionsToBeReleased) {
+  engine.lingering = 1min;
+  keep(model("a", "v1"));
+  cache_bytes = 2 * store->cache().list()->front().bytes;
+  configure(Naming::kVersioned, 8);
+  keep(model("a", "v2"));
+  const SteadyTime begun = loop.now();
+  EXPECT_THAT(keep(model("a", "v3")), HasSubstr("success"));
+  EXPECT_GE(loop.now() - begun, 1min);
+
+  const std::string read = encode_json(
+      json::object{{"source", json::object{{"uri", model("a", "v4").uri}}}, {"wantsDigest", true}});
+  EXPECT_THAT(call("POST", "/v1/resolve", read).second, HasSubstr(R"("digest":)"));
+
+  keep(model("b"));
+  loop.run_for(3min);
+  const SteadyTime full_at = loop.now();
+  EXPECT_THAT(keep(model("c")), HasSubstr("CapacityExceeded"));
+  EXPECT_LT(loop.now() - full_at, 1s);
+}
+
 TEST_F(FetchTest, ACopyThatGivesWayKeepsItsFilesWhileTheEngineMayReadThem) {
   engine.lingering = 1min;
   const std::string files_of_first =

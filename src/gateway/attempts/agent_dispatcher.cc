@@ -297,7 +297,8 @@ Attempt AgentDispatcher::interpret(Answer answer) const {
                                              .is_for_adapter = exchange_.target.model != nullptr,
                                              .operation = exchange_.route->operation});
   Attempt attempt{.result = reading.result, .worker = answer.worker};
-
+  if (placement::has_cause(answer.response.headers, placement::Refusal::Cause::kDiskFull))
+    attempt.cause = peer_name(answer.worker.get()) + " has no room in its adapter cache";
   if (reading.is_for_client) attempt.answer.emplace(std::move(answer));
   return attempt;
 }

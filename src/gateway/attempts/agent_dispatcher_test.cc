@@ -118,6 +118,14 @@ TEST_F(AgentDispatchTest, PassesOnRefusalsThatNoOtherWorkerCanHelp) {
   }
 }
 
+TEST_F(AgentDispatchTest, TellsTheClientOfAFullCache) {
+  Reply full = refusal(503, "elsewhere");
+  full.headers.add("x-dynamod-cause", "disk-full");
+  first_.usual = second_.usual = full;
+  EXPECT_THAT(send(chat("cold")).error("message"),
+              ::testing::HasSubstr("has no room in its adapter cache"));
+}
+
 TEST_F(AgentDispatchTest, WhenAnExtraCopyFailsTheBusyHolderAnswers) {
   first_.state.requests = 100;
   second_.usual = refusal(502, "failed");

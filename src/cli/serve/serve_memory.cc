@@ -173,15 +173,15 @@ Result<> ServeMemory::erase_deleted() const {
   const auto is_fetched = [this](const std::string& hex) {
     return fetched.contains("sha256:" + hex);
   };
-  const auto let_go = [&is_fetched](adapter::ModelRecord& record) {
-    const std::set<std::string> digests = adapter::digests_in_record(record);
-    record = {.retired = {digests.begin(), digests.end()}};
-    std::erase_if(record.retired, is_fetched);
-  };
   for (const std::string& uid : recalled.deleted) {
-    const adapter::ModelRecord record = adapter::load_record(cache.root(), uid);
-    if (std::ranges::any_of(adapter::digests_in_record(record), is_fetched))
-      CHECK_OK(adapter::update_record(cache.root(), uid, let_go));
+    const auto digests = adapter::digests_in_record(adapter::load_record(cache.root(), uid));
+    if (std::ranges::none_of(digests, is_fetched)) continue;
+    // A record stores retired digests only together with names.
+    adapter::ModelRecord rest{.names = placement::NamedDigests{.uid = uid},
+                              .retired = {digests.begin(), digests.end()}};
+    std::erase_if(rest.retired, is_fetched);
+    CHECK_OK(adapter::update_record(cache.root(), uid,
+                                    [&rest](adapter::ModelRecord& record) { record = rest; }));
   }
   return adapter::apply_retention(cache, {.deleted = recalled.deleted});
 }

@@ -191,7 +191,10 @@ def test_the_command_line_applies_only_where_it_has_changed(user):
     assert "--fresh forgets 6 adapters" in user.restart("deleted", "--fresh")
     assert (user.weights("deleted"), user.weights("added")) == (digests["deleted"], 404)
     assert user.cached() == {digests["deleted"]}
+    retrained = user.train("deleted")
+    user.do("set", "deleted", "deleted")
     user.restart("deleted", "--fresh")
+    assert user.cached() == {retrained}
     user.do("delete", "deleted")
     user.down()
     assert not user.cached()

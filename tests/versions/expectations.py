@@ -76,6 +76,10 @@ class State:
         history = (*earlier, self.stable.version)[-HISTORY_LENGTH:]
         return replace(state, previous=self.stable, history=history, declined=self.declined - {release.version})
 
+    def has_lost_source(self) -> bool:
+        """The source of an update that has failed is not that of the serving version."""
+        return not self.source.version and (not self.stable or self.stable.source is self.source)
+
     def named(self) -> list[Release]:
         return [one for one in (self.stable, self.canary, self.previous) if one]
 
@@ -134,14 +138,16 @@ class Expectation:
             yield replace(state, stable=Release(state.unread.good_version, state.unread))
         if not world.can_read(source) or self.way == "published":
             return
-        if self.way in {"folder", "interval"} and not source.version:
+        if self.way in {"folder", "interval"} and state.has_lost_source():
             yield replace(state, is_gone=True)
         if state.is_gone and state.stable and source.version == state.stable.version:
             yield replace(state, is_gone=False)
         if not (files := source.good_version):
             return
         has_old_weights = bool(state.stable) and state.stable.version.weights == files.weights
-        is_followed = self.period is not None and world.now >= self._settled_at(source, has_old_weights)
+        # A directory that was gone has no old files to mix with, so its files count as a first version.
+        has_settled = state.is_gone or world.now >= self._settled_at(source, has_old_weights)
+        is_followed = self.period is not None and has_settled
         is_wanted = files not in state.declined and (is_followed or self._needs_rescue(state, world))
         if not state.stable or state.is_retried or is_wanted:
             yield state.accept(Release(files, source))
@@ -166,7 +172,7 @@ class Expectation:
         source, files = state.source, state.source.good_version
         if self.is_parked or self.is_deleted or self.way == "published":
             return False
-        if not source.version and self.way != "watched":
+        if state.has_lost_source() and self.way != "watched":
             return bool(state.stable) and not state.is_gone and self.has_noticed(source, world, GONE_LIMIT)
         if not files or files in state.declined or files == state.optional or world.lacks_room:
             return False
@@ -185,7 +191,8 @@ class Expectation:
         if self.is_parked or self.is_deleted:
             return {MISSING}
         if state.is_gone:
-            return {MISSING, ERROR} if state.source.version or not state.stable else {MISSING}
+            is_certain = state.stable and not state.source.version and world.can_read(state.source)
+            return {MISSING} if is_certain else {MISSING, ERROR}
         if not state.stable:
             return {MISSING, ERROR} if self.way in {"folder", "published"} else {ERROR}
         return {state.stable.version} if state.stable.can_load(world) else {state.stable.version, ERROR}

@@ -11,8 +11,8 @@ namespace {
 
 using RolesByDigest = std::map<std::string, CopyRole>;
 
-// Without names, what an agent of 0.5.0 has served, or else what was read last, is kept like a
-// previous version. Its model may have been deleted long ago, so it cannot stay for good.
+// Without names, what was loaded last serves. If an agent of 0.5.0 has loaded it, it is kept only
+// like a previous version, because that agent has left the records of deleted models.
 RolesByDigest roles_in(const ModelRecord& record) {
   using enum CopyRole;
   RolesByDigest roles;
@@ -22,8 +22,8 @@ RolesByDigest roles_in(const ModelRecord& record) {
   for (const ContentRead& read : record.reads) roles[read.digest] = record.names ? kRead : kUnknown;
   if (!record.names) {
     assign(record.served, kPrevious);
-    if (record.served.empty() && !record.reads.empty())
-      roles[record.reads.front().digest] = kPrevious;
+    if (!record.loaded_for.empty() && !record.served.empty())
+      roles[record.served.front()] = kServing;
     return roles;
   }
   assign(record.retired, kRetired);
@@ -64,7 +64,8 @@ void add_uses(const ModelRecord& record, CopyUses& uses) {
       use.uid = names->uid;
       use.is_evicted_last = names->is_evicted_last;
     } else {
-      use.is_only_copy = std::ranges::count(record.served, digest) > 0;
+      use.uid = record.loaded_for;
+      use.is_only_copy = role == CopyRole::kPrevious;
     }
     uses[digest].push_back(std::move(use));
   }

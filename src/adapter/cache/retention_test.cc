@@ -279,10 +279,18 @@ TEST_F(CacheRetention, AServingVersionGoesOnlyWhileItsDirectoryHasIt) {
   EXPECT_TRUE(cache_.make_room(60));
 }
 
-TEST_F(CacheRetention, AFirstLoadCountsAsServingBeforeItIsNamed) {
+TEST_F(CacheRetention, BeforeAModelIsNamedItsLoadServesAndARefusedReadDoesNot) {
   read("m", "a");
-  train("m", 'z');
+  ASSERT_TRUE(update_record(cache_.root(), "m",
+                            [](ModelRecord& record) { add_load(record, "m", hex('a')); }));
+  read("m", "b");
   EXPECT_FALSE(cache_.make_room(60));
+  EXPECT_TRUE(cache_.make_room(50));
+  EXPECT_EQ(cached(), "a");
+
+  read("m", "c");
+  name("m", "c");
+  EXPECT_EQ(cached_after(kAnyAge), "ac") << "the operator has never learnt of the first version";
 }
 
 TEST_F(CacheRetention, TheTargetOfFreeSpaceTakesNoOnlyCopyOfADirectory) {

@@ -71,6 +71,14 @@ void add_read(ModelRecord& record, ContentRead read) {
   }
 }
 
+void add_load(ModelRecord& record, const std::string& uid, const std::string& digest) {
+  if (record.names) return;
+  record.loaded_for = uid;
+  std::erase(record.served, digest);
+  record.served.insert(record.served.begin(), digest);
+  record.served.resize(std::min(record.served.size(), kServedVersionsMax));
+}
+
 void set_names(ModelRecord& record, placement::NamedDigests names, WallTime at) {
   names.probe = {};
   const bool is_late = at < record.named_at && record.named_at - at < kNamesReorderedWithin;
@@ -84,9 +92,10 @@ void set_names(ModelRecord& record, placement::NamedDigests names, WallTime at) 
     if (!list->empty()) record.served.push_back(hex_of_digest(list->front()));
   }
   record.names = std::move(names);
+  record.loaded_for.clear();
   record.named_at = std::chrono::floor<std::chrono::milliseconds>(at);
   for (const std::string& digest : named_hexes(record)) std::erase(retired, digest);
-  // The history of 0.5.0 may lack the digest of a previous version that its agents have served.
+  // The history may lack a version that has served before the operator knew its digest.
   for (const std::string& digest : served_before) {
     if (record.names->previous.empty() && record.served.size() < kServedVersionsMax &&
         std::ranges::count(retired, digest) == 0 && std::ranges::count(record.served, digest) == 0)
@@ -134,6 +143,7 @@ std::string encode_record(const ModelRecord& record) {
     object["namedAt"] = record.named_at.time_since_epoch() / std::chrono::milliseconds(1);
     object["retired"] = json::array(record.retired.begin(), record.retired.end());
   }
+  if (!record.loaded_for.empty()) object["loadedFor"] = record.loaded_for;
   return encode_json(object);
 }
 
@@ -148,6 +158,7 @@ ModelRecord decode_record(std::string_view text) {
         integer_in(*object, "namedAt"), 0, Duration::max() / std::chrono::milliseconds(1)));
     record.retired = texts_in(*object, "retired");
   }
+  record.loaded_for = text_in(*object, "loadedFor");
   record.served.resize(std::min(record.served.size(), kServedVersionsMax));
   for (const json::value& entry : array_in(*object, "reads")) {
     auto read = entry.is_object() ? decode_read(entry.get_object()) : std::nullopt;

@@ -41,6 +41,7 @@ struct ModelRecord {
   std::optional<placement::NamedDigests> names = {};
   WallTime named_at = {};                 // The operator sent those names then.
   std::vector<std::string> retired = {};  // These digests were named, and not read since.
+  std::string loaded_for = {};  // This is the model's UID, from add_load() until it has names.
 
   friend bool operator==(const ModelRecord&, const ModelRecord&) = default;
 };
@@ -56,6 +57,9 @@ struct ModelRecord {
 // Records `read` as the newest. At the limit, it drops the oldest read that no named version
 // depends on. All reads of one content from one source share the last known chat template.
 void add_read(ModelRecord& record, ContentRead read);
+// Records that the model with this UID serves the content, unless an operator has named its
+// versions.
+void add_load(ModelRecord& record, const std::string& uid, const std::string& digest);
 // Does nothing if the record has names that were sent a moment later, as when two agents of one
 // cache get their messages out of order.
 void set_names(ModelRecord& record, placement::NamedDigests names, WallTime at);

@@ -20,8 +20,6 @@ constexpr std::size_t kRecordBytesMax = std::size_t{32} << 10;
 // An operator confirms its models' names daily. A record that nobody has touched for this long may
 // be that of a model whose deletion this cache has missed, so it must not block downloads for good.
 constexpr Duration kUnconfirmedRecordLasts = std::chrono::days(30);
-// The operator learns the digest of a model's first load, and names it, well within this time.
-constexpr Duration kFirstReadServesFor = std::chrono::minutes(10);
 constexpr std::string_view kDeletedRecordEnding = ".deleted";
 
 std::string records_root(const std::string& root) {
@@ -62,12 +60,6 @@ template <class T>
 Result<T> empty_if_absent(Result<T> read) {
   if (!read && read.error().kind == Error::Kind::kNotFound) return T();
   return read;
-}
-
-void presume_first_load(ModelRecord& record) {
-  if (record.names || !record.served.empty() || record.reads.empty()) return;
-  record.names = placement::NamedDigests{.serving = {record.reads.front().digest}};
-  for (const ContentRead& read : record.reads) record.names->history.push_back(read.digest);
 }
 
 void weaken_claims(ModelRecord& record) {
@@ -138,9 +130,7 @@ Result<RecordSurvey> survey_records(const std::string& root) {
       TRY(const std::string text, empty_if_absent(read_small(path, kRecordBytesMax)));
       ModelRecord record = decode_record(text);
       survey.records.push_back({path, digests_in_record(record)});
-      const Duration age = now - modified_at(path);
-      if (age < kFirstReadServesFor) presume_first_load(record);
-      if (age >= kUnconfirmedRecordLasts) weaken_claims(record);
+      if (now - modified_at(path) >= kUnconfirmedRecordLasts) weaken_claims(record);
       add_uses(record, survey.uses);
     }
   }

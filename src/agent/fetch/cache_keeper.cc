@@ -111,10 +111,17 @@ Task<> CacheKeeper::note_read(std::string uid, bool may_be_new) {
   if (!written) unstored_.insert(std::move(uid));
 }
 
-void CacheKeeper::note_source(const std::string& digest, placement::SourceProbe probe) {
+Task<> CacheKeeper::note_load(std::string uid, std::string digest, placement::SourceProbe probe) {
+  if (uid.empty() || names_.contains(uid)) co_return;
   probe.terms.digest.clear();
   probe.terms.trust.clear();
-  load_sources_.put(digest, std::move(probe));
+  load_sources_.put(uid + digest, std::move(probe));
+  auto write = [root = cache_.root(), &uid, &digest] {
+    return adapter::update_record(root, uid, [&uid, &digest](adapter::ModelRecord& record) {
+      adapter::add_load(record, uid, digest);
+    });
+  };
+  (void)co_await offload(offload_, std::move(write));
 }
 
 Task<> CacheKeeper::check_sources() {
@@ -152,8 +159,8 @@ Async<bool> CacheKeeper::source_has(std::string digest, std::string uid) {
   placement::SourceProbe probe;
   if (!is_foreign) {
     probe = accepted_probe(named->second, digest);
-  } else if (uid.empty()) {  // It is a first load, which no operator has named yet.
-    if (const placement::SourceProbe* loaded = load_sources_.find(digest)) probe = *loaded;
+  } else if (const placement::SourceProbe* loaded = load_sources_.find(uid + digest)) {
+    probe = *loaded;
   } else if (knows_fleet_) {
     probe = public_probe(record, copy.value_or(std::nullopt));
   } else {

@@ -36,8 +36,9 @@ class CacheKeeper {
   // Call after something was read for the model with this UID, which may be "".
   [[nodiscard]] Task<> note_read(std::string uid, bool may_be_new);
 
-  // Remembers where a load has got its files, in case they are to be evicted before they are named.
-  void note_source(const std::string& digest, placement::SourceProbe probe);
+  // Call when a load has got files that pass the checks. They count as serving until the operator
+  // names the model, which it can do only once it has heard of a first load.
+  [[nodiscard]] Task<> note_load(std::string uid, std::string digest, placement::SourceProbe probe);
 
   void note_release() { is_due_ |= awaits_release_; }
 
@@ -65,7 +66,8 @@ class CacheKeeper {
   std::uint64_t finished_checks_ = 0;
   SteadyTime now_ = {};                                   // of the last call that has told the time
   std::map<std::string, placement::NamedDigests> names_;  // The key is the model's UID.
-  base::LruMap<std::string, placement::SourceProbe> load_sources_{kUnnamedLoadsMax};  // by digest
+  base::LruMap<std::string, placement::SourceProbe> load_sources_{
+      kUnnamedLoadsMax};  // by UID and digest
   Revocations deleted_;
   std::set<std::string> unstored_;  // the UIDs whose names or deletion are not on the disk
   WallTime sent_at_ = {};           // of the last message

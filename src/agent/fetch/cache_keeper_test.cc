@@ -69,6 +69,17 @@ TEST_F(CacheKeeperTest, KeepsAnUnnamedCopyWhileTheOperatorIsSilent) {
   EXPECT_TRUE(is_cached(accepted_unheard));
 }
 
+TEST_F(CacheKeeperTest, AFirstLoadOutranksALaterRefusedReadAlsoAfterARestart) {
+  const std::string good = read_version("one");
+  write_adapter(folder.path() + "/one", {.content = '\3', .extra = R"(,"use_dora":true)"});
+  const std::string refused = read_version("one");
+  stop();
+  start();
+  ASSERT_TRUE(store->cache().clear());
+  EXPECT_TRUE(is_cached(good));
+  EXPECT_FALSE(is_cached(refused));
+}
+
 TEST_F(CacheKeeperTest, StoresNamesThatCameBeforeTheFiles) {
   const std::string digest = read_version("one");
   ASSERT_TRUE(store->cache().clear());

@@ -29,9 +29,14 @@ class World:
 
     now: float = 0
     stored: frozenset[Version] = frozenset()  # The workers' disks have these.
+    # A worker's own cache may have these for another model only, and a model may not use another's copy.
+    ambiguous: frozenset[Version] = frozenset()
     has_outage: bool = False
     lacks_room: bool = False
     calm_since: float = 0  # Since then, the workers and the bucket have been in order.
+
+    def surely_has(self, version: Version) -> bool:
+        return version in self.stored and version not in self.ambiguous
 
     def can_read(self, source: Source) -> bool:
         return not (self.has_outage and source.is_in_bucket)
@@ -50,7 +55,7 @@ class Release:
 
     def can_load(self, world: World) -> bool:
         can_fetch = not self.is_only_copy() and world.can_read(self.source) and not world.lacks_room
-        return self.version in world.stored or can_fetch
+        return world.surely_has(self.version) or can_fetch
 
 
 @dataclass(frozen=True)
@@ -158,7 +163,7 @@ class Expectation:
 
     def _needs_rescue(self, state: State, world: World) -> bool:
         """Rule 2: some models take their source's present files if the accepted ones are lost."""
-        is_lost = state.stable and state.stable.is_only_copy() and state.stable.version not in world.stored
+        is_lost = state.stable and state.stable.is_only_copy() and not world.surely_has(state.stable.version)
         return bool(is_lost) and (self.way == "manifest" or self.period is not None)
 
     def has_noticed(self, source: Source, world: World, limit: float = 0) -> bool:
@@ -184,7 +189,8 @@ class Expectation:
     def awaits_rescue(self, state: State, world: World) -> bool:
         files = state.source.good_version
         is_possible = files and files not in state.declined and files != state.optional and not world.lacks_room
-        return bool(is_possible) and world.can_read(state.source) and self._needs_rescue(state, world)
+        is_lost = self._needs_rescue(state, replace(world, ambiguous=frozenset()))
+        return bool(is_possible) and world.can_read(state.source) and is_lost
 
     def answers(self, state: State, world: World) -> set[Outcome]:
         """Rule 1: returns what a request for the stable version may get."""

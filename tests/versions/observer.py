@@ -1,6 +1,7 @@
 """Compares a fleet with the expectations: which digest answers, what an undo would give, and what is on the disks."""
 
 import threading
+from collections import Counter
 from collections.abc import Callable
 from dataclasses import replace
 
@@ -36,6 +37,9 @@ class Observer:
         disks, models = self.fleet.disks(), list(self.models.values())
         before = replace(self.world, now=self.fleet.now())
         self.world.now, self.world.stored = before.now, frozenset().union(*disks.values())
+        if self.fleet.setting.caches == "own":
+            owners = Counter(version for model in models for version in model.written)
+            self.world.ambiguous = frozenset(version for version, count in owners.items() if count > 1)
         for model in models:
             model.advance(before)
         if loss := self.disk_rules.find_loss(disks, models, self.world):
@@ -91,7 +95,9 @@ class Observer:
             if not outcomes <= possible:
                 raise Fault(f"the wrong weights answer: {expected}")
             if explaining := {state for state in due if outcomes <= due[state]}:
-                model.states = explaining
+                # An error says nothing about the version while the workers or the gateway recover.
+                if ERROR not in outcomes or began >= self._disturbed_until:
+                    model.states = explaining
                 (self._failing.add if outcomes & {ERROR, MISSING} else self._failing.discard)(model.name)
                 return
             has_failed = bool(outcomes & {ERROR, MISSING})

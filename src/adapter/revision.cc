@@ -74,7 +74,7 @@ std::unexpected<Error> source_changed(std::string_view uri, std::string_view wan
                                       std::string_view found) {
   return fail(Error::Kind::kGone,
               fmt::format("{} has revision {}, and the model was accepted with {}: restore the "
-                          "files, or give the new content a new URI",
+                          "files, or release the new ones",
                           lora::source_text(uri), found, wanted));
 }
 

@@ -15,6 +15,7 @@
 #include "kinds/model/proposal.h"
 #include "kinds/model/weights_pin.h"
 #include "protocol/lora/source_uri.h"
+#include "ui/diagnosis/why/status_message.h"
 #include "ui/rollout/edits.h"
 #include "ui/rollout/history.h"
 #include "ui/rollout/model_client.h"
@@ -27,6 +28,15 @@ namespace {
 using kinds::DynamoModel;
 using rollout::Stage;
 using ProgressOf = rollout::Progress (*)(const DynamoModel&);
+
+// Whether an update fails because the source has other content than the wanted one.
+bool finds_other_files(const DynamoModel& model) {
+  const kinds::Assessment found = kinds::assess(model);
+  const std::string_view reason = found.reason == kinds::Reason::kUpdateFailed
+                                      ? diagnosis::StatusMessage{found.message}.leading_reason()
+                                      : found.reason;
+  return reason == kinds::Reason::kDigestMismatch || reason == kinds::Reason::kSourceChanged;
+}
 
 class RolloutCommand {
  public:
@@ -284,6 +294,8 @@ class RolloutCommand {
           fmt::format("the canary of {} gets no requests. To remove it:\n  {}\n{}",
                       rollout::object_name(model_), command({"canary", "abort"}), advice));
     }
+    if (is_undoing_ && has_failed && finds_other_files(model_))
+      waited.progress.text = "no worker has that version's files, and its source has others now";
     std::string message = fmt::format(
         "{} {}: {}\nTo find the cause:\n  {}", rollout::object_name(model_),
         has_failed ? "has failed" : "is not done", waited.progress.text, command({"why"}));
@@ -311,7 +323,9 @@ class RolloutCommand {
   }
 
   [[nodiscard]] std::string command(std::vector<std::string> words) const {
-    words.push_back(model_.metadata.name);
+    // The object of a folder's model has a generated name.
+    words.push_back(kinds::is_folder_model(model_.metadata) ? arguments_.text("NAME")
+                                                            : model_.metadata.name);
     return session_.commands().plugin(words);
   }
 

@@ -34,7 +34,8 @@ std::vector<Entry> entries_of(const kinds::DynamoModel& model,
   }
   if (model.spec.source) {
     const kinds::PastSource current = current_source(model);
-    entries.push_back({.state = current.served ? "Current" : "Pending",
+    const char* unserved = kinds::is_parked(model.metadata) ? "Kept" : "Pending";
+    entries.push_back({.state = current.served ? "Current" : unserved,
                        .source = lora::source_text(model.spec.source->uri),
                        .digest = current.digest});
   }

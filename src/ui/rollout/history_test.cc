@@ -33,6 +33,12 @@ TEST(History, LeavesOutChangesOfTheSecretAndTheInterval) {
   EXPECT_THAT(numbers, ::testing::ElementsAre(2, 3, 4));
 }
 
+TEST(History, CallsAParkedVersionKept) {
+  kinds::DynamoModel model = ready_model();
+  model.metadata.annotations["dynamod.dev/parked"] = "then";
+  EXPECT_THAT(history_table(model, {}, ui::OutputFormat::kText), ::testing::HasSubstr("Kept"));
+}
+
 TEST(History, ShowsNoCredentials) {
   const std::string uri = "https://me:hunter2@example.com/a.tar?sig=hunter2";
   kinds::DynamoModel model = model_with_canary();

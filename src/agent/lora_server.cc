@@ -35,8 +35,10 @@ Async<Reply> LoraServer::answer(http::Request request) {
     co_return reply;
   }
   if (request.method == "POST" && !name) co_return co_await load(std::move(request));
-  if (request.method == "GET" && !name)
-    co_return adapters_.list(loader_.loads_as_json(), loader_.first_loads().as_json(clock_.now()));
+  if (request.method == "GET" && !name) {
+    json::array first_loads = co_await loader_.first_loads_as_json();
+    co_return adapters_.list(loader_.loads_as_json(), std::move(first_loads));
+  }
   co_return Reply{405, "", ""};
 }
 

@@ -10,7 +10,7 @@ namespace dynamod::agent {
 class LoraServer final : public http::Handler {
  public:
   // All outlive the server.
-  LoraServer(Clock& clock, const Metrics& metrics, Adapters& adapters, const DemandLoader& loader)
+  LoraServer(Clock& clock, const Metrics& metrics, Adapters& adapters, DemandLoader& loader)
       : clock_(clock),
         metrics_(metrics),
         adapters_(adapters),
@@ -26,7 +26,7 @@ class LoraServer final : public http::Handler {
   Clock& clock_;
   const Metrics& metrics_;
   Adapters& adapters_;
-  const DemandLoader& loader_;
+  DemandLoader& loader_;
   SteadyTime started_;
 };
 

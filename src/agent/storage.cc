@@ -7,8 +7,10 @@
 #include <unistd.h>
 
 #include "agent/fetch/cache_keeper.h"
+#include "agent/fetch/first_load_log.h"
 #include "base/system/files.h"
 #include "base/system/unique_fd.h"
+#include "base/text/hash.h"
 
 namespace dynamod::agent {
 
@@ -60,9 +62,20 @@ class DiskStorage final : public Storage {
       return store_.fetch(uri, pin, watch);
     };
     CO_TRY(adapter::Fetched fetched, co_await with_room<adapter::Fetched>(std::move(start)));
-    keeper_.note_source(
-        fetched.adapter.digest,
-        {.uri = std::move(uri), .terms = pin.terms, .revision = fetched.adapter.revision});
+    if (fetched.report.problems.empty()) {
+      if (!pin.owner.empty() && !pin.revision.empty() && pin.terms.digest.empty()) {
+        auto log = [root = store_.cache().root(),
+                    version = placement::Version{pin.owner, sha256_hex(uri), pin.revision,
+                                                 "sha256:" + fetched.adapter.digest}] {
+          log_first_load(root, version);
+          return Result<>();
+        };
+        (void)co_await offload(offload_, std::move(log));
+      }
+      placement::SourceProbe probe{
+          .uri = std::move(uri), .terms = pin.terms, .revision = fetched.adapter.revision};
+      co_await keeper_.note_load(pin.owner, fetched.adapter.digest, std::move(probe));
+    }
     co_await keeper_.note_read(pin.owner, !fetched.was_cached);
     co_return fetched;
   }
@@ -72,6 +85,11 @@ class DiskStorage final : public Storage {
     CO_TRY(adapter::Resolved resolved, co_await with_room<adapter::Resolved>(std::move(start)));
     if (!pin.only_lists) co_await keeper_.note_read(pin.owner, true);
     co_return resolved;
+  }
+
+  Task<std::vector<placement::Version>> earlier_first_loads() override {
+    auto read = [root = store_.cache().root()] { return unreported_first_loads(root); };
+    co_return co_await offload(offload_, std::move(read));
   }
 
   Task<Replication> replicate(std::string digest) override {

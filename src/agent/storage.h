@@ -8,11 +8,13 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "adapter/cache/room_request.h"
 #include "adapter/store.h"
 #include "agent/group/sync_api.h"
 #include "protocol/placement/retention.h"
+#include "protocol/placement/version.h"
 
 namespace dynamod::agent {
 
@@ -36,6 +38,12 @@ class Storage {
                                                       std::shared_ptr<adapter::Watch> watch) = 0;
   // Finds the revision to which a source points; see adapter::Store::resolve_for().
   [[nodiscard]] virtual Async<adapter::Resolved> resolve(std::string uri, adapter::Pin pin) = 0;
+
+  // Returns the first loads that an earlier agent may not have reported; see
+  // fetch/first_load_log.h.
+  [[nodiscard]] virtual Task<std::vector<placement::Version>> earlier_first_loads() {
+    co_return std::vector<placement::Version>();
+  }
 
   // Puts content that the cache holds on the engine's other nodes.
   [[nodiscard]] virtual Task<Replication> replicate(std::string /*digest*/) {

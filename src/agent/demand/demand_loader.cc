@@ -221,6 +221,16 @@ void DemandLoader::wake_requests() {
   for (const auto& [version, load] : loads_) load->changed.notify_all();
 }
 
+Task<json::array> DemandLoader::first_loads_as_json() {
+  if (!has_earlier_first_loads_) {
+    std::vector<placement::Version> earlier = co_await services_.storage.earlier_first_loads();
+    if (std::exchange(has_earlier_first_loads_, true)) earlier.clear();
+    for (placement::Version& version : earlier)
+      first_loads_.add(std::move(version), services_.clock.now());
+  }
+  co_return first_loads_.as_json(services_.clock.now());
+}
+
 json::array DemandLoader::loads_as_json() const {
   using enum worker::AdapterState;
   json::array entries;

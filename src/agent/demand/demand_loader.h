@@ -100,8 +100,8 @@ class DemandLoader {
   void wake_requests();
   // The member "loading" of GET /v1/loras.
   [[nodiscard]] json::array loads_as_json() const;
-
-  [[nodiscard]] const FirstLoads& first_loads() const { return first_loads_; }
+  // Returns its member "firstLoads". The first call adds those of earlier agents.
+  [[nodiscard]] Task<json::array> first_loads_as_json();
 
  private:
   using LoadPtr = std::shared_ptr<DemandLoad>;
@@ -134,6 +134,7 @@ class DemandLoader {
   std::list<LoadPtr> begun_;
   FirstLoads first_loads_;
   SteadyTime advanced_at_ = {};
+  bool has_earlier_first_loads_ = false;
   bool is_disk_full_ = false;
   bool is_watching_ = false;
   GaugeMetric queue_metric_;

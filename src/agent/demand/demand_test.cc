@@ -28,6 +28,7 @@ TEST_F(DemandTest, AMissIsFetchedOnceAndThenComesFromTheDisk) {
 }
 
 TEST_F(DemandTest, TrafficChangesOnlyResidentsAndFirstLoadsInTheList) {
+  list();  // The operator lists a new agent before it sends a load.
   keep(model("kept"));
   json::object before = listing();
   ask(model("a"));
@@ -41,6 +42,25 @@ TEST_F(DemandTest, TrafficChangesOnlyResidentsAndFirstLoadsInTheList) {
   EXPECT_EQ(before, after);
   EXPECT_THAT(list(), HasSubstr(R"("loras":{"kept":)"));
   EXPECT_THAT(list(), HasSubstr(R"("hostSlots":2,"batchSlots":1,"gateway":false)"));
+}
+
+TEST_F(DemandTest, TheNextAgentReportsAFirstLoadUntilTheOperatorHasNamedIt) {
+  list();
+  ask(model("a"));
+  const json::array first_loads = array_in(listing(), "firstLoads");
+  ASSERT_THAT(first_loads, SizeIs(1));
+  stop();
+  start();
+  EXPECT_EQ(array_in(listing(), "firstLoads"), first_loads);
+
+  const placement::RetentionUpdate update{
+      .named = {{.uid = "uid-a", .serving = {string_at(first_loads[0], "digest")}}},
+      .is_first = true,
+      .is_current = true};
+  call("POST", "/v1/revocations", placement::encode_retention(update));
+  stop();
+  start();
+  EXPECT_THAT(array_in(listing(), "firstLoads"), IsEmpty());
 }
 
 TEST_F(DemandTest, AThousandColdRequestsAreOneLoad) {

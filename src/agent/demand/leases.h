@@ -54,7 +54,7 @@ class Leases final : public LeaseSource {
 
   Task<> stop() { return loader_.stop(); }
 
-  [[nodiscard]] const DemandLoader& loader() const { return loader_; }
+  [[nodiscard]] DemandLoader& loader() { return loader_; }
 
   [[nodiscard]] Task<LeaseResult> acquire(CarriedRequest request) override;
   [[nodiscard]] bool is_downloading(const placement::Version& version) const override;

@@ -84,6 +84,19 @@ def test_the_engine_ends_and_a_name_in_a_folder_wakes_it_unless_serve_ends(serve
     assert served.ask("my/legal") == answer
 
 
+@pytest.mark.usefixtures("vllm_runtime")
+def test_a_version_that_was_first_loaded_just_before_the_engine_ended_can_be_restored(served):  # noqa: F811
+    first = served.save("own/legal")
+    served.serve("base", "--adapters-from=my/=own", "--idle-after=5s")
+    assert served.ask("my/legal") == first
+    eventually(lambda: STOPS in served.printed().splitlines()[-1:] and not engines(served), "the engine's end")
+    second = served.save("own/legal", seed=2)
+    eventually(lambda: served.ask("my/legal") == second, "the new files")
+    done = served.dynamod("rollout", "undo", "my/legal", "--data-dir", served.data)
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert served.ask("my/legal") == first
+
+
 def test_a_dry_run_describes_both_settings(served):  # noqa: F811
     done = served.run("org/base", "--adapters-from=acme/=s3://loras/acme/", "--idle-after=15m", "--dry-run")
     assert done.stdout.splitlines()[-2:] == [

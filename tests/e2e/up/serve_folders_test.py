@@ -91,7 +91,9 @@ def test_a_version_that_was_first_loaded_just_before_the_engine_ended_can_be_res
     assert served.ask("my/legal") == first
     eventually(lambda: STOPS in served.printed().splitlines()[-1:] and not engines(served), "the engine's end")
     second = served.save("own/legal", seed=2)
-    eventually(lambda: served.ask("my/legal") == second, "the new files")
+    for file in (served.folder / "own/legal").iterdir():
+        os.utime(file, (0, file.stat().st_mtime - 60))  # They have settled, so the first version is not loaded again.
+    assert served.ask("my/legal") == second
     done = served.dynamod("rollout", "undo", "my/legal", "--data-dir", served.data)
     assert done.returncode == 0, done.stdout + done.stderr
     assert served.ask("my/legal") == first

@@ -2,6 +2,7 @@
 
 import json
 import os
+import shutil
 import subprocess
 import time
 import urllib.error
@@ -50,13 +51,13 @@ class Terminal:
         assert run.returncode == 0
         return json.loads(printed.splitlines()[-1])
 
-    def expect_soon(self, own, version="stable"):
+    def expect_soon(self, own, version="stable", model="support"):
         """The gateway learns of a change a moment after the command that has waited for it."""
         limit = time.monotonic() + WAIT_SECONDS
         while time.monotonic() < limit:
             with suppress(AssertionError, urllib.error.HTTPError):
-                return self.expect(own, version)
-        return self.expect(own, version)
+                return self.expect(own, version, model)
+        return self.expect(own, version, model)
 
     def expect(self, own, version="stable", model="support"):
         """Returns the headers of the answer."""
@@ -108,3 +109,30 @@ def test_train_serve_retrain_canary_promote_restart_undo(terminal):
     terminal.dynamod("down")
     assert "support: stays at an earlier version" in terminal.serve()
     terminal.expect(first)
+
+
+def test_a_folder_follows_retraining_and_keeps_a_rollback_through_a_restart(terminal):
+    name, adapter = "acme/support", terminal.folder / "loras/support"
+    serve = f"serve ./model --adapters-from acme/=./loras --port={terminal.port} --detach -- {ENGINE_FLAGS}"
+
+    def release(seed):
+        own = terminal.train(seed)
+        shutil.copytree(terminal.folder / "output", adapter, dirs_exist_ok=True)
+        return own
+
+    first = release(seed=1)
+    terminal.dynamod(serve)
+    terminal.expect(first, model=name)
+
+    second = release(seed=2)
+    assert second["logprobs"] != pytest.approx(first["logprobs"], abs=0.02)
+    terminal.expect_soon(second, model=name)
+
+    terminal.dynamod(f"rollout undo {name}")
+    terminal.expect_soon(first, model=name)
+
+    terminal.dynamod("down")
+    terminal.dynamod(serve)
+    terminal.expect(first, model=name)
+
+    terminal.expect_soon(release(seed=3), model=name)

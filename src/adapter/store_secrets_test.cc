@@ -222,6 +222,17 @@ TEST_F(StoreSecretsTest, FileSourcesCannotReadACacheThatASecretHasFilled) {
   EXPECT_EQ(load("file://" + folder.path() + "/a", {}), "");
 }
 
+TEST_F(StoreSecretsTest, ADigestOpensAnotherModelsCopyOnlyIfItsPathCouldBeRead) {
+  const std::string digest = "sha256:" + get("https://w.test/a", {})->adapter.digest;
+  const std::string missing = "file://" + folder.path() + "/missing";
+  EXPECT_EQ(load(missing, {.owner = "free", .terms = {.digest = digest}}), "");
+  EXPECT_THAT(load(missing, {.owner = "bound", .terms = {.digest = digest, .allowed = {missing}}}),
+              HasSubstr("SourceNotFound"));
+  ASSERT_EQ(load(kPrivateUri, with("reader")), "");
+  EXPECT_THAT(load(missing, {.owner = "late", .terms = {.digest = digest}}),
+              HasSubstr("SourceNotFound"));
+}
+
 TEST_F(StoreSecretsTest, NoValueReachesAnErrorOrTheDisk) {
   ASSERT_EQ(load(kPrivateUri, with("reader")), "");
   web.look_faults.push_back(

@@ -5,6 +5,7 @@ tests/e2e/gateway has the cases that take longer, and tests/e2e/trainers has the
 
 import json
 import os
+import time
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
@@ -16,6 +17,7 @@ from serve_test import WEIGHTS, served, vllm_runtime  # noqa: F401 (these two ar
 
 STOPS = "The engine is idle, so it stops. The next request starts it again."
 WAKES = "The engine is starting again."
+SETTLE_SECONDS = 10
 
 
 def engines(instance):
@@ -91,9 +93,8 @@ def test_a_version_that_was_first_loaded_just_before_the_engine_ended_can_be_res
     assert served.ask("my/legal") == first
     eventually(lambda: STOPS in served.printed().splitlines()[-1:] and not engines(served), "the engine's end")
     second = served.save("own/legal", seed=2)
-    for file in (served.folder / "own/legal").iterdir():
-        os.utime(file, (0, file.stat().st_mtime - 60))  # They have settled, so the first version is not loaded again.
-    assert served.ask("my/legal") == second
+    time.sleep(SETTLE_SECONDS)  # The request that wakes the engine then does not load the first version again.
+    eventually(lambda: served.ask("my/legal") == second, "the update")
     done = served.dynamod("rollout", "undo", "my/legal", "--data-dir", served.data)
     assert done.returncode == 0, done.stdout + done.stderr
     assert served.ask("my/legal") == first

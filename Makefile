@@ -171,7 +171,7 @@ test-up: release-for-tests ## Run `dynamod up` with unmodified kubectl: the quic
 	@tests/e2e/up/run $(addprefix --ignore=,$(SERVE_TESTS)) $(if $(SHORT),-m 'not costly')
 
 test-serve: release-for-tests ## Start, retrain and restart with `dynamod serve` and `dynamod demo`, on the mock engine
-	@tests/e2e/up/run $(SERVE_TESTS)
+	@tests/e2e/up/run $(SERVE_TESTS) $(if $(SHORT),-m 'not costly')
 
 test-browser: release ## Drive the dashboard in headless Chromium, against `dynamod up` and `dynamod ui`
 	@tools/bootstrap browser

@@ -19,6 +19,7 @@ jobs:
         target:
           - test
           - test-up
+          - test-serve
           - test-kubernetes
           - test-browser
           - test-combinations

@@ -150,6 +150,7 @@ def test_a_refused_canary_prints_the_commands_that_run_one(user, variables):
     assert "gets 10 % of the requests" in user.run(advice.partition("\n")[2])
 
 
+@pytest.mark.costly
 def test_the_status_of_a_thousand_models_is_one_screen_in_each_spelling(user):
     user.run(f"{DEMO} --on-demand; dynamod canary set customer-0999 s3://my-bucket/loras/robot --weight 10")
     user.ask(URL, "customer-0999")

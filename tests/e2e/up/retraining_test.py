@@ -426,6 +426,7 @@ def test_what_a_release_has_parked_survives_a_full_cache_and_is_served_again(use
     user.await_weights("output", first)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("seed", range(1, 1 + int(os.environ.get("DYNAMOD_E2E_WALKS", "1"))))
 def test_a_random_week_never_loses_the_serving_or_the_previous_version(tmp_path, seed):
     script = Path(__file__).with_name("retraining_walk.py")

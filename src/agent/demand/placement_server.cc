@@ -156,7 +156,7 @@ Task<http::Response> PlacementServer::answer_ensure(CarriedRequest wanted) {
 Async<http::Response> PlacementServer::resolve(http::Request request) {
   const Result<json::object> body = co_await read_object(std::move(request.body));
   if (!body) co_return bad_body(body.error());
-  std::string uri(text_at(*body, "source.uri"));
+  const std::string uri(text_at(*body, "source.uri"));
   if (uri.empty()) co_return error_of(422, "source.uri is required and must be a string");
   Result<adapter::Pin> pin = read_pin(*body);
   if (!pin) co_return error_of(422, pin.error().message);

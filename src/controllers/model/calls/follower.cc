@@ -174,9 +174,10 @@ SourceLook Follower::observe(const std::string& fleet, const ModelWorld& world) 
   const bool has_unlisted_version = followed->watch.set_stored(stored_source(world));
   const std::string request(metadata.annotation(kinds::kLookAnnotation));
   const bool is_requested = std::exchange(followed->request, request) != request;
+  // A rollback to another URI passes over the files of the first look, so that look must not wait.
   const bool is_proposed =
       std::exchange(followed->proposal, world.source.request) != world.source.request &&
-      !world.source.request.empty() && !is_new;
+      !world.source.request.empty();
   const kinds::IdleState idle = std::exchange(followed->idle, world.idle);
   const bool is_waking = idle != world.idle && world.idle != kinds::IdleState::kIdle &&
                          (idle != kinds::IdleState::kWaking || followed->is_overdue) &&

@@ -104,6 +104,7 @@ class FollowerTest : public ::testing::Test {
     world.idle = idle_;
     world.source.version = {.source = sha256_hex("s3://b/" + name), .uri = "s3://b/" + name};
     world.source.interval = seconds(30);
+    world.source.request = proposal_;
     return follower_.observe("fleet", world);
   }
 
@@ -120,6 +121,7 @@ class FollowerTest : public ::testing::Test {
                      [this](const kube::ObjectKey&) { ++changes_; }};
   std::map<std::string, kinds::DynamoModel> models_;
   kinds::IdleState idle_ = kinds::IdleState::kAwake;
+  std::string proposal_;
 };
 
 TEST_F(FollowerTest, ReadsAQuietModelHourlyAndOneInUseInEachInterval) {
@@ -162,6 +164,13 @@ TEST_F(FollowerTest, AGatewaysRequestIsAnsweredAtOnce) {
   loop_.run_for(seconds(1));
   EXPECT_EQ(look("a/quiet").state, SourceState::kGone);
   EXPECT_FALSE(look("a/quiet").is_pending);
+}
+
+TEST_F(FollowerTest, ANewSourceThatComesWithAProposalIsListedAtOnce) {
+  proposal_ = "undo";
+  add_many("acme/a", 10);
+  loop_.run_for(seconds(2));
+  EXPECT_EQ(agent_.listings.size(), 10U);
 }
 
 TEST_F(FollowerTest, LooksAsSoonAsAWorkerHasWoken) {

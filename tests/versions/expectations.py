@@ -208,7 +208,8 @@ class Expectation:
             return self.answers(state, world)
         if state.canary.can_load(world):
             return {state.canary.version}
-        return {state.canary.version, ERROR} | self.answers(state, world)
+        # A canary that is not ready counts as missing for a request that insists on it.
+        return {state.canary.version, ERROR, MISSING} | self.answers(state, world)
 
     def undo(self, state: State, target: Release, world: World) -> State:
         """Rule 2: it lasts until the source changes again."""

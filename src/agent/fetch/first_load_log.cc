@@ -1,8 +1,8 @@
 // The log has one JSON object on each line. When it is full, it replaces the older of two files.
 #include "agent/fetch/first_load_log.h"
 
-#include <algorithm>
 #include <cstddef>
+#include <ranges>
 #include <string_view>
 #include <utility>
 
@@ -51,14 +51,12 @@ std::vector<placement::Version> unreported_first_loads(const std::string& root) 
   const std::string text = adapter::read_small(path + ".old", 2 * kFirstLoadLogBytes).value_or("") +
                            adapter::read_small(path, 2 * kFirstLoadLogBytes).value_or("");
   std::vector<placement::Version> versions;
-  for (std::size_t begin = 0; begin < text.size();) {
-    const std::size_t end = std::min(text.find('\n', begin), text.size());
+  for (const auto line : std::views::split(text, '\n')) {
     const json::value load =
-        decode_json(std::string_view(text).substr(begin, end - begin)).value_or(nullptr);
+        decode_json(std::string_view(line.begin(), line.end())).value_or(nullptr);
     placement::Version version{string_at(load, "uid"), string_at(load, "source"),
                                string_at(load, "revision"), string_at(load, "digest")};
     if (is_unreported(root, version)) versions.push_back(std::move(version));
-    begin = end + 1;
   }
   return versions;
 }

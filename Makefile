@@ -346,7 +346,7 @@ bench-placement: release-for-tests ## Measure the first token and misses on simu
 	@cmake --build $(RELEASE) --target ttft_sim model_load bare_client
 	@bench/placement/run --plot build/placement.svg --first-token-plot build/first-token.svg $(if $(TRACES),--traces $(TRACES))
 
-bench-folders: release-for-tests ## Measure the adapters of a folder beside declared ones, with 10,000 folders, and how they are followed (10 minutes)
+bench-folders: release-for-tests ## Measure the adapters of a folder beside declared ones, with 10,000 folders, how they are followed, and a start of `serve`
 	@bench/folders/run
 
 bench-rollout: release-for-tests ## Count the requests that fail in a rolling update on Dynamo's runtime, with and without the adapter gate

@@ -33,7 +33,7 @@ def test_the_schedule_runs_the_suites_that_ci_omits():
     everything = suites_after_run_suites(recipe) | {"soak", "fuzz"}
     in_ci = suites_after_run_suites((ROOT / ".ci/run").read_text())
     scheduled = re.findall(r"^ +- ([a-z0-9-]+)$", (ROOT / ".github/workflows/suites.yml").read_text(), re.M)
-    # CI runs `test` only without the sanitizers, and the other two without their costly tests.
+    # CI runs `test` only without the sanitizers, and the other three without their costly tests.
     assert sorted(scheduled) == sorted(everything - in_ci | {"test", "test-up", "test-serve", "test-kubernetes"})
 
 

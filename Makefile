@@ -29,6 +29,8 @@ VERSION := $(shell awk '/^project.dynamod VERSION/ { print $$3 }' CMakeLists.txt
 IMAGE := localhost/dynamod:$(VERSION)
 IMAGE_ARCHIVE := dist/dynamod-image.tar
 ARM64_CMAKE_FLAGS :=
+# With SHORT, as in CI, clang-tidy and GCC check only the files that have changed since the previous release.
+SINCE := $(if $(SHORT),--since $(shell awk -F '"' '/^PREVIOUS = / { print $$2 }' tests/harness/releases.py))
 
 CONDA_BIN := $(CURDIR)/build/conda/bin
 WITH_CONDA := PATH="$(CONDA_BIN):$$PATH"
@@ -281,10 +283,10 @@ test-kill: release-for-tests ## Kill our API server 200 times under writers and 
 test-differential: release-for-tests ## Send the same requests to a real Kubernetes API server and to ours (Go 1.27 in PATH)
 	@tests/apiserver/differential/run
 
-check-gcc: ## Compile the program with GCC, without optimisation, as CI does
+check-gcc: ## Check that GCC accepts the program's sources (SHORT=1: those changed since the previous release, as CI does)
 	@tools/bootstrap build
 	@cmake --preset gcc --log-level=WARNING
-	@cmake --build build/gcc --target dynamod
+	@$(PYTHON) tools/check-gcc build/gcc $(SINCE)
 
 test-gcc: ## Run the unit tests with GCC, which compiles the release, in place of Clang
 	@$(MAKE) test PRESET=gcc SANITIZE=
@@ -305,7 +307,7 @@ fuzz: ## Search for inputs that break a parser: MINUTES (1) of CPU time for each
 
 lint: ## Check the format, types and style of the C++, Python, shell and TypeScript files
 	@tools/bootstrap lint
-	@$(PYTHON) tools/lint
+	@$(PYTHON) tools/lint $(SINCE)
 
 format: ## Format the C++, Python and TypeScript files that lint checks
 	@tools/bootstrap lint

@@ -17,6 +17,7 @@ jobs:
       max-parallel: 8 # Leaves runners for pull requests.
       matrix:
         target:
+          - lint
           - test
           - test-up
           - test-serve

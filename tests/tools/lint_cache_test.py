@@ -20,7 +20,7 @@ class Project:
         (root / "b.cc").write_text('#include "b.h"\n')
         (root / "cache").mkdir()
 
-    def lint(self):
+    def lint(self, touched=None):
         """Returns whether lint passed, and the units that it checked."""
         lint = ModuleType("lint")
         lint.__file__ = str(Path(__file__).parents[2] / "tools" / "lint")
@@ -34,7 +34,8 @@ class Project:
 
         lint.ROOT, lint.WORK, lint.CACHE = self.root, self.root / "build", self.root / "cache"
         lint.install_tidy, lint.read_commands, lint.check = lambda: "clang-tidy", lambda: self.commands, check
-        return lint.check_tidy(set(self.commands)), sorted(checked)
+        wanted = {*self.commands, self.root / "b.h"}
+        return lint.check_tidy(wanted, touched and {self.root / name for name in touched}), sorted(checked)
 
 
 @pytest.fixture
@@ -74,6 +75,29 @@ def test_a_unit_with_a_finding_fails_each_time(project):
     project.findings["a.cc b.cc"] = f"{project.root}/b.h:1:1: error: unknown type name\n"
     assert project.lint() == (False, ["a.cc b.cc", "c.cc"])
     assert project.lint() == (False, ["a.cc b.cc"])
+
+
+@pytest.mark.parametrize(
+    ("touched", "units"),
+    [(["a.cc"], ["a.cc"]), (["b.h"], ["b.cc"]), (["a.cc", "b.cc", "c.cc"], ["a.cc b.cc", "c.cc"]), (["README.md"], [])],
+)
+def test_a_short_run_checks_the_touched_files(project, touched, units):
+    assert project.lint(touched) == (True, units)
+
+
+def test_a_short_run_fails_for_a_finding(project):
+    project.findings["b.cc"] = f"{project.root}/b.h:1:1: error: unknown type name\n"
+    assert project.lint(["b.h"]) == (False, ["b.cc"])
+
+
+def test_a_short_run_after_a_clean_whole_one_checks_nothing(project):
+    project.lint()
+    assert project.lint(["a.cc"]) == (True, [])
+
+
+def test_a_short_run_does_not_vouch_for_other_sources(project):
+    project.lint(["a.cc"])
+    assert project.lint() == (True, ["a.cc b.cc", "c.cc"])
 
 
 def test_the_arguments_do_not_grow_with_the_number_of_files(project):

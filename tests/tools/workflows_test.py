@@ -8,6 +8,8 @@ from pathlib import Path
 
 import pytest
 
+from harness.releases import PREVIOUS
+
 ROOT = Path(__file__).resolve().parents[2]
 CHANGELOG = """# Changelog
 
@@ -25,7 +27,7 @@ CHANGELOG = """# Changelog
 
 def suites_after_run_suites(text):
     command = re.search(r"tools/run-suites (.*)", text.replace("\\\n", " "))[1]
-    return {word for word in re.split(r"[ ,]", command) if word.startswith("test")}
+    return {word for word in re.split(r"[ ,]", command) if word.startswith("test") or word == "lint"}
 
 
 def test_the_schedule_runs_the_suites_that_ci_omits():
@@ -33,8 +35,16 @@ def test_the_schedule_runs_the_suites_that_ci_omits():
     everything = suites_after_run_suites(recipe) | {"soak", "fuzz"}
     in_ci = suites_after_run_suites((ROOT / ".ci/run").read_text())
     scheduled = re.findall(r"^ +- ([a-z0-9-]+)$", (ROOT / ".github/workflows/suites.yml").read_text(), re.M)
-    # CI runs `test` only without the sanitizers, and the other three without their costly tests.
-    assert sorted(scheduled) == sorted(everything - in_ci | {"test", "test-up", "test-serve", "test-kubernetes"})
+    # CI runs `lint` on fewer files, `test` without the sanitizers, and the other three without their costly tests.
+    shortened = {"lint", "test", "test-up", "test-serve", "test-kubernetes"}
+    assert sorted(scheduled) == sorted(everything - in_ci | shortened)
+
+
+@pytest.mark.parametrize("target", ["lint", "check-gcc"])
+@pytest.mark.parametrize(("short", "commits"), [("1", [PREVIOUS]), ("", [])])
+def test_only_a_short_run_is_limited_to_the_changes_since_the_previous_release(target, short, commits):
+    recipe = subprocess.check_output(["make", "--dry-run", target, f"SHORT={short}"], cwd=ROOT, text=True)
+    assert re.findall(r"--since (\w*)", recipe) == commits
 
 
 def release_notes(directory, tag, heading):

@@ -69,12 +69,14 @@ class State:
     optional: Version | None = None  # These files arrived just before an undo, so following may pass them over.
     has_failed: bool = False  # The last proposal was not accepted.
     is_retried: bool = False  # That proposal may still succeed, with the files that its source has then.
+    is_updating: bool = False  # An update has begun by itself and is not accepted yet, so an undo withdraws it.
     is_gone: bool = False
     unread: Source | None = None  # This earlier source never got a digest, so an undo can only go back to its URI.
 
     def accept(self, release: Release) -> State:
         """Rule 2: every update takes this path."""
-        state = replace(self, source=release.source, stable=release, has_failed=False, is_retried=False, is_gone=False)
+        state = replace(self, source=release.source, stable=release, is_gone=False)
+        state = replace(state, has_failed=False, is_retried=False, is_updating=False)
         if not self.stable or self.stable.version == release.version:
             return state
         earlier = [one for one in self.history if one not in (release.version, self.stable.version)]
@@ -90,7 +92,9 @@ class State:
 
     def undo_targets(self) -> list[Release | None]:
         """After a failed update, an undo may merely withdraw it."""
-        return [self.previous, self.stable] if self.has_failed else [self.previous]
+        if self.has_failed:
+            return [self.previous, self.stable]
+        return [self.stable if self.is_updating else self.previous]
 
 
 @dataclass
@@ -128,6 +132,15 @@ class Expectation:
                     self.states.add(state)
                     unexplored.append(state)
         self.under_way = {release: until for release, until in self.under_way.items() if until > world.now}
+
+    def states_for_undo(self, world: World) -> set[State]:
+        """Only an undo can tell that an update has begun, so only its check needs those states."""
+
+        def may_update(state: State) -> bool:
+            after = {one.stable.version for one in self._successors(state, world) if one.stable}
+            return bool(state.stable and after - {state.stable.version})
+
+        return self.states | {replace(state, is_updating=True) for state in self.states if may_update(state)}
 
     def note_updates_under_way(self, until: float) -> None:
         """Call it before a source changes or fails."""

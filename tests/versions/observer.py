@@ -137,7 +137,7 @@ class Observer:
             digest = self.fleet.undo_target(self.called(model))
             target = None if digest is None else self.versions.get(digest, digest or _UNREAD)
             self.refresh()
-            explaining = {state for state in model.states if target in targets(state)}
+            explaining = {state for state in model.states_for_undo(self.world) if target in targets(state)}
             model.states = explaining or model.states
             return bool(explaining)
 

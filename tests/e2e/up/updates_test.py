@@ -1,6 +1,7 @@
 """An edit or a restart of plain engines never takes away the last worker that holds an adapter."""
 
 import json
+from contextlib import suppress
 
 import pytest
 
@@ -45,6 +46,31 @@ class Fleet(CopyingFleet):
 
         eventually(is_met, what)
 
+    def limit_rank(self, rank):
+        components = self.graph()["spec"]["components"]
+        components[0]["podTemplate"]["spec"]["containers"][0]["args"][-1] = f"--max-lora-rank={rank}"
+        self.kubectl("patch", "dgd", "fleet", "--type=merge", "-p", json.dumps({"spec": {"components": components}}))
+
+    def overwrite(self, name):
+        """Returns the digest of the new files."""
+        self.store.others[name], digest = self.store.new_version()
+        return digest
+
+    def change(self, *words):
+        done = self.dynamod(*words)
+        assert done.returncode == 0, done.stdout + done.stderr
+
+    def digests(self, name):
+        """Returns the digests that answer several requests, or else their statuses."""
+        answers = [self.post(name) for _ in range(6)]
+        return {answer.headers.get("x-dynamod-digest", answer.status) for answer in answers}
+
+    def is_on_a_disk(self, files):
+        with suppress(FileNotFoundError):
+            configs = self.data.glob("node/**/adapter_config.json")
+            return any(path.read_bytes() == files["adapter_config.json"] for path in configs)
+        return True  # A copy has just been removed, so the caller must look again.
+
     def has_replaced(self, old):
         status = self.graph()["status"]
         return not old.keys() & self.staying().keys() and status["state"] == "successful"
@@ -67,10 +93,8 @@ def test_a_restart_keeps_single_copies_and_a_lower_rank_pauses_until_the_model_i
     fleet.kubectl("patch", "dgd", "fleet", "--type=merge", '--patch={"spec": {"restart": {"id": "1"}}}')
     fleet.wait_while_holding(everything, lambda: fleet.has_replaced(old), "the end of the restart")
 
-    graph, old = fleet.graph(), fleet.staying()
-    components = graph["spec"]["components"]
-    components[0]["podTemplate"]["spec"]["containers"][0]["args"][-1] = "--max-lora-rank=2"
-    fleet.kubectl("patch", "dgd", "fleet", "--type=merge", "-p", json.dumps({"spec": {"components": components}}))
+    old = fleet.staying()
+    fleet.limit_rank(2)
     fleet.wait_while_holding(everything, lambda: "UpdatePaused" in fleet.conditions(), "the pause")
     paused, ready = (fleet.conditions()[kind] for kind in ("UpdatePaused", "Ready"))
     assert (paused["reason"], ready["status"], fleet.graph()["status"]["pausedBy"]) == (
@@ -89,3 +113,39 @@ def test_a_restart_keeps_single_copies_and_a_lower_rank_pauses_until_the_model_i
     fleet.wait_while_holding(NARROW, lambda: fleet.has_replaced(old), "the end of the update")
     assert "UpdatePaused" not in fleet.conditions()
     assert all(map(fleet.ask, NARROW))
+
+
+def test_versions_keep_their_rules_while_an_update_is_paused(fleet):
+    overwritten, rolled_back, deleted = NARROW
+    [first], [wide] = fleet.digests(overwritten), fleet.digests(WIDE)
+    fleet.declare("everywhere", "All")
+    fleet.overwrite(overwritten), fleet.overwrite("everywhere")
+    old = fleet.staying()
+    fleet.limit_rank(2)
+    fleet.wait_while_holding([*NARROW, WIDE], lambda: "UpdatePaused" in fleet.conditions(), "the pause")
+    assert fleet.digests(overwritten) == fleet.digests("everywhere") == {first}
+
+    for name in (rolled_back, "everywhere"):
+        second = fleet.overwrite(name)
+        fleet.change("set", name, f"s3://b/{name}")
+        eventually(lambda name=name, second=second: fleet.digests(name) == {second}, "the new version")
+        fleet.change("rollout", "undo", name)
+        eventually(lambda name=name: fleet.digests(name) == {first}, "the previous version")
+
+    fleet.overwrite(deleted)
+    fleet.change("set", deleted, f"s3://b/{deleted}")
+    assert fleet.is_on_a_disk(fleet.store.others[deleted])
+    fleet.change("delete", deleted)
+    eventually(lambda: not fleet.is_on_a_disk(fleet.store.others[deleted]), "the erasure")
+
+    # These files would fit the new workers, but nothing has proposed them.
+    narrower = fleet.overwrite(WIDE)
+    fleet.kubectl("annotate", "dynamomodel", WIDE, "dynamod.dev/retry=1")
+    eventually(lambda: "lastHandledRetry" in fleet.status(WIDE), "the retry")
+    assert fleet.digests(WIDE) == {wide}
+    assert "UpdatePaused" in fleet.conditions()
+
+    fleet.change("set", WIDE, f"s3://b/{WIDE}")
+    fleet.wait_while_holding([overwritten, rolled_back], lambda: fleet.has_replaced(old), "the end of the update")
+    assert fleet.digests(WIDE) == {narrower}
+    assert fleet.digests(overwritten) == fleet.digests(rolled_back) == fleet.digests("everywhere") == {first}

@@ -20,6 +20,13 @@ constexpr Duration kLookListingLimit = std::chrono::seconds(20);
 // An agent goes on with a download that takes longer, and a later look gets its result.
 constexpr Duration kLookCallLimit = kLookListingLimit + std::chrono::seconds(10);
 constexpr double kLookJitter = 0.1;
+// With a store that takes 400 ms, one lane reads 2,400 sources in 30 s.
+constexpr std::size_t kLaneLooksMax = 32;
+constexpr std::size_t kBackgroundLaneLooksMax = 8;
+// Beyond this many running looks, only a lane that has none may start one.
+constexpr std::size_t kSharedLooksMax = 40;
+// An agent takes 64 calls of the operator at once, of which 16 are resolves.
+constexpr std::size_t kFleetLooksMax = 48;
 constexpr std::size_t kLookAgentsMax = 3;
 constexpr std::size_t kNeighboursMax = 4;
 // A failure of the agent is reported only if the next agents fail too.
@@ -43,14 +50,6 @@ lora::SourceTerms listing_terms(const ModelVersion& version) {
   if (!version.terms) return {};
   const lora::SourceTerms& terms = *version.terms;
   return {.secret = terms.secret, .allowed = terms.allowed, .within = terms.within};
-}
-
-// Returns the folder, or else the bucket or server, or for a path its first directory.
-std::string origin_of_source(const kinds::DynamoModel& model) {
-  const kinds::ModelSource& source = *model.spec.source;
-  if (kinds::is_folder_model(model.metadata) && !source.within.empty())
-    return source.within.front();
-  return source.uri.substr(0, source.uri.find('/', source.uri.find("://") + 4));
 }
 
 // Returns "" if a request may still wait for the look. The value starts with the time of its
@@ -97,7 +96,8 @@ struct Follower::Followed {
   bool is_due_again = false;  // The running look has begun too early for a new reason.
   bool is_stale = false;      // It has begun before the operator last read the files.
   bool is_overdue = false;
-  bool is_awaited = false;  // A gateway has asked for the look.
+  bool is_awaited = false;    // A gateway has asked for the look.
+  bool has_proposal = false;  // The answer to a proposal waits for the look.
   bool is_loaded = false;
   unsigned source_failures = 0;
   unsigned agent_failures = 0;
@@ -141,7 +141,7 @@ Follower::FollowedPtr Follower::add(const std::string& fleet, const ModelWorld& 
                .uid = metadata.uid,
                .uri = world.source.version.uri,
                .terms = listing_terms(world.source.version),
-               .origin = origin_of_source(*world.model),
+               .origin = lane_origin(*world.model, world.source.version.uri),
                .agents = agents_of(fleet),
                .watch = SourceWatch(stored_source(world)),
                .request = past_look_request(metadata, context_.clock.wall()),
@@ -185,6 +185,7 @@ SourceLook Follower::observe(const std::string& fleet, const ModelWorld& world) 
   if (is_waking) followed->agent_failures = 0;
   followed->is_stale = followed->is_stale || has_unlisted_version;
   followed->is_awaited = followed->is_awaited || is_requested;
+  followed->has_proposal = followed->has_proposal || is_proposed;
   followed->is_overdue = followed->is_overdue || is_requested || is_waking;
   if (is_requested || is_proposed || is_waking || has_unlisted_version || period < earlier_period) {
     enqueue(followed);
@@ -225,7 +226,8 @@ Duration Follower::period_of(const Followed& followed) const {
 
 SourceLook Follower::look_of(const Followed& followed) const {
   SourceLook look = followed.watch.look();
-  look.is_pending = look.is_pending || followed.is_overdue;
+  look.is_pending = look.is_pending || followed.is_overdue ||
+                    (followed.has_proposal && look.state == SourceState::kGone);
   look.period = period_of(followed);
   return look;
 }
@@ -246,17 +248,22 @@ void Follower::enqueue(const FollowedPtr& followed) {
     followed->is_due_again = true;
     return;
   }
-  LookUrgency urgency = LookUrgency::kInUse;
-  if (followed->is_quiet(context_.clock.wall())) urgency = LookUrgency::kQuiet;
-  if (followed->source_failures > 0) urgency = LookUrgency::kFailing;
-  if (followed->is_awaited) urgency = LookUrgency::kAwaited;
+  CallUrgency urgency = CallUrgency::kInUse;
+  if (followed->is_quiet(context_.clock.wall())) urgency = CallUrgency::kQuiet;
+  if (followed->source_failures > 0) urgency = CallUrgency::kFailing;
+  if (followed->is_awaited) urgency = CallUrgency::kAwaited;
   followed->agents->queue.push({urgency, followed->origin}, {followed, ++followed->ticket});
   start_looks(followed->agents);
 }
 
 void Follower::start_looks(const AgentsPtr& agents) {
-  while (!agents->addresses.empty()) {
-    auto next = agents->queue.start_next();
+  const auto may_start = [&agents](CallUrgency urgency, std::size_t running, const Ticket&) {
+    const std::size_t running_max =
+        urgency <= CallUrgency::kInUse ? kLaneLooksMax : kBackgroundLaneLooksMax;
+    return running == 0 || (running < running_max && agents->queue.running() < kSharedLooksMax);
+  };
+  while (!agents->addresses.empty() && agents->queue.running() < kFleetLooksMax) {
+    auto next = agents->queue.start_next(may_start);
     if (!next) return;
     FollowedPtr followed = next->second.followed.lock();
     if (!followed || followed->ticket != next->second.number) {
@@ -269,7 +276,7 @@ void Follower::start_looks(const AgentsPtr& agents) {
   }
 }
 
-Async<> Follower::run_look(LookLane lane, FollowedPtr followed) {
+Async<> Follower::run_look(CallLane lane, FollowedPtr followed) {
   const auto pace =
       followed->is_overdue ? SourceWatch::Pace::kOverdue : SourceWatch::Pace::kRegular;
   const Report report = co_await ask_agents(followed);
@@ -282,7 +289,8 @@ Async<> Follower::run_look(LookLane lane, FollowedPtr followed) {
     if (std::exchange(followed->is_due_again, false)) {
       enqueue(followed);
     } else {
-      if (is_concluded) followed->is_overdue = followed->is_awaited = false;
+      if (is_concluded)
+        followed->is_overdue = followed->is_awaited = followed->has_proposal = false;
       look_at(followed, next_look(*followed));
     }
     if (look_of(*followed) != before) on_change_(followed->model);
@@ -362,9 +370,10 @@ bool Follower::record(Followed& followed, const Report& report, SourceWatch::Pac
   followed.source_failures = failed ? followed.source_failures + 1 : 0;
   if (!failed) {
     lora::Listing listing = report.outcome.listing;
-    // While nothing answers the waiting requests, only files that are known to be new must settle.
+    // While nothing answers the waiting requests, new weights of unknown age need not settle. A new
+    // config alone still waits for them.
     if (pace == SourceWatch::Pace::kOverdue && !followed.is_loaded && !listing.age)
-      listing.age = lora::kListedAgeMax;
+      listing.age = kSettleTime;
     followed.watch.see_files(report.outcome.revision, listing, pace, now);
     if (!followed.used_at) return true;
     Neighbours& neighbours = followed.agents->folders[followed.origin];

@@ -3,7 +3,7 @@
 //
 // A source is listed once in each interval, or hourly if its model is a folder's and quiet. It is
 // also listed when a gateway asks for that, and when idle workers wake. A look that finds nothing
-// new causes no reconcile. state/source_watch.h judges the listings, and look_queue.h orders them.
+// new causes no reconcile. state/source_watch.h judges the listings, and call_queue.h orders them.
 //
 // Each model stays with one agent while that works, because the revision of a directory may differ
 // between nodes. A source counts as missing only if other agents miss it too.
@@ -22,7 +22,7 @@
 
 #include "base/context.h"
 #include "base/task_group.h"
-#include "controllers/model/calls/look_queue.h"
+#include "controllers/model/calls/call_queue.h"
 #include "controllers/model/state/source_watch.h"
 #include "controllers/model/state/world.h"
 #include "protocol/worker/worker_client.h"
@@ -68,7 +68,7 @@ class Follower {
 
   struct Agents {
     std::vector<Url> addresses;
-    LookQueue<Ticket> queue;
+    CallQueue<Ticket> queue;
     std::map<std::string, Neighbours> folders;  // The key is Followed::origin.
   };
 
@@ -88,7 +88,7 @@ class Follower {
   void look_at(const FollowedPtr& followed, SteadyTime time);
   void enqueue(const FollowedPtr& followed);
   void start_looks(const AgentsPtr& agents);
-  Async<> run_look(LookLane lane, FollowedPtr followed);
+  Async<> run_look(CallLane lane, FollowedPtr followed);
   Task<Report> ask_agents(FollowedPtr followed);
   Task<Report> ask_agent(FollowedPtr followed, Url agent);
   Async<worker::ResolveOutcome> list(FollowedPtr followed, Url agent, std::string uri);

@@ -30,6 +30,7 @@ struct ListingAgent : http::Handler {
   struct Entry {
     std::string revision = "r1";
     std::string reason = {};
+    std::string weights = {};  // They change with the revision unless this is set.
     Duration delay = std::chrono::milliseconds(400);
   };
 
@@ -45,7 +46,7 @@ struct ListingAgent : http::Handler {
     }
     co_await clock.sleep_for(entry.delay);
     json::object answer{{"status", "success"}, {"revision", entry.revision}};
-    lora::put_listing({.weights = entry.revision}, answer);
+    lora::put_listing({.weights = entry.weights.empty() ? entry.revision : entry.weights}, answer);
     if (entry.reason.empty()) co_return http::json_response(200, encode_json(answer));
     answer = {{"status", "error"}, {"reason", entry.reason}, {"message", "no"}};
     if (entry.reason == "SourceDenied") answer["cause"] = lora::word_of(lora::Cause::kCredentials);
@@ -173,6 +174,18 @@ TEST_F(FollowerTest, ANewSourceThatComesWithAProposalIsListedAtOnce) {
   EXPECT_EQ(agent_.listings.size(), 10U);
 }
 
+TEST_F(FollowerTest, AProposalForASourceThatIsGoneWaitsForALook) {
+  add("a/x");
+  agent_.entries["s3://b/a/x"] = {.reason = "SourceNotFound"};
+  loop_.run_for(minutes(2));
+  ASSERT_FALSE(look("a/x").is_pending);
+  proposal_ = "set";
+  EXPECT_TRUE(look("a/x").is_pending);
+  loop_.run_for(seconds(1));
+  EXPECT_FALSE(look("a/x").is_pending);
+  EXPECT_EQ(look("a/x").state, SourceState::kGone);
+}
+
 TEST_F(FollowerTest, LooksAsSoonAsAWorkerHasWoken) {
   add("a/x");
   set_agents({});
@@ -185,6 +198,21 @@ TEST_F(FollowerTest, LooksAsSoonAsAWorkerHasWoken) {
   set_agents({"http://10.0.0.1:9090"});
   loop_.run_for(seconds(1));
   EXPECT_EQ(look("a/x").state, SourceState::kGone);
+}
+
+TEST_F(FollowerTest, OnlyNewWeightsOfUnknownAgeAreTakenAtOnceForAWaitingRequest) {
+  add("a/config");
+  add("a/weights");
+  loop_.run_for(seconds(31));
+  agent_.entries["s3://b/a/config"] = {.revision = "r2", .weights = "r1"};
+  agent_.entries["s3://b/a/weights"] = {.revision = "r2"};
+  for (const auto& [name, model] : models_) annotate(name, kinds::kLookAnnotation, "1");
+  loop_.run_for(seconds(1));
+  EXPECT_EQ(look("a/weights").revision, "r2");
+  loop_.run_for(seconds(30));
+  EXPECT_EQ(look("a/config").revision, "r1");
+  loop_.run_for(seconds(30));
+  EXPECT_EQ(look("a/config").revision, "r2");
 }
 
 TEST_F(FollowerTest, ARefusalMeansGoneOnlyWhileANeighbourIsReadable) {

@@ -8,11 +8,16 @@ namespace dynamod::controllers::model {
 
 namespace {
 
-constexpr std::size_t kResolvesPerAgent = 8;    // an agent also serves requests
-constexpr std::size_t kResolvesPerFleet = 128;  // all of them may read one store
+struct ResolveLimits {
+  std::size_t per_agent;  // An agent also serves requests.
+  std::size_t per_fleet;  // All agents may read one store.
+};
+
+constexpr ResolveLimits kAttendedLimits{8, 128};
 // Unattended calls leave room for new models, because a download keeps each of them for long.
-constexpr std::size_t kUnattendedPerAgent = kResolvesPerAgent * 3 / 4;
-constexpr std::size_t kUnattendedPerFleet = kResolvesPerFleet * 3 / 4;
+constexpr ResolveLimits kUnattendedLimits{6, 96};
+// These apply to a lane without a running call, because a store that hangs keeps slots for minutes.
+constexpr ResolveLimits kReserveLimits{16, 192};
 // A failure of the agent is reported only if the next agents fail too.
 constexpr unsigned kQuietAgentFailures = 2;
 constexpr double kResolveJitter = 0.1;
@@ -80,10 +85,15 @@ bool Resolver::has_agent(const std::string& fleet) const {
 }
 
 bool Resolver::is_busy(const std::string& fleet) const {
-  const auto is_wanted = [](const std::weak_ptr<Job>& job) { return !job.expired(); };
   const auto found = fleets_.find(fleet);
-  return found != fleets_.end() &&
-         (found->second->calls > 0 || std::ranges::any_of(found->second->waiting, is_wanted));
+  if (found == fleets_.end()) return false;
+  Queue& queue = *found->second;
+  queue.drop_forgotten_jobs();
+  return queue.calls.running() + queue.calls.waiting() > 0;
+}
+
+void Resolver::Queue::drop_forgotten_jobs() {
+  calls.erase_waiting([](const std::weak_ptr<Job>& job) { return job.expired(); });
 }
 
 // Returns the job for this version, or null. A job for another version is dropped.
@@ -133,54 +143,67 @@ void Resolver::submit(const std::string& fleet, const kinds::DynamoModel& model,
     caches.push_back(call.caches.front());
   const QueuePtr queue = queue_of(fleet);
   // Without agents nothing leaves the queue, so the jobs of edited models are dropped here.
-  if (queue->waiting.size() > 2 * jobs_.size())
-    std::erase_if(queue->waiting, [](const auto& waiting) { return waiting.expired(); });
-  const auto is_passed = [&call](const std::weak_ptr<Job>& waiting) {
-    const std::shared_ptr<Job> other = waiting.lock();
-    return !call.is_unattended && (!other || other->call.is_unattended);
-  };
-  const auto last = std::find_if_not(queue->waiting.rbegin(), queue->waiting.rend(), is_passed);
-  queue->waiting.emplace(last.base(), job);
+  if (queue->calls.waiting() > 2 * jobs_.size()) queue->drop_forgotten_jobs();
+  CallUrgency urgency = call.is_unattended ? CallUrgency::kInUse : CallUrgency::kAwaited;
+  if (job->failures > 0) urgency = CallUrgency::kFailing;
+  queue->calls.push({urgency, lane_origin(model, call.version.uri)}, job);
   start_calls(queue);
 }
 
 // An agent whose cache may have the version comes first, and otherwise the least busy one. Equals
-// take turns, so a retry goes to another agent. Null if the job has to wait.
-std::shared_ptr<Resolver::Agent> Resolver::choose_agent(Queue& queue, Job& job) {
+// take turns, so a retry goes to another agent. Returns its index, or nothing if the job must wait.
+std::optional<std::size_t> Resolver::choose_agent(const Queue& queue, const Job& job,
+                                                  std::size_t lane_calls) {
   const auto& agents = queue.agents;
-  if (job.call.is_unattended && queue.calls >= kUnattendedPerFleet) return nullptr;
-  const std::size_t calls_max = job.call.is_unattended ? kUnattendedPerAgent : kResolvesPerAgent;
-  while (!job.call.caches.empty()) {
-    const auto found = std::ranges::find(agents, job.call.caches.front(),
-                                         [](const auto& agent) { return agent->address.origin(); });
-    if (found != agents.end() && (*found)->calls >= calls_max) return nullptr;
-    job.call.caches.erase(job.call.caches.begin());
-    if (found != agents.end()) return *found;
+  ResolveLimits limits = job.call.is_unattended ? kUnattendedLimits : kAttendedLimits;
+  if (lane_calls == 0) limits = kReserveLimits;
+  if (queue.calls.running() >= limits.per_fleet) return std::nullopt;
+  const auto if_free = [&](std::size_t index) {
+    return agents[index]->calls < limits.per_agent ? std::optional(index) : std::nullopt;
+  };
+  for (const std::string& cache : job.call.caches) {
+    const auto found =
+        std::ranges::find(agents, cache, [](const auto& agent) { return agent->address.origin(); });
+    if (found != agents.end()) return if_free(static_cast<std::size_t>(found - agents.begin()));
   }
   std::size_t best = queue.next_agent % agents.size();
   for (std::size_t step = 1; step < agents.size() && agents[best]->calls > 0; ++step) {
     const std::size_t other = (queue.next_agent + step) % agents.size();
     if (agents[other]->calls < agents[best]->calls) best = other;
   }
-  if (agents[best]->calls >= calls_max) return nullptr;
-  queue.next_agent = best + 1;
-  return agents[best];
+  return if_free(best);
 }
 
 void Resolver::start_calls(const QueuePtr& queue) {
-  while (!queue->waiting.empty() && !queue->agents.empty() && queue->calls < kResolvesPerFleet) {
-    std::shared_ptr<Job> job = queue->waiting.front().lock();
-    const std::shared_ptr<Agent> agent = job ? choose_agent(*queue, *job) : nullptr;
-    if (job && !agent) return;
-    queue->waiting.pop_front();
-    if (!job) continue;
-    ++queue->calls;
+  const auto has_room = [](const auto& agent) { return agent->calls < kReserveLimits.per_agent; };
+  while (queue->calls.running() < kReserveLimits.per_fleet &&
+         std::ranges::any_of(queue->agents, has_room)) {
+    std::size_t index = 0;  // The last job that may start has chosen this agent.
+    auto next = queue->calls.start_next(
+        [&](CallUrgency, std::size_t lane_calls, const std::weak_ptr<Job>& waiting) {
+          const std::shared_ptr<Job> job = waiting.lock();
+          const auto chosen = job ? choose_agent(*queue, *job, lane_calls) : std::nullopt;
+          index = chosen.value_or(index);
+          return !job || chosen.has_value();
+        });
+    if (!next) return;
+    std::shared_ptr<Job> job = next->second.lock();
+    if (!job) {
+      queue->calls.finish(next->first);
+      continue;
+    }
+    const std::shared_ptr<Agent> agent = queue->agents[index];
+    std::vector<std::string>& caches = job->call.caches;
+    const auto asked = std::ranges::find(caches, agent->address.origin());
+    if (asked == caches.end()) queue->next_agent = index + 1;
+    caches.erase(caches.begin(), asked == caches.end() ? asked : std::next(asked));
     ++agent->calls;
-    tasks_.spawn("resolve a source", call(queue, agent, std::move(job)));
+    tasks_.spawn("resolve a source", call(queue, std::move(next->first), agent, std::move(job)));
   }
 }
 
-Async<> Resolver::call(QueuePtr queue, std::shared_ptr<Agent> agent, std::shared_ptr<Job> job) {
+Async<> Resolver::call(QueuePtr queue, CallLane lane, std::shared_ptr<Agent> agent,
+                       std::shared_ptr<Job> job) {
   const ModelVersion version = job->call.version;
   const worker::WorkerAddress address(agent->address, job->model.ns);
   lora::SourceTerms terms = version.terms ? *version.terms : lora::SourceTerms();
@@ -195,16 +218,16 @@ Async<> Resolver::call(QueuePtr queue, std::shared_ptr<Agent> agent, std::shared
   auto asking = ask(address, version.uri, terms, hints);
   auto answered = co_await interruptible(interruption, std::move(asking));
   agent->running.erase(interruption);
-  --queue->calls;
+  queue->calls.finish(lane);
   --agent->calls;
   if (!answered) {
-    queue->waiting.emplace_front(job);
+    queue->calls.push_front(lane, job);
     start_calls(queue);
     co_return Result<>{};
   }
   worker::ResolveOutcome outcome = **std::move(answered);
   if (outcome.failure && !job->call.caches.empty() && may_be_cached(outcome.failure->reason)) {
-    queue->waiting.emplace_front(job);
+    queue->calls.push_front(lane, job);
     start_calls(queue);
     co_return Result<>{};
   }

@@ -1,13 +1,13 @@
 // Resolves sources: it asks one agent for the revision or the digest of a model's files, so that
 // all workers then load the same content. Calls are queued for each fleet (the workers of one base
-// model) and spread over its agents. A failure is recorded with a retry time; the planner submits
-// the retry.
+// model), in the lanes of call_queue.h, and spread over its agents. A failure is recorded with a
+// retry time; the planner submits the retry.
 #pragma once
 
-#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -17,6 +17,7 @@
 #include "base/context.h"
 #include "base/interruptible.h"
 #include "base/task_group.h"
+#include "controllers/model/calls/call_queue.h"
 #include "controllers/model/state/source_view.h"
 #include "controllers/model/state/worker_view.h"
 
@@ -70,10 +71,11 @@ class Resolver {
   };
 
   struct Queue {
-    std::deque<std::weak_ptr<Job>> waiting;
+    CallQueue<std::weak_ptr<Job>> calls;
     std::vector<std::shared_ptr<Agent>> agents;
     std::size_t next_agent = 0;
-    std::size_t calls = 0;
+
+    void drop_forgotten_jobs();
   };
 
   using QueuePtr = std::shared_ptr<Queue>;
@@ -83,10 +85,12 @@ class Resolver {
                                               const ModelVersion& version);
   std::shared_ptr<Job> add_job(const kinds::DynamoModel& model, Track track,
                                const ModelVersion& version);
-  [[nodiscard]] static std::shared_ptr<Agent> choose_agent(Queue& queue, Job& job);
+  [[nodiscard]] static std::optional<std::size_t> choose_agent(const Queue& queue, const Job& job,
+                                                               std::size_t lane_calls);
   void record_success(Job& job, worker::ResolveOutcome outcome);
   void start_calls(const QueuePtr& queue);
-  Async<> call(QueuePtr queue, std::shared_ptr<Agent> agent, std::shared_ptr<Job> job);
+  Async<> call(QueuePtr queue, CallLane lane, std::shared_ptr<Agent> agent,
+               std::shared_ptr<Job> job);
   Async<worker::ResolveOutcome> ask(worker::WorkerAddress address, std::string uri,
                                     lora::SourceTerms terms, worker::ResolveHints hints);
   void record_failure(Job& job, const worker::Outcome& outcome);

@@ -197,7 +197,7 @@ Startup Router::startup() const {
 
 Router::Counts Router::counts() const {
   const MutexLock lock(mutex_);
-  Counts counts{.models = catalogue_.accepted()};
+  Counts counts{.models = catalogue_.accepted(), .from_folders = catalogue_.count_from_folders()};
   for (const auto& [name, base] : listed_) {
     counts.workers += base->size();
     counts.usable_workers += base->usable();

@@ -52,6 +52,7 @@ class Router {
  public:
   struct Counts {
     std::size_t models = 0;
+    std::size_t from_folders = 0;  // Those that are not accepted count too.
     std::size_t workers = 0;
     std::size_t usable_workers = 0;
   };

@@ -43,6 +43,8 @@ class Catalogue {
     return {from_folders_.begin(), from_folders_.end()};
   }
 
+  [[nodiscard]] std::size_t count_from_folders() const { return from_folders_.size(); }
+
   [[nodiscard]] std::size_t accepted() const { return by_suffix_.size(); }
 
  private:

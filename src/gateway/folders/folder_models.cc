@@ -169,10 +169,15 @@ Async<> FolderModels::make_room() {
   std::erase_if(created_at_, [&](const auto& entry) {
     return now - entry.second > 2 * kFolderWriteLimit || shared_.router.find(entry.first);
   });
+  const auto has_room = [this](std::size_t count) {
+    return count + created_at_.size() <= shared_.options.folder_models_max;
+  };
+  // Copying the list for each new model would make a folder's first requests quadratic.
+  if (has_room(shared_.router.counts().from_folders)) co_return Result<>();
   std::vector<ModelPtr> models = shared_.router.from_folders();
   std::erase_if(models,
                 [this](const ModelPtr& one) { return deleted_.contains(one->version.uid); });
-  if (models.size() + created_at_.size() <= shared_.options.folder_models_max) co_return Result<>();
+  if (has_room(models.size())) co_return Result<>();
   const ModelPtr unused = longest_unused(shared_, models, context_.clock.wall());
   if (unused) co_return co_await remove(unused, "another model needs its room");
   co_return fail(Error::Kind::kTooLarge, fmt::format("all {} models from folders are in use",

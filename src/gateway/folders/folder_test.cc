@@ -140,5 +140,24 @@ TEST_F(LookupQueueTest, AFreeSlotGoesToTheTenantWithTheFewest) {
   EXPECT_EQ(queue_.start_next(now_).value().tenant, "z");
 }
 
+TEST_F(LookupQueueTest, AFolderThatHangsDelaysNoOther) {
+  for (const char* tenant : {"a", "b", "c", "d", "e"}) queue_names(tenant, 20);
+  std::size_t running = 0;
+  while (queue_.start_next(now_)) ++running;
+  ASSERT_EQ(running, kRunningLookupsMax);
+  for (const char* name : {"other/x", "other/y"})
+    ASSERT_FALSE(queue_.ask({"a", name, "c", "other/"}, now_));
+  EXPECT_EQ(queue_.start_next(now_).value().name, "other/x");
+  EXPECT_FALSE(queue_.start_next(now_));
+}
+
+TEST_F(LookupQueueTest, EveryOverdueLookRunsHoweverManySourcesAreGone) {
+  for (int count = 0; count < 2 * kMissBurst; ++count) {
+    const Lookup lookup{"t", std::to_string(count), "c", "", Lookup::Purpose::kOverdue};
+    ASSERT_FALSE(queue_.ask(lookup, now_)) << count;
+    queue_.finish(queue_.start_next(now_).value(), {inference::ApiError{404}}, now_);
+  }
+}
+
 }  // namespace
 }  // namespace dynamod::gateway

@@ -42,6 +42,15 @@ std::optional<Lookup> LookupQueue::start_next(SteadyTime now) {
     const Account& account = entry.second;
     return account.waiting.empty() && account.running == 0 && account.paid_at <= now;
   });
+  // A folder whose store hangs may keep every slot, so each other folder can always run one lookup.
+  const auto has_slot = [this](const std::string& folder) {
+    return running_ < kRunningLookupsMax ||
+           std::ranges::none_of(
+               accounts_,
+               [&](const auto& entry) {
+                 return std::get<1>(entry.first) == folder && entry.second.running > 0;
+               });
+  };
   Account* next = nullptr;
   for (auto& [key, account] : accounts_) {
     while (!account.waiting.empty() && is_spent(account, account.waiting.front(), now)) {
@@ -49,9 +58,10 @@ std::optional<Lookup> LookupQueue::start_next(SteadyTime now) {
       account.waiting.pop_front();
     }
     const std::size_t fewest = next != nullptr ? next->running : kTenantRunningLookupsMax;
-    if (!account.waiting.empty() && account.running < fewest) next = &account;
+    if (!account.waiting.empty() && account.running < fewest && has_slot(std::get<1>(key)))
+      next = &account;
   }
-  if (next == nullptr || running_ == kRunningLookupsMax) return std::nullopt;
+  if (next == nullptr) return std::nullopt;
   Lookup lookup = std::move(next->waiting.front());
   next->waiting.pop_front();
   ++next->running;
@@ -63,7 +73,8 @@ void LookupQueue::finish(const Lookup& lookup, LookupResult result, SteadyTime n
   Account& account = accounts_.at(account_of(lookup));
   --account.running;
   --running_;
-  if (result.error && result.error->status != 503) {
+  // An overdue look is no guess, and refusing the next one would let deleted weights answer.
+  if (lookup.purpose == Lookup::Purpose::kFiles && result.error && result.error->status != 503) {
     account.paid_at = std::max(account.paid_at, now) + kMissCost;
     missed_at_.put(lookup.connection, now);
   }

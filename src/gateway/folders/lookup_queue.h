@@ -75,7 +75,8 @@ class LookupQueue {
   // lookups that ask() would now refuse get that error as their result.
   [[nodiscard]] std::optional<Lookup> start_next(SteadyTime now);
 
-  // Call it once for each lookup that has started. Any error but a 503 counts as a miss.
+  // Call it once for each lookup that has started. Any error but a 503 counts as a miss, unless
+  // the lookup is an overdue look.
   void finish(const Lookup& lookup, LookupResult result, SteadyTime now);
 
  private:

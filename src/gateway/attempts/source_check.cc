@@ -68,15 +68,20 @@ Duration SourceCheck::pause_limit() const {
 void SourceCheck::read(Attempt& attempt) {
   using enum lora::EndpointReason;
   const ModelPtr& model = exchange_.target.model;
+  if (!attempt.answer || !model) return;
   // The operator reads an interval's source when a worker has woken, and when its files are lost.
-  const bool may_be_replaced =
-      model && model->has_interval &&
-      (exchange_.record.has_awaited_waking() || model->declined_revision.empty());
-  if (!attempt.answer || (!is_from_folder() && !may_be_replaced)) return;
+  const bool is_followed =
+      is_from_folder() || (model->has_interval && (exchange_.record.has_awaited_waking() ||
+                                                   model->declined_revision.empty()));
+  // It also replaces a version that was never loaded, or reports why it cannot.
+  const bool awaits_first_load = model->is_on_demand && model->version.digest.empty() &&
+                                 !model->is_degraded && !exchange_.target.is_canary();
+  if (!is_followed && !awaits_first_load) return;
   Answer& answer = *attempt.answer;
   const auto refusal = placement::read_refusal(answer.response.status, answer.response.headers, "");
   if (!refusal) return;
-  if (refusal->kind == placement::Refusal::Kind::kRevoked || refusal->reason == kSourceChanged) {
+  if (refusal->reason == kSourceChanged ||
+      (is_followed && refusal->kind == placement::Refusal::Kind::kRevoked)) {
     is_outdated_ = true;
     if (is_final(attempt.result)) attempt.result = AttemptResult::kDeclined;
   } else if (is_from_folder() &&

@@ -48,6 +48,12 @@ std::string_view failure_in(const json::object& status) {
   return {};
 }
 
+bool has_degraded_condition(const json::object& status) {
+  return std::ranges::any_of(array_in(status, "conditions"), [](const json::value& item) {
+    return item.is_object() && text_in(item.get_object(), "type") == kinds::kDegradedCondition;
+  });
+}
+
 kube::Labels labels_in(const json::object& metadata) {
   kube::Labels labels;
   for (const auto& [key, value] : object_in(metadata, "labels")) {
@@ -190,6 +196,7 @@ std::optional<Model> read_model(const json::object& object, TextPool& texts) {
   model.rendezvous_key = placement::rendezvous_key(model.name);
   model.has_interval = spec.source && !spec.source->interval.empty();
   model.has_ready_endpoint = fields.ready_endpoints > 0;
+  model.is_degraded = has_degraded_condition(status);
   if (model.is_accepted) take_version(serving.stable, texts, model);
   if (model.is_on_demand && model.uri.empty()) {
     // A new pin leaves the URI as it was.

@@ -41,6 +41,7 @@ struct Model {
   bool has_ready_endpoint = false;
   bool has_interval = false;       // The operator accepts new files at its source by itself.
   bool is_scaled_to_zero = false;  // see kinds::Availability
+  bool is_degraded = false;        // The status has the condition Degraded.
   Startup startup = Startup::kDone;
   std::uint32_t copies_max = UINT32_MAX;
   std::int64_t observed_generation = 0;

@@ -501,6 +501,26 @@ TEST_F(FolderModelsTest, ADeclaredModelWithAnIntervalWaitsForItsLookAfterAWake) 
   EXPECT_EQ(api.count("patch dynamomodels"), 0);
 }
 
+TEST_F(FolderModelsTest, ARequestWaitsOnlyForTheReplacementOfAVersionThatWasNeverLoaded) {
+  options_.folders.clear();
+  declare("new");
+  declare("degraded", parsed(R"({"status":{"conditions":[{"type":"Degraded","status":"True"}]}})"));
+  const json::object version{{"digest", "sha256:" + std::string(64, '1')}};
+  declare("loaded", json::object{{"status", json::object{{"accepted", version}}}});
+  start_with_worker();
+  for (const char* name : {"degraded", "loaded"}) {
+    agents_[0].replies = {failed_load("SourceChanged")};
+    EXPECT_EQ(begin_and_wait(chat(name)).status, 502) << name;
+  }
+  agents_[0].replies = {failed_load("SourceChanged")};
+  ClientCall& call = begin(chat("new"));
+  loop.run_for(seconds(12));
+  EXPECT_FALSE(call.is_done) << call.body;
+  api.patch("dynamomodels", "ns", "new", parsed(R"({"status":{"accepted":{"revision":"r2"}}})"));
+  EXPECT_EQ(finish(call).status, 200);
+  EXPECT_EQ(agents_[0].seen.back().headers.get(placement::kRevisionHeader), "r2");
+}
+
 TEST_F(FolderModelsTest, AColdLoadFailsAsAFirstRequestWould) {
   start_with_worker();
   serve_first("acme/x");

@@ -49,7 +49,10 @@ Scene updated_on_demand() {
 
 Scene reported_as_failing(bool is_on_demand) {
   Scene scene;
-  if (is_on_demand) scene.make_on_demand();
+  if (is_on_demand) {
+    scene.make_on_demand();
+    scene.model.status.accepted->digest = "sha256:" + std::string(64, '1');
+  }
   scene.store();
   scene.demand.push_back({.pod_uid = "w-0-uid",
                           .source = source_hash("s3://b/x"),
@@ -144,6 +147,31 @@ TEST(Check, OnlyTheOperatorsOwnCallsChangeACondition) {
     scene.store();
     EXPECT_EQ(state_of(scene), one.state) << one.answers;
     EXPECT_TRUE(scene.model.status.accepted) << one.answers;
+  }
+}
+
+TEST(Check, AVersionThatWasNeverLoadedFailsOnlyIfThePresentFilesDo) {
+  const Failure invalid{EndpointReason::kInvalidAdapter, "the weights are cut"};
+  const Resolution found{.revision = "r2", .digest = "sha256:" + std::string(64, '2')};
+
+  const struct {
+    Resolution read;
+    bool is_degraded;
+  } cases[] = {{{}, false}, {found, false}, {{.failure = invalid}, true}};
+
+  for (const auto& one : cases) {
+    Scene scene = reported_as_failing(true);
+    scene.model.status.accepted->digest.clear();
+    answer_in_turn(scene, Track::kAccepted, "FFF");
+    ModelWorld world = scene.world();
+    Resolution& read = world.source.read = one.read;
+    read.since = kNow;
+    read.asked_request = read.answered_request =
+        lost_request(from_status(*scene.model.status.accepted));
+    const ModelReport report = report_model(world, decide(world, scene.now), scene.now, {});
+    EXPECT_EQ(kube::is_condition_true(report.status.conditions, kinds::kDegradedCondition),
+              one.is_degraded)
+        << &one - cases;
   }
 }
 

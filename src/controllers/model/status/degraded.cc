@@ -107,6 +107,18 @@ std::optional<Failure> update_failure(const ModelWorld& world, const ModelPlan& 
   return std::nullopt;
 }
 
+// A version that was never loaded takes the files that its source has now. That is no failure, and
+// gateways hold its requests until one is reported.
+bool takes_present_files(const ModelWorld& world, const ModelPlan& plan) {
+  if (!plan.accepted->digest.empty() || plan.check.state != CheckResult::State::kLoadsFailing ||
+      plan.check.failure.reason != EndpointReason::kSourceChanged)
+    return false;
+  if (plan.goal.versions.is_update) return !update_failure(world, plan);
+  const Resolution& read = world.source.read;
+  return std::ranges::count(plan.agenda.resolutions, Track::kRead) > 0 && !read.failure &&
+         read.revision.empty();
+}
+
 std::optional<Obstacle> failed_update(const ModelWorld& world, const ModelPlan& plan,
                                       const kinds::DynamoModelStatus& status) {
   const kinds::DynamoModel& model = *world.model;
@@ -192,7 +204,7 @@ std::optional<Obstacle> degradation(const ModelWorld& world, const ModelPlan& pl
   std::optional<Obstacle> found = sick_holders(world, plan);
   if (!found) found = lost_copies(world, plan, status);
   const bool lacks_usable_copy = found.has_value();
-  if (!found) found = check_finding(world, plan);
+  if (!found && !takes_present_files(world, plan)) found = check_finding(world, plan);
   if (!found || !(lacks_usable_copy || kinds::is_outage(found->reason))) {
     if (auto update = failed_update(world, plan, status)) found = std::move(update);
   }

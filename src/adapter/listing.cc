@@ -36,9 +36,12 @@ lora::Listing listing_of(lora::SourceScheme scheme, const Snapshot& snapshot, Wa
   Snapshot weights{.files = snapshot.files};
   if (snapshot.form == Snapshot::Form::kFiles)
     std::erase_if(weights.files, [](const SourceFile& file) { return file.name != kWeightsFile; });
-  return {.weights = revision_of(scheme, weights),
-          .age = age_of_newest(snapshot.files, now),
-          .weights_age = age_of_newest(weights.files, now)};
+  lora::Listing listing{.weights = revision_of(scheme, weights),
+                        .age = age_of_newest(snapshot.files, now),
+                        .weights_age = age_of_newest(weights.files, now)};
+  // The hub dates only the last commit, which need not have changed the weights.
+  if (scheme == lora::SourceScheme::kHf && listing.age) listing.weights_age = lora::kListedAgeMax;
+  return listing;
 }
 
 }  // namespace dynamod::adapter

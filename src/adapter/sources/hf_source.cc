@@ -12,6 +12,7 @@
 #include "base/document/json.h"
 #include "base/document/json_fields.h"
 #include "base/text/hash.h"
+#include "base/text/timestamp.h"
 
 namespace dynamod::adapter {
 
@@ -137,6 +138,7 @@ Result<HubListing> parse_hub_description(std::string_view text, std::string dire
   HubListing listing{.commit = std::string(text_in(object, "sha")), .files = {}, .names = {}};
   listing.directory = std::move(directory);
   listing.scope = scope;
+  if (const auto time = parse_time(text_in(object, "lastModified"))) listing.committed_at = *time;
   const bool plain = !listing.commit.empty() &&
                      listing.commit.find_first_not_of("0123456789abcdef") == std::string::npos;
   if (!plain) return fail(Error::Kind::kInvalid, "the hub's answer names no commit");
@@ -223,8 +225,9 @@ Async<Snapshot> HfSource::look_for(lora::SourceUri uri, HubScope scope) {
 Async<Snapshot> HfSource::look_at_hub(lora::SourceUri uri, HubScope scope) {
   const std::string what = hub_place(uri);
   const std::string repository = lora::hub_repository(uri);
-  const std::string target = fmt::format("/api/models/{}/revision/{}?expand=sha", repository,
-                                         percent_encode(revision(uri)));
+  const std::string target = fmt::format("/api/models/{}/revision/{}?expand=sha{}", repository,
+                                         percent_encode(revision(uri)),
+                                         scope == HubScope::kAdapter ? "&expand=lastModified" : "");
   CO_TRY(WebRequest asked, request(target));
   // huggingface_hub's own URIs have the directory after the revision.
   const bool may_end_in_directory =
@@ -256,6 +259,7 @@ Async<Snapshot> HfSource::look_at_hub(lora::SourceUri uri, HubScope scope) {
     if (file.size == 0 && scope == HubScope::kAdapter) {
       CO_TRY(file, co_await measure(std::move(file)));
     }
+    file.written_at = listing->committed_at;
     snapshot.files.push_back(std::move(file));
   }
   co_return snapshot;

@@ -24,10 +24,11 @@ struct HubListing {
   std::optional<SourceFile> signature = {};
   HubScope scope = HubScope::kAdapter;
   std::optional<SourceFile> chat_template = {};
+  std::optional<WallTime> committed_at = {};
 };
 
-// The answer of /api/models/<repository>/revision/<revision>?expand=sha: of the hub it is the
-// commit alone, of mirrors the files too. Pure. Error kInvalid.
+// The answer of /api/models/<repository>/revision/<revision>?expand=...: of the hub it is the
+// commit and its time, of mirrors the files too. Pure. Error kInvalid.
 [[nodiscard]] Result<HubListing> parse_hub_description(std::string_view text,
                                                        std::string directory = "", HubScope scope = HubScope::kAdapter);
 // Adds a page of /api/models/<repository>/tree/<commit>/<directory>. Pure. Error kInvalid.

@@ -4,10 +4,12 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "adapter/listing.h"
 #include "adapter/sources/expand_path.h"
 #include "adapter/sources/rate_limit.h"
 #include "adapter/sources/server_text.h"
 #include "adapter/sources/sources_fixture.h"
+#include "base/text/timestamp.h"
 
 namespace dynamod::adapter {
 namespace {
@@ -99,6 +101,25 @@ TEST_F(HfSourceTest, WaitsUntilTheRateLimitResets) {
   EXPECT_GE(loop.now() - start, std::chrono::seconds(602));
   web.look_faults = {limited(R"("api";r=0;t=3599)")};
   EXPECT_THAT(fetch("hf://org/a"), HasSubstr("it asks to wait 3600 s"));
+}
+
+TEST_F(HfSourceTest, TheTimeOfTheCommitTellsThatAnUploadHasEnded) {
+  serve_everywhere();
+  web.custom = [this](const std::string& place,
+                      const http::Request& request) -> std::optional<http::Response> {
+    if (!place.contains("/revision/")) return answer_as_hub(web, place);
+    const char* time =
+        request.target.contains("expand=lastModified") ? "2026-03-01T10:00:00.000Z" : "";
+    return http::json_response(200,
+                               fmt::format(R"({{"sha":"{}","lastModified":"{}"}})", kCommit, time));
+  };
+  HfSource source(web, [this] { return hub; }, nullptr);
+  const Snapshot snapshot =
+      loop.await(source.look(lora::parse_source_uri("hf://org/a").value())).value();
+  const lora::Listing listing =
+      listing_of(lora::SourceScheme::kHf, snapshot, parse_time("2026-03-01T10:00:25Z").value());
+  EXPECT_EQ(listing.age, std::chrono::seconds(25));
+  EXPECT_EQ(listing.weights_age, lora::kListedAgeMax);
 }
 
 TEST_F(HfSourceTest, FetchesADirectory) {

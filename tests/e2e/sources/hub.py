@@ -46,7 +46,7 @@ class Hub(http.server.BaseHTTPRequestHandler):
         if "/tree/" in self.path:
             return self.reply(200, json.dumps(self.tree(repository)).encode())
         if self.path.startswith("/api/"):
-            about = {"id": "/".join(repository.parts[-2:]), "sha": sha} if self.path.endswith("?expand=sha") else \
+            about = {"id": "/".join(repository.parts[-2:]), "sha": sha} if "?expand=sha" in self.path else \
                 self.describe(repository, sha)
             return self.reply(200, json.dumps(about).encode())
         file = repository / found[4]

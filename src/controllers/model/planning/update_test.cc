@@ -141,6 +141,24 @@ class UpdateTest : public ::testing::Test {
     step();
   }
 
+  // The source is deleted, and the agents unload their copies.
+  void lose_source() {
+    follow();
+    look_.state = SourceState::kGone;
+    agents_ = {{"w-0", {}}, {"w-1", {}}};
+    step();
+    ASSERT_EQ(kinds::assess(model_).reason, "SourceGone");
+  }
+
+  // The proposal makes the follower look, and it finds this revision.
+  void propose_returned_files(const std::string& revision) {
+    look_.is_pending = true;
+    propose({ProposalKind::kFiles});
+    EXPECT_TRUE(kinds::has_pending_request(model_));
+    look_at(revision);
+    EXPECT_TRUE(kinds::has_pending_request(model_));
+  }
+
   void update_and_roll_back() {
     propose({ProposalKind::kFiles});
     answer(2, "r2");
@@ -253,6 +271,63 @@ TEST_F(UpdateTest, ARefusalEndsWhenAnotherVersionIsAccepted) {
   EXPECT_FALSE(has_condition(kinds::kFetchFailedCondition));
 }
 
+TEST_F(UpdateTest, ARefusalEndsWhenAFirstVersionIsLoaded) {
+  model_ = lora("x").get();
+  agents_ = {{"w-0", {}}};
+  step();
+  propose({ProposalKind::kFiles});
+  answer(0, "", Failure{lora::EndpointReason::kInvalidAdapter, "NaN"});
+  step();
+  step();
+  ASSERT_TRUE(has_condition(kinds::kFetchFailedCondition));
+  agents_ = {{"w-0", {2, "r2"}}};
+  step();
+  EXPECT_EQ(accepted_digest(), content_number(2));
+  EXPECT_FALSE(has_condition(kinds::kFetchFailedCondition));
+}
+
+TEST_F(UpdateTest, AProposalForASourceThatIsStillGoneIsAnsweredAfterALook) {
+  lose_source();
+  look_.is_pending = true;
+  propose({ProposalKind::kFiles});
+  EXPECT_TRUE(kinds::has_pending_request(model_));
+  look_.is_pending = false;
+  step();
+  EXPECT_FALSE(kinds::has_pending_request(model_));
+  EXPECT_EQ(kinds::assess(model_).reason, "SourceGone");
+}
+
+TEST_F(UpdateTest, OtherFilesAtASourceThatWasGoneShowAsProgressAndServeOnlyWhenAccepted) {
+  lose_source();
+  propose_returned_files("r2");
+  answer(2, "r2");
+  EXPECT_FALSE(kinds::has_pending_request(model_));
+  EXPECT_TRUE(model_.status.gone);
+  EXPECT_EQ(kinds::assess(model_).health, kinds::Health::kProgressing);
+  step();
+  roll_out();
+  EXPECT_EQ(accepted_digest(), content_number(2));
+  EXPECT_FALSE(model_.status.gone);
+}
+
+TEST_F(UpdateTest, TheAnswerToAProposalOfTheDeletedContentEndsItsAbsence) {
+  lose_source();
+  propose_returned_files("r1 written again");
+  answer(1, "r1 written again");
+  EXPECT_FALSE(kinds::has_pending_request(model_));
+  EXPECT_FALSE(model_.status.gone);
+}
+
+TEST_F(UpdateTest, AnotherUriInPlaceOfOneThatIsGoneShowsAsProgress) {
+  lose_source();
+  model_.spec.source->uri = "s3://b/y";
+  ++model_.metadata.generation;
+  look_ = {};
+  propose({ProposalKind::kFiles});
+  EXPECT_TRUE(model_.status.gone);
+  EXPECT_EQ(kinds::assess(model_).health, kinds::Health::kProgressing);
+}
+
 TEST_F(UpdateTest, ARetryRepeatsALoadAndReadsNothing) {
   agents_["w-1"] = {};
   agents_["w-1"].failed = FailedOperation{{.source = source_hash("s3://b/x")},
@@ -306,6 +381,7 @@ TEST_F(UpdateTest, ADigestThatNobodyHasFailsAndLoadsNothing) {
   EXPECT_THAT(plan_->actions, ::testing::IsEmpty());
   EXPECT_EQ(accepted_digest(), content_number(1));
   EXPECT_TRUE(has_condition(kinds::kDegradedCondition));
+  EXPECT_EQ(kinds::assess(model_).reason, "DigestMismatch");
 }
 
 TEST_F(UpdateTest, AManifestTakesThePresentFilesWhenItsVersionIsLost) {

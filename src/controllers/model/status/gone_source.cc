@@ -20,8 +20,14 @@ std::optional<kinds::GoneSource> gone_source(const ModelWorld& world,
                            before.revision != accepted->revision ||
                            (!before.digest.empty() && before.digest != accepted->digest);
   const bool has_files = !look.failure && !look.revision.empty();
+  // A read counts at once, because the status that answers a proposal precedes its record in
+  // `seen`.
+  const auto has_accepted_content = [&](const auto& files) {
+    return files.revision == look.revision && !files.digest.empty() &&
+           files.digest == accepted->digest;
+  };
   const bool is_uploaded_again =
-      look.revision == seen.revision && !seen.digest.empty() && seen.digest == accepted->digest;
+      has_accepted_content(seen) || has_accepted_content(world.source.read);
   const bool is_back = has_files && (look.revision == stored->revision ||
                                      look.revision == accepted->revision || is_uploaded_again);
   return is_replaced || is_back ? std::nullopt : stored;

@@ -98,6 +98,7 @@ Readiness resting_readiness(const ModelWorld& world, const kinds::Assessment& be
   if (model.spec.suspend && before.outlook() < Outlook::kRetried) return ready;
   if (before.ready->reason == Reason::kIdle) return {{before.ready->reason, before.ready->message}};
   if (before.outlook() == Outlook::kProgress) return untried;
+  if (model.status.gone && before.outlook() < Outlook::kRetried) return untried;
   // The pods were missing or unknown, which is no failure of the model.
   if (before.outlook() == Outlook::kAwaitsPods || before.reason == Reason::kEndpointDiscoveryFailed)
     return world.history.record && world.history.record->served ? ready : untried;
@@ -147,11 +148,11 @@ void keep_starting_endpoints(const ModelWorld& world, const ModelPlan& plan,
 bool put_idle_status(const ModelWorld& world, const ModelPlan& plan, WallTime now,
                      kinds::DynamoModelStatus& status) {
   const kinds::DynamoModel& model = *world.model;
-  if (model.metadata.deleting() || world.discovery_failure || status.gone ||
-      plan.goal.mode == Mode::kParked)
+  if (model.metadata.deleting() || world.discovery_failure || plan.goal.mode == Mode::kParked)
     return false;
   const kinds::Assessment before = kinds::assess(model);
-  if (!hides_status(world, kinds::assess(model, status), before)) return false;
+  const kinds::Assessment found = kinds::assess(model, status);
+  if (found.reason == Reason::kSourceGone || !hides_status(world, found, before)) return false;
   if (world.idle == IdleState::kWaking) keep_starting_endpoints(world, plan, status);
   if (stall(world)) return true;
 

@@ -65,8 +65,9 @@ bool awaits_check(const ModelWorld& world, const ModelPlan& plan) {
 // Repeats each request that has been acted on, or that the model's state makes pointless.
 void put_handled_requests(const ModelWorld& world, const ModelPlan& plan,
                           kinds::DynamoModelStatus& status) {
-  const bool is_handled =
-      plan.goal.handles_request || plan.goal.mode == Mode::kParked || stall(world);
+  // The files of a source that was gone may have returned, which the pending look will show.
+  const bool stays_parked = plan.goal.mode == Mode::kParked && !world.source.look.is_pending;
+  const bool is_handled = plan.goal.handles_request || stays_parked || stall(world);
   const auto handled = [&](std::string_view annotation, bool is_pending, std::string_view stored) {
     const std::string_view value = world.model->metadata.annotation(annotation);
     return value.empty() || is_pending ? stored : cut_utf8(value, kinds::kHandledRequestBytesMax);

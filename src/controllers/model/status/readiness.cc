@@ -195,6 +195,29 @@ Readiness of_endpoints(const ModelWorld& world, const ModelPlan& plan,
       Scope::kEndpoints};
 }
 
+Readiness of_wanted_version(const ModelWorld& world, const ModelPlan& plan,
+                            const kinds::DynamoModelStatus& status) {
+  if (world.refusal) return {*world.refusal, Scope::kModel};
+  if (plan.listing.holds_back() && status.ready_endpoints == status.total_endpoints)
+    return {{word_of(kinds::Reason::kLoading),
+             "The previous version serves until Dynamo's frontend lists the new one"}};
+  std::optional<Readiness> placed = world.placement ? of_placement(world, plan) : std::nullopt;
+  return placed ? *std::move(placed) : of_endpoints(world, plan, status);
+}
+
+// status.gone stays until another version is accepted, but commands wait for that update and need
+// its progress or its failure.
+Readiness of_gone_model(const ModelWorld& world, const ModelPlan& plan,
+                        const kinds::DynamoModelStatus& status) {
+  if (plan.goal.mode != Mode::kActive || !plan.goal.versions.is_update)
+    return {{word_of(kinds::Reason::kSourceGone), gone_message(world)}, Scope::kModel};
+  Readiness update = of_wanted_version(world, plan, status);
+  if (update.status != ConditionStatus::kTrue && update.cause.reason != kinds::Reason::kLoading)
+    return update;
+  return {{word_of(kinds::Reason::kLoading),
+           "Its source was gone, so it is not served until the new version is loaded"}};
+}
+
 }  // namespace
 
 Readiness readiness(const ModelWorld& world, const ModelPlan& plan,
@@ -206,14 +229,7 @@ Readiness readiness(const ModelWorld& world, const ModelPlan& plan,
   }
   if (kinds::is_parked(world.model->metadata) && plan.goal.mode == Mode::kParked)
     return {{word_of(kinds::Reason::kKept), "It keeps its version, and is not served"}};
-  if (status.gone)
-    return {{word_of(kinds::Reason::kSourceGone), gone_message(world)}, Scope::kModel};
-  if (world.refusal) return {*world.refusal, Scope::kModel};
-  if (plan.listing.holds_back() && status.ready_endpoints == status.total_endpoints)
-    return {{word_of(kinds::Reason::kLoading),
-             "The previous version serves until Dynamo's frontend lists the new one"}};
-  std::optional<Readiness> placed = world.placement ? of_placement(world, plan) : std::nullopt;
-  return placed ? *std::move(placed) : of_endpoints(world, plan, status);
+  return status.gone ? of_gone_model(world, plan, status) : of_wanted_version(world, plan, status);
 }
 
 std::optional<Readiness> weights_readiness(const kinds::DynamoModelStatus& status) {

@@ -34,11 +34,12 @@ std::optional<Failure> canary_refusal(const ModelWorld& world, const CanaryResul
   return canary.resolve_failure;
 }
 
+// A first digest counts, because it shows that the source's files have been loaded after all.
 bool accepts_other_version(const ModelWorld& world, const ModelPlan& plan) {
   const auto& stored = world.status().accepted;
   if (!stored || !plan.accepted) return false;
   return stored->source_hash != plan.accepted->source_hash ||
-         (!stored->digest.empty() && stored->digest != plan.accepted->digest);
+         stored->digest != plan.accepted->digest;
 }
 
 }  // namespace

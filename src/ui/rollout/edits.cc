@@ -217,6 +217,9 @@ json::object edit_annotations(const kinds::DynamoModel& model,
     token += fmt::format(" {}{}", ui::kRefusedTokenWord, format_micro_time(*refused_at));
   json::object annotations;
   if (proposal) annotations[kinds::kReconcileAnnotation] = kinds::encode_proposal(*proposal, token);
+  // A first version that loads on demand gets no trial, so only this request checks its weights.
+  if (proposal && proposal->kind == ProposalKind::kFiles && !model.status.accepted)
+    annotations[kinds::kRetryAnnotation] = token;
   if (kinds::is_parked(model.metadata)) {
     annotations[kinds::kParkedAnnotation] = nullptr;
     // The generation stays the same, so only the answer to a request shows a current status.

@@ -181,6 +181,18 @@ TEST(Edits, OnlySetServesAKeptModelAgain) {
   EXPECT_FALSE(annotations.contains(kinds::kReconcileAnnotation));
 }
 
+TEST(Edits, TheFilesOfAFirstVersionAreCheckedAtOnce) {
+  kinds::DynamoModel model = ready_model();
+  const auto asks_for_check = [&](Proposed kind) {
+    return edit_annotations(model, kinds::Proposal{.kind = kind}, WallTime())
+        .contains(kinds::kRetryAnnotation);
+  };
+  EXPECT_FALSE(asks_for_check(Proposed::kFiles));
+  model.status.accepted.reset();
+  EXPECT_TRUE(asks_for_check(Proposed::kFiles));
+  EXPECT_FALSE(asks_for_check(Proposed::kCanaryFiles));
+}
+
 TEST(Edits, AProposalDoesNotReplaceAPendingOneForTheOtherVersion) {
   kinds::DynamoModel model = ready_model();
   EXPECT_FALSE(displaces_proposal(model, {.kind = Proposed::kCanaryFiles}));

@@ -34,6 +34,8 @@ class CountedStore(ThreadingHTTPServer):
         self.serve_files({path.name: path.read_bytes() for path in adapter.glob("adapter_*")})
         self.sent: list[int] = []  # the bytes of each answer with a file
         self.is_down = False
+        self.answers = threading.Event()  # Requests wait while it is clear.
+        self.answers.set()
         self.others: dict[str, dict[str, bytes]] = {}  # by prefix, without slashes
         self._versions = 0
 
@@ -65,6 +67,7 @@ class _Bucket(BaseHTTPRequestHandler):
 
     def do_GET(self) -> None:
         store, url = self.server, urlsplit(self.path)
+        store.answers.wait(WAIT_SECONDS)
         directory, _, name = url.path.rpartition("/")
         [prefix] = parse_qs(url.query).get("prefix", [directory.rpartition("/")[2]])
         files = store.others.get(prefix.strip("/"), store.files)

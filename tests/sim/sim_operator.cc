@@ -107,6 +107,7 @@ Task<> SimOperator::lead() {
                           metrics_};
     graphs.emplace(GraphOperator::Services{context, faults_, client_, events, gated_},
                    GraphOperatorOptions{.agent_image = "dynamod:test",
+                                        .agent_auth = {.operator_account = "system/operator"},
                                         .serving_facts = models.serving_facts()});
   }
   events.start();

@@ -40,6 +40,24 @@ class History:
         return cls(int(seed), Setting(*setting), tuple(steps))
 
 
+# Random steps seldom or never combine like this. The source has lost both the serving and the previous version.
+_ONLY_COPIES = "create m1 added OnDemand bucket good; overwrite m1 good; set m1; hush m1; overwrite m1 good; wait 25"
+FIXED = [
+    History.parse(f"{seed} simulation {caches} ample awake unwatched; {steps}")
+    for seed, (caches, steps) in enumerate(
+        [
+            ("own", f"scale 1; {_ONLY_COPIES}; evict; call m1; undo m1"),
+            ("own", f"scale 1; {_ONLY_COPIES}; update; call m1; undo m1"),
+            ("own", f"scale 4; {_ONLY_COPIES}; drain; call m1; undo m1"),
+            ("own", f"{_ONLY_COPIES}; restart; drain; call m1; undo m1"),
+            ("shared", "create m1 added All bucket good; miss m1"),
+            ("shared", f"{_ONLY_COPIES}; create m2 added All bucket good; miss m2; wait 130; call m1; undo m1"),
+        ],
+        start=1001,
+    )
+]
+
+
 def draw(fleet: str, seed: int, length: int, waits: bool = True) -> History:
     """Without `waits`, no step waits for a period of the product to pass."""
     chance = random.Random(f"{fleet} {seed}")

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Iterable
 from dataclasses import replace
+from pathlib import Path
 
 from expectations import HISTORY_LENGTH, RECOVERY, Expectation, Release, State
 from observer import Observer
@@ -244,6 +245,16 @@ class Player:
                 self._wake()  # On a cluster, only a running worker can erase a lasting volume.
             self.observer.check_erased(model, _ERASE_SECONDS)
 
+    def on_miss(self, model: Expectation) -> None:
+        """The model is deleted while no worker runs, and the operator restarts before they return."""
+        count = self.fleet.replicas
+        self.do_scale("0")
+        model.is_deleted = model.is_quiet = True
+        self._run(model, self.fleet.delete, lambda one: [one])
+        self.do_restart()
+        self.do_scale(str(count))
+        self.observer.check_erased(model, _ERASE_SECONDS)
+
     def on_hush(self, model: Expectation) -> None:
         model.is_quiet = True
 
@@ -313,7 +324,16 @@ class Player:
         if workers := list(self.fleet.workers()):
             self.fleet.evict(workers[0], is_graceful)
             self.await_workers(self.fleet.replicas, workers[:1])
-            self.observer.disk_rules.may_lose_disks = len(workers) == 1 or not is_graceful
+            # On one machine, a worker does not wait for one that is still starting.
+            is_last = len(workers) == 1 and self.fleet.setting.fleet != "simulation"
+            self.observer.disk_rules.may_lose_disks = is_last or not is_graceful
+
+    def do_drain(self) -> None:
+        """All workers that have files of their own are evicted at once. Only the simulation can do this."""
+        holders = [Path(cache).name for cache, versions in self.fleet.disks().items() if versions]
+        for pod in holders:
+            self.fleet.evict(pod, True)
+        self.await_workers(self.fleet.replicas, holders)
 
     def do_lose(self) -> None:
         """A node fails."""

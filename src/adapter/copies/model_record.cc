@@ -1,5 +1,5 @@
 // {"format":1,"reads":[{"source":"...","digest":"...","revision":"...",...}],"served":["..."],
-//  "names":{...},"namedAt":MS,"retired":["..."]}
+//  "names":{...},"namedAt":MS,"retired":["..."],"uid":"...","fleet":"..."}
 #include "adapter/copies/model_record.h"
 
 #include <algorithm>
@@ -144,6 +144,10 @@ std::string encode_record(const ModelRecord& record) {
     object["retired"] = json::array(record.retired.begin(), record.retired.end());
   }
   if (!record.loaded_for.empty()) object["loadedFor"] = record.loaded_for;
+  if (!record.owner.fleet.empty()) {
+    object["uid"] = record.owner.uid;
+    object["fleet"] = record.owner.fleet;
+  }
   return encode_json(object);
 }
 
@@ -159,6 +163,8 @@ ModelRecord decode_record(std::string_view text) {
     record.retired = texts_in(*object, "retired");
   }
   record.loaded_for = text_in(*object, "loadedFor");
+  record.owner.uid = text_in(*object, "uid");
+  record.owner.fleet = text_in(*object, "fleet");
   record.served.resize(std::min(record.served.size(), kServedVersionsMax));
   for (const json::value& entry : array_in(*object, "reads")) {
     auto read = entry.is_object() ? decode_read(entry.get_object()) : std::nullopt;

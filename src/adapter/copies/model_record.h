@@ -35,6 +35,14 @@ struct ContentRead {
   friend bool operator==(const ContentRead&, const ContentRead&) = default;
 };
 
+// It lets a cache ask an operator whether the model still exists.
+struct RecordOwner {
+  std::string uid = {};
+  std::string fleet = {};  // See placement::RetentionUpdate::fleet.
+
+  friend bool operator==(const RecordOwner&, const RecordOwner&) = default;
+};
+
 struct ModelRecord {
   std::vector<ContentRead> reads = {};   // newest first
   std::vector<std::string> served = {};  // the digests of the current and the previous version
@@ -42,6 +50,7 @@ struct ModelRecord {
   WallTime named_at = {};                 // The operator sent those names then.
   std::vector<std::string> retired = {};  // These digests were named, and not read since.
   std::string loaded_for = {};  // This is the model's UID, from add_load() until it has names.
+  RecordOwner owner = {};       // It is empty until an operator has called the cache.
 
   friend bool operator==(const ModelRecord&, const ModelRecord&) = default;
 };

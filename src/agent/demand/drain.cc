@@ -16,12 +16,13 @@ enum class DrainState : std::uint8_t { kWaiting, kDrained, kOverdue };
 
 // `engine_requests` is absent until the engine has reported them.
 DrainState drain_state(Adapters& adapters, const placement::DrainRequest& request, Duration waited,
-                       std::optional<std::size_t> engine_requests) {
+                       std::optional<std::size_t> engine_requests, bool are_files_needed) {
   using enum DrainState;
   if (adapters.readiness() == Readiness::kStarting || adapters.is_stalled()) return kDrained;
   const auto until = [waited](Duration limit) { return waited < limit ? kWaiting : kOverdue; };
   ResidentTable& table = adapters.slots().table();
-  if (table.copies().requests() > 0 || engine_requests > 0U) return until(kFinishLimit);
+  if (table.copies().requests() > 0 || engine_requests > 0U || are_files_needed)
+    return until(kFinishLimit);
   if (!engine_requests && waited < kEngineCountLimit) return kWaiting;
   if (table.moving_count() == 0) return engine_requests ? kDrained : kOverdue;
   return until(request.serve_limit ? Duration(*request.serve_limit) : kDrainLimit);
@@ -58,7 +59,9 @@ Task<bool> Drain::drain(placement::DrainRequest request) {
   co_await clock_.sleep_for(least);
   std::optional<std::size_t> engine_requests = 0;
   const auto state = [&] {
-    return drain_state(adapters_, request, clock_.now() - begun, engine_requests);
+    const SteadyTime now = clock_.now();
+    return drain_state(adapters_, request, now - begun, engine_requests,
+                       is_terminating_ && now < files_needed_until_);
   };
   const auto is_over = [&state] { return state() != DrainState::kWaiting; };
   for (;;) {

@@ -33,15 +33,20 @@ class Drain {
   // Both outlive the object.
   Drain(Clock& clock, Adapters& adapters) : clock_(clock), adapters_(adapters) {}
 
-  // Waits until the operator has released the copies that it moves and no request is in flight, or
-  // until the engine is down or stalled. Returns false at a time limit. A terminating worker
-  // refuses new requests from the request's serve limit on, and in any case before this returns.
+  // Waits until the operator has released the copies that it moves and the cache's files, and no
+  // request is in flight, or until the engine is down or stalled. Returns false at a time limit. A
+  // terminating worker refuses new requests from the request's serve limit on, and in any case
+  // before this returns.
   [[nodiscard]] Task<bool> drain(placement::DrainRequest request);
   // Refuses new requests for good, and waits for those in flight.
   Task<> shut_down();
 
   // A caller that may use the worker has seen its pod being deleted.
   void note_termination() { is_terminating_ = true; }
+
+  // The operator wants a terminating pod to stay for this long, because other workers may still
+  // need its files. Each call replaces the last one.
+  void delay_stop(Duration delay) { files_needed_until_ = clock_.now() + delay; }
 
   // Returns whether the worker must refuse new loads.
   [[nodiscard]] bool is_draining() const {
@@ -68,6 +73,7 @@ class Drain {
   Adapters& adapters_;
   Phase draining_;
   Phase closed_;
+  SteadyTime files_needed_until_ = {};
   bool is_terminating_ = false;
   bool is_shutting_down_ = false;
 };

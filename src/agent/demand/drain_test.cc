@@ -2,6 +2,7 @@
 #include "agent/demand/demand_fixture.h"
 #include "protocol/placement/capabilities.h"
 #include "protocol/placement/drain_request.h"
+#include "protocol/placement/retention.h"
 
 namespace dynamod::agent {
 namespace {
@@ -20,6 +21,11 @@ class PlannedStopTest : public DemandTest {
   void tell_of_termination(std::string_view path = placement::kHoldingsPath) {
     begin_call({.target = std::string(path),
                 .headers = {{std::string(placement::kTerminatingHeader), "true"}}});
+  }
+
+  void delay_stop(Duration delay) {
+    const std::string message = placement::encode_retention({.stop_delay = delay});
+    EXPECT_EQ(call("POST", "/v1/revocations", message).first, 200);
   }
 
   placement::HoldingsUpdate holdings() {
@@ -108,6 +114,34 @@ TEST_F(PlannedStopTest, CopiesThatCannotMoveHoldAnIdleWorkerOnlyForTheServeLimit
   loop.run_for(119s);
   EXPECT_FALSE(*hook);
   loop.run_for(2s);
+  EXPECT_TRUE(*hook);
+}
+
+TEST_F(PlannedStopTest, TheOperatorKeepsAPodForItsFilesBeyondTheServeLimit) {
+  tell_of_termination(placement::kRevocationsPath);
+  const auto hook = begin_hook();
+  for (int renewal = 0; renewal < 20; ++renewal) {
+    delay_stop(60s);
+    loop.run_for(30s);
+  }
+  EXPECT_FALSE(*hook);
+  EXPECT_TRUE(holdings().is_closed);
+  delay_stop(0s);
+  loop.run_for(1s);
+  EXPECT_TRUE(*hook);
+}
+
+TEST_F(PlannedStopTest, ADelayHoldsOnlyATerminatingPodAndEndsWithoutTheOperator) {
+  delay_stop(60s);
+  const auto before_restart = begin_hook();
+  loop.run_for(kDrainMin);
+  EXPECT_TRUE(*before_restart);
+
+  tell_of_termination();
+  const auto hook = begin_hook();
+  loop.run_for(50s);
+  EXPECT_FALSE(*hook);
+  loop.run_for(10s);
   EXPECT_TRUE(*hook);
 }
 

@@ -87,9 +87,10 @@ Async<http::Response> PlacementServer::handle(http::Request request) {
       Route{placement::kDrainPath, "GET", &PlacementServer::drain},
       Route{placement::kEngineLivePath, "GET", &PlacementServer::engine_live},
       Route{placement::kEngineReadyPath, "GET", &PlacementServer::engine_ready}};
-  // Only on these two routes does the guard vouch for the caller.
+  // Only on these routes does the guard vouch for the caller.
   if (request.headers.find(placement::kTerminatingHeader) &&
-      (request.path() == placement::kHoldingsPath || request.path() == worker::kLorasPath))
+      (request.path() == placement::kHoldingsPath || request.path() == worker::kLorasPath ||
+       request.path() == placement::kRevocationsPath))
     services_.drain.note_termination();
   const auto* route = std::ranges::find(kRoutes, request.path(), &Route::path);
   if (route == kRoutes.end()) co_return co_await services_.next.handle(std::move(request));
@@ -225,8 +226,10 @@ Async<http::Response> PlacementServer::revoke(http::Request request) {
   if (!update) co_return error_of(422, update.error().message);
   if (!uids.empty()) services_.leases.revoke(uids);
   placement::RetentionAnswer answer;
-  if (*update)
+  if (*update) {
+    services_.drain.delay_stop((*update)->stop_delay);
     answer = co_await services_.storage.retain(**std::move(update), services_.clock.now());
+  }
   co_return http::json_response(200, placement::encode_retention_answer(answer));
 }
 

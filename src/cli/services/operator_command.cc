@@ -11,6 +11,7 @@
 #include "base/broadcast.h"
 #include "base/system/process_doors.h"
 #include "base/system/processes.h"
+#include "base/text/hash.h"
 #include "base/with_timeout.h"
 #include "cli/services/cluster_session.h"
 #include "controllers/operator/operator_clients.h"
@@ -124,9 +125,11 @@ class OperatorProcess {
 
   // From the moment the gate opens until it closes or we are told to stop.
   Task<> lead() {
+    const std::string cluster =
+        sha256_hex(access_.server.origin() + access_.certificate_authority_pem);
     OperatorControllers controllers(
         {doors_.context(), *doors_.faults, clients_.acting(), worker_client_, *workers_,
-         source_policy_.policy()},
+         source_policy_.policy(), nullptr, cluster},
         options_, identity_);
     controllers.start();
     servers_.set_ready([&controllers] { return controllers.synced(); });

@@ -48,7 +48,7 @@ ModelOperator::ModelOperator(Services services, ModelOperatorOptions options)
               worker_changed(worker, names);
             }),
       placer_({services.context(), caches_, pool_, services.workers, services.events,
-               options_.observe.worker_port, services.local_cache},
+               options_.observe.worker_port, services.local_cache, services.cluster},
               [this](const kube::ObjectKey& model, Priority priority) { enqueue(model, priority); }),
       policy_(services.context(), caches_, options_.source_policy,
               [this](const kube::ObjectKey& model) { enqueue(model, Priority::kBackground); }),
@@ -209,6 +209,7 @@ void ModelOperator::pod_changed(const PodPtr& before, const PodPtr& now) {
     // Pods of the first list were there before this process, however late that list comes.
     if (!caches_.pods.synced()) pool_.inherit(pod.metadata.uid);
   }
+  if (now && (!before || before->metadata.uid != now->metadata.uid)) placer_.pod_appeared(*now);
   for (const PodPtr& side : {before, now}) {
     if (side) placer_.workers_changed(base_key(side->metadata));
   }

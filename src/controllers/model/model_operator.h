@@ -40,6 +40,7 @@ class ModelOperator {
     runtime::EventRecorder& events;
     worker::WorkerClient& workers;
     LocalCache local_cache = {};
+    std::string cluster = {};  // See RetentionLog::Services.
   };
 
   ModelOperator(Services services, ModelOperatorOptions options);

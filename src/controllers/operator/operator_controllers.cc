@@ -74,7 +74,7 @@ OperatorControllers::OperatorControllers(Services services, const OperatorOption
       events_({services.context(), services.client},
               {.controller = "dynamod.dev/operator", .instance = instance}),
       models_({services.context(), services.faults, services.client, events_, services.workers,
-               services.local_cache},
+               services.local_cache, services.cluster},
               model_options(options, services.source_policy)),
       tasks_(services.executor) {
   if (options.controllers == ControllerSet::kModel) return;

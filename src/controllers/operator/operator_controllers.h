@@ -28,6 +28,7 @@ class OperatorControllers {
     http::CurlTransport& worker_connections;  // below `workers`: one is kept for each of them
     kinds::CurrentSourcePolicy& source_policy;
     controllers::model::LocalCache local_cache = {};
+    std::string cluster = {};  // It tells this cluster from others that may share a cache volume.
   };
 
   // `instance` tells this process from others in the events it writes.

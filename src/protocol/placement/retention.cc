@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <utility>
 
 #include "base/document/json_fields.h"
@@ -14,6 +15,7 @@ namespace {
 
 // A model has an accepted version, a canary, five earlier versions and a few that are asked for.
 constexpr std::size_t kNamedDigestsMax = 16;
+constexpr std::int64_t kStopDelayMillisecondsMax = 600'000;
 
 json::array text_array(const std::vector<std::string>& texts) {
   json::array array(texts.begin(), texts.end());
@@ -69,7 +71,9 @@ std::string encode_retention(const RetentionUpdate& update) {
                          {"current", update.is_current},
                          {"fleet", update.fleet},
                          {"pod", update.pod},
-                         {"pods", text_array(update.pods)}};
+                         {"pods", text_array(update.pods)},
+                         {"stopDelayMs", update.stop_delay / std::chrono::milliseconds(1)},
+                         {"wantsUnnamed", update.wants_unnamed}};
   return encode_json(
       json::object{{"uids", text_array(update.deleted)}, {"retention", std::move(retention)}});
 }
@@ -87,7 +91,10 @@ Result<std::optional<RetentionUpdate>> read_retention(const json::object& body) 
                          .is_current = true_in(retention, "current"),
                          .fleet = std::string(text_in(retention, "fleet")),
                          .pod = std::string(text_in(retention, "pod")),
-                         .pods = texts_in(retention, "pods")};
+                         .pods = texts_in(retention, "pods"),
+                         .stop_delay = std::chrono::milliseconds(std::clamp<std::int64_t>(
+                             integer_in(retention, "stopDelayMs"), 0, kStopDelayMillisecondsMax)),
+                         .wants_unnamed = true_in(retention, "wantsUnnamed")};
   for (const json::value& entry : array_in(retention, "named")) {
     auto named = entry.is_object() ? decode_named(entry.get_object()) : std::nullopt;
     if (!named)
@@ -108,15 +115,19 @@ std::string encode_retention_answer(const RetentionAnswer& answer) {
   json::array evicted;
   for (const EvictedVersion& version : answer.evicted)
     evicted.emplace_back(json::object{{"uid", version.uid}, {"digest", version.digest}});
-  return encode_json(json::object{
-      {"status", "success"}, {"needsAll", answer.needs_all}, {"evicted", std::move(evicted)}});
+  return encode_json(json::object{{"status", "success"},
+                                  {"needsAll", answer.needs_all},
+                                  {"evicted", std::move(evicted)},
+                                  {"unnamed", text_array(answer.unnamed)}});
 }
 
 RetentionAnswer parse_retention_answer(std::string_view text) {
   const Result<json::value> value = decode_json(text);
   const json::object* object = value ? value->if_object() : nullptr;
   if (object == nullptr) return {};
-  RetentionAnswer answer{.needs_all = true_in(*object, "needsAll")};
+  RetentionAnswer answer{.needs_all = true_in(*object, "needsAll"),
+                         .unnamed = texts_in(*object, "unnamed")};
+  answer.unnamed.resize(std::min(answer.unnamed.size(), kUnnamedModelsMax));
   for (const json::value& entry : array_in(*object, "evicted")) {
     const json::object* version = entry.if_object();
     if (version == nullptr || !lora::is_content_digest(text_in(*version, "digest"))) continue;

@@ -2,6 +2,7 @@
 // answer. The message travels in POST /v1/revocations, beside the `uids` of deleted models.
 #pragma once
 
+#include <cstddef>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -47,9 +48,13 @@ struct RetentionUpdate {
   WallTime at = {};                       // It was sent then, by the operator's clock.
   bool is_first = false;                  // It starts at the beginning of the operator's log.
   bool is_current = false;                // It reaches the end of that log, and has `pods`.
-  std::string fleet = {};                 // It names the namespace and the base model.
+  std::string fleet = {};                 // It names the cluster, namespace and base model.
   std::string pod = {};                   // the UID of the recipient's pod, if it has one
   std::vector<std::string> pods = {};     // the UIDs of all pods of the fleet
+  // If the recipient's pod is terminating, it stays for this long, so that other workers can copy
+  // its files. The next message replaces this time.
+  Duration stop_delay = Duration::zero();
+  bool wants_unnamed = false;  // See RetentionAnswer::unnamed.
 
   friend bool operator==(const RetentionUpdate&, const RetentionUpdate&) = default;
 };
@@ -62,9 +67,13 @@ struct EvictedVersion {
   friend bool operator==(const EvictedVersion&, const EvictedVersion&) = default;
 };
 
+inline constexpr std::size_t kUnnamedModelsMax = 10'000;
+
 struct RetentionAnswer {
   bool needs_all = false;  // The agent has restarted, and lacks the beginning of the log.
   std::vector<EvictedVersion> evicted = {};  // since its last answer
+  // The cache has files for the fleet's models with these UIDs, and the log has not named them.
+  std::vector<std::string> unnamed = {};
 
   friend bool operator==(const RetentionAnswer&, const RetentionAnswer&) = default;
 };

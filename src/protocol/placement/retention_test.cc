@@ -33,7 +33,9 @@ TEST(Retention, AnUpdateSurvivesTheWireAndRevokesItsDeletedModels) {
       .is_current = true,
       .fleet = "ns/base",
       .pod = "p",
-      .pods = {"p", "q"}};
+      .pods = {"p", "q"},
+      .stop_delay = std::chrono::seconds(60),
+      .wants_unnamed = true};
   const std::string text = encode_retention(update);
   EXPECT_EQ(read_retention_text(text).value(), update);
   EXPECT_EQ(texts_in(decode_json(text).value().as_object(), "uids"), update.deleted);
@@ -52,7 +54,8 @@ TEST(Retention, RefusesWhatIsNoDigest) {
 }
 
 TEST(Retention, AnAnswerSurvivesTheWireAndAnOlderOneIsEmpty) {
-  const RetentionAnswer answer{.needs_all = true, .evicted = {{"a", digest_of_digit('1')}}};
+  const RetentionAnswer answer{
+      .needs_all = true, .evicted = {{"a", digest_of_digit('1')}}, .unnamed = {"b"}};
   EXPECT_EQ(parse_retention_answer(encode_retention_answer(answer)), answer);
   EXPECT_EQ(parse_retention_answer(R"({"status":"success"})"), RetentionAnswer());
 }

@@ -126,6 +126,7 @@ Async<placement::RetentionAnswer> WorkerClient::retain(WorkerAddress worker,
                                                        placement::RetentionUpdate update) {
   http::Request request =
       post_request(placement::kRevocationsPath, placement::encode_retention(update));
+  if (worker.is_terminating) request.headers.set(placement::kTerminatingHeader, "true");
   CO_TRY(const Answer answer, co_await call(std::move(worker), std::move(request), limits_.list));
   const Outcome outcome = meaning_of_answer({Call::kLoad, "", ""}, answer);
   if (!outcome.ok()) co_return fail(Error::Kind::kUnavailable, outcome.message);

@@ -2,6 +2,7 @@
 
 import http.client
 import json
+import time
 from urllib.parse import quote
 
 import pytest
@@ -54,3 +55,28 @@ def test_only_a_peer_gets_files_and_only_for_the_model_that_read_them(fleet):
     assert status("", own) == 401
     assert status(token_of("fleet-gateway"), own) == 403
     assert status(token_of("fleet-gateway", f"dynamod.dev/agent/{holder['metadata']['namespace']}"), own) == 403
+
+
+def test_holders_that_stop_together_wait_until_another_worker_has_their_files(tmp_path):
+    with CopyingFleet(tmp_path, EXAMPLES / "adapters" / "hello", workers=2) as fleet:
+        fleet.declare("rare", "OnDemand")
+        eventually(lambda: fleet.ask("rare"), "the first load")
+        digest = fleet.post("rare").headers["x-dynamod-digest"]
+        eventually(lambda: digest in fleet.status("rare"), "its digest in the status")
+        eventually(lambda: len(fleet.burst("rare")) == fleet.workers, "a copy on both workers")
+        holders = fleet.pods("worker")
+        fleet.store.others["rare"], _ = fleet.store.new_version()
+        patch = [{"op": "replace", "path": "/spec/components/0/replicas", "value": 3}]
+        fleet.kubectl("patch", "dgd/fleet", "--type=json", f"--patch={json.dumps(patch)}")
+        # Once it holds a model of all workers, the operator is in contact with it.
+        fleet.declare("common", "All")
+        eventually(lambda: json.loads(fleet.status("common")).get("readyEndpoints") == 3, "a third worker")
+
+        # A worker asks the source before it copies from a peer, so this makes the copy outlast an idle pod's stop.
+        fleet.store.answers.clear()
+        fleet.kubectl("delete", "--wait=false", *holders)
+        time.sleep(4)
+        fleet.store.answers.set()
+        eventually(lambda: not set(holders) & set(fleet.pods("worker")), "the end of both holders")
+        answer = fleet.post("rare")
+        assert (answer.status, answer.headers.get("x-dynamod-digest")) == (200, digest)

@@ -19,6 +19,8 @@ constexpr std::size_t kLogEntryBytes = 1200;
 constexpr Duration kDeletionBatchPause = std::chrono::milliseconds(50);
 constexpr Duration kNamesBatchPause = std::chrono::seconds(1);
 constexpr Duration kRetentionCallPeriod = std::chrono::seconds(30);
+// An agent's pod stays for at most this long after the last call, in case the operator has ended.
+constexpr Duration kStopDelayMax = 2 * kRetentionCallPeriod;
 // A cache takes names that are not repeated for those of a model whose deletion it has missed.
 constexpr Duration kNamesConfirmedEvery = std::chrono::days(1);
 // Deletions are kept for workers that are idle or unreachable. An entry takes about 500 bytes.
@@ -72,6 +74,14 @@ void RetentionLog::set_workers(const std::string& fleet, const std::vector<Worke
     for (const auto& [pod, cursor] : journal->cursors) cursor->knows_pods = false;
   }
   advance(journal);
+}
+
+void RetentionLog::stops_changed(const std::string& fleet) {
+  const JournalPtr journal = journal_of(fleet);
+  for (const auto& [pod, cursor] : journal->cursors) {
+    if (cursor->identity && cursor->identity->terminating) cursor->knows_pods = false;
+  }
+  journal->changed.notify_all();
 }
 
 void RetentionLog::model_changed(const std::string& fleet, const kinds::DynamoModel& model) {
@@ -205,8 +215,10 @@ Async<> RetentionLog::send(JournalPtr journal, std::shared_ptr<Cursor> cursor) {
 }
 
 Async<> RetentionLog::send_batch(JournalPtr journal, std::shared_ptr<Cursor> cursor) {
-  placement::RetentionUpdate update{
-      .at = services_.clock.wall(), .is_first = cursor->next == 0, .fleet = journal->fleet};
+  placement::RetentionUpdate update{.at = services_.clock.wall(),
+                                    .is_first = cursor->next == 0,
+                                    .fleet = services_.cluster + "/" + journal->fleet};
+  if (update.is_first && !journal->log.empty()) cursor->is_surveyed = false;
   auto entry = journal->log.lower_bound(cursor->next);
   for (std::size_t bytes = 0; bytes < kLogBytesPerCall && entry != journal->log.end(); ++entry) {
     bytes += wire_bytes_of(entry->second.names.probe);
@@ -234,12 +246,32 @@ Async<> RetentionLog::send_batch(JournalPtr journal, std::shared_ptr<Cursor> cur
   }
   const WorkerIdentity identity = *cursor->identity;
   update.pod = identity.pod_uid.str();
+  update.stop_delay =
+      std::min(services_.stop_delay(journal->fleet, identity.pod_uid), kStopDelayMax);
+  // On one machine, the cache also has the models that `serve` keeps outside the API server.
+  const bool surveys = update.is_current && !cursor->is_surveyed && !services_.local_cache;
+  update.wants_unnamed = surveys;
   CO_TRY(const placement::RetentionAnswer answer,
          co_await services_.workers.retain(identity.worker_address(), std::move(update)));
   cursor->next = answer.needs_all ? 0 : next;
+  if (surveys) cursor->is_surveyed = note_missed_deletions(journal, answer.unnamed);
   for (const placement::EvictedVersion& version : answer.evicted)
     report(version, identity.pod_name);
   co_return Result<>{};
+}
+
+// An agent reads files only for a model that an operator has seen, so a current watch knows each
+// of these models unless it is deleted.
+bool RetentionLog::note_missed_deletions(const JournalPtr& journal,
+                                         const std::vector<std::string>& uids) {
+  const auto& models = services_.caches.models;
+  if (models.contact().state != runtime::Contact::State::kConnected) return false;
+  const Position end = journal->end;
+  for (const std::string& uid : uids) {
+    if (models.count(kByUid, uid) == 0)
+      append(journal, {.names = {.uid = uid}, .deleted = kube::ObjectKey()});
+  }
+  return journal->end == end;
 }
 
 void RetentionLog::report(const placement::EvictedVersion& version, const Text& pod) {

@@ -3,7 +3,11 @@
 // changes are sent in batches and an agent that was away catches up.
 //
 // An agent that is up to date is still called now and then. That lets it trust the names that it
-// has, ask for the whole log after a restart, and report the versions that it had to evict.
+// has, ask for the whole log after a restart, and report the versions that it had to evict. Each
+// call also says how long its pod should stay once it is deleted; see second_copies.h.
+//
+// The log is lost with the process. So an agent that has got all of it reports the other models of
+// this fleet that its cache has, and those that no longer exist enter the log as deleted.
 #pragma once
 
 #include <cstdint>
@@ -35,7 +39,10 @@ class RetentionLog {
     Caches& caches;
     worker::WorkerClient& workers;
     runtime::EventRecorder& events;
+    std::function<Duration(const std::string& fleet, const Text& pod_uid)> stop_delay;
     LocalCache local_cache = {};  // If it is set, it is one more recipient of every fleet's log.
+    // It is part of each fleet's name in the caches, because two clusters may share a volume.
+    std::string cluster = {};
   };
 
   // Called when every recipient has confirmed the model's deletion.
@@ -46,6 +53,8 @@ class RetentionLog {
 
   // A new agent, or a restarted one, gets the whole log.
   void set_workers(const std::string& fleet, const std::vector<WorkerView>& workers);
+  // Tells the agents of terminating pods their delays again.
+  void stops_changed(const std::string& fleet);
   // Call for every change of a LoRA model. Delivery runs in the background.
   void model_changed(const std::string& fleet, const kinds::DynamoModel& model);
   // Call when its object is gone. An event names the workers that could not be told.
@@ -71,7 +80,8 @@ class RetentionLog {
     std::optional<WorkerIdentity> identity = {};  // It is empty for the local cache.
     bool answers = true;                          // If not, it is not called, but deletions wait.
     Position next = 0;                            // the first one that it has not confirmed
-    bool knows_pods = false;
+    bool knows_pods = false;   // It has been told of the pods, and of its own delay.
+    bool is_surveyed = false;  // Its cache has no model whose deletion it has missed.
     bool is_sending = false;
     bool has_failed = false;  // Its last call has failed.
   };
@@ -99,6 +109,8 @@ class RetentionLog {
   void advance(const JournalPtr& journal);
   Async<> send(JournalPtr journal, std::shared_ptr<Cursor> cursor);
   Async<> send_batch(JournalPtr journal, std::shared_ptr<Cursor> cursor);
+  // Returns whether it has found none, and can rely on that.
+  bool note_missed_deletions(const JournalPtr& journal, const std::vector<std::string>& uids);
   void report(const placement::EvictedVersion& version, const Text& pod);
 
   Services services_;

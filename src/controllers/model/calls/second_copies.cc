@@ -5,12 +5,13 @@
 #include <chrono>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "controllers/model/calls/named_digests.h"
 #include "controllers/model/planning/peers.h"
-#include "controllers/model/state/versions.h"
+#include "controllers/model/state/mode.h"
 
 namespace dynamod::controllers::model {
 
@@ -26,124 +27,227 @@ bool has_no_answer(const worker::ResolveOutcome& outcome) {
                              outcome.failure->reason == lora::EndpointReason::kTimeout);
 }
 
-void forget_departed(KnownDisks& disks, const std::vector<WorkerView>& workers) {
-  const auto has_left = [&](const Text& pod_uid) {
-    return std::ranges::count(workers, pod_uid, &WorkerView::pod_uid) == 0;
+const WorkerView* worker_with_uid(const std::vector<WorkerView>& workers, const Text& pod_uid) {
+  const auto found = std::ranges::find(workers, pod_uid, &WorkerView::pod_uid);
+  return found == workers.end() ? nullptr : &*found;
+}
+
+bool differ_for_copies(const std::vector<WorkerView>& before, const std::vector<WorkerView>& now) {
+  const auto facts = [](const WorkerView& worker) {
+    return std::tuple(worker.pod_uid, worker.terminating, worker.is_next_to_stop, worker.answers(),
+                      wait_for_heir(worker));
   };
-  std::erase_if(disks.holders, has_left);
-  std::erase_if(disks.probed, has_left);
+  return !std::ranges::equal(before, now, {}, facts, facts);
+}
+
+std::set<Text> stopping_pods(const std::vector<WorkerView>& workers) {
+  std::set<Text> pods;
+  for (const WorkerView& worker : workers) {
+    if (worker.terminating && worker.answers()) pods.insert(worker.pod_uid);
+  }
+  return pods;
+}
+
+worker::ResolveHints copy_hints(const KnownDisks& disks, const std::vector<WorkerView>& workers,
+                                const WorkerView& target) {
+  Holders holders;
+  for (const WorkerView& worker : workers) {
+    if (worker.is_reachable() && disks.holders.contains(worker.pod_uid))
+      holders.agents.push_back(&worker);
+  }
+  worker::ResolveHints hints;
+  hints.peers = hints_for(holders, target).peers;
+  hints.wants_digest = true;
+  return hints;
 }
 
 }  // namespace
 
-SecondCopies::SecondCopies(const Context& context, worker::WorkerClient& client, OnChange on_change)
+SecondCopies::SecondCopies(const Context& context, worker::WorkerClient& client,
+                           Listeners listeners)
     : context_(context),
       client_(client),
-      on_change_(std::move(on_change)),
+      listeners_(std::move(listeners)),
       tasks_(context.executor) {}
 
-void SecondCopies::set_workers(const std::string& fleet, const std::vector<WorkerView>& workers) {
-  std::map<Text, bool> pods;
-  for (const WorkerView& worker : workers) {
-    if (keeps_its_disk(worker)) pods.emplace(worker.pod_uid, worker.answers());
-  }
-  if (std::exchange(fleets_[fleet], pods) == pods) return;
-  const auto lacks_copy = [&](const FilesPtr& files) {
-    const auto copies = std::ranges::count_if(
-        files->disks.holders, [&](const Text& pod_uid) { return pods.contains(pod_uid); });
-    return files->fleet == fleet && std::cmp_less(copies, std::min(kDiskCopiesWanted, pods.size()));
+SecondCopies::FleetFiles& SecondCopies::fleet_of(const std::string& id) {
+  const auto [fleet, is_new] = fleets_.try_emplace(id);
+  if (is_new) fleet->second.id = id;
+  return fleet->second;
+}
+
+void SecondCopies::set_workers(const std::string& fleet, Workers workers) {
+  FleetFiles& known = fleet_of(fleet);
+  const Workers before = std::exchange(known.workers, std::move(workers));
+  if (!differ_for_copies(*before, *known.workers)) return;
+  const std::set<Text> stopping = stopping_pods(*known.workers);
+  const bool has_new_stop = !std::ranges::includes(stopping_pods(*before), stopping);
+  const auto has_left = [&known](const Text& pod_uid) {
+    return worker_with_uid(*known.workers, pod_uid) == nullptr;
   };
-  for (const auto& [model, versions] : models_) {
-    if (std::ranges::any_of(versions, lacks_copy)) on_change_(model);
+  for (const auto& [model, versions] : known.models) {
+    for (const FilesPtr& files : versions) {
+      if (has_new_stop) {
+        files->wanted.loaded.clear();
+        files->disks.probed.clear();
+      }
+      if (!stopping.empty()) {
+        files->disks.failures = 0;
+        files->is_paused = false;
+      }
+      std::erase_if(files->disks.probed, has_left);
+      if (std::erase_if(files->disks.holders, has_left) > 0 && files->wanted.copies > 1)
+        listeners_.on_model(model);
+      advance(files);
+    }
   }
+  listeners_.on_stops(fleet);
+}
+
+void SecondCopies::expect(const std::string& fleet, const kinds::DynamoModel& model) {
+  if (model.status.accepted) fleet_of(fleet).unreviewed.insert(model.metadata.key());
 }
 
 void SecondCopies::review(const std::string& fleet, ModelWorld& world) {
-  if (mode_of(world) != Mode::kActive || !world.workers) return;
+  FleetFiles& known = fleet_of(fleet);
   const kube::ObjectKey key = world.model->metadata.key();
-  const std::optional<placement::NamedDigests> named = named_digests(*world.model);
-  const std::vector<FilesPtr> before = std::exchange(models_[key], {});
-  for (const ServingVersion& serving : versions_to_protect(world, named && named->is_only_copy)) {
-    const auto known = std::ranges::find_if(before, [&](const FilesPtr& one) {
-      return one->fleet == fleet && one->digest == serving.version.digest;
+  const auto earlier = known.models.find(key);
+  const std::vector<FilesPtr> before =
+      earlier == known.models.end() ? std::vector<FilesPtr>() : earlier->second;
+  // The spec or the workers are unreliable, so the last review holds.
+  if (mode_of(world) == Mode::kIdle) return set_versions(known, key, before);
+  std::vector<FilesPtr> versions;
+  for (ProtectedVersion& wanted : versions_to_protect(world, named_digests(*world.model))) {
+    const auto same = std::ranges::find_if(before, [&](const FilesPtr& one) {
+      return one->wanted.version.digest == wanted.version.digest;
     });
-    const FilesPtr files = known != before.end()
-                               ? *known
-                               : std::make_shared<Files>(Files{key, fleet, serving.version.digest});
-    forget_departed(files->disks, *world.workers);
-    const bool may_search =
-        serving.may_be_lost || !std::ranges::all_of(*world.workers, keeps_its_disk);
-    // Any cache may evict the files before the next search.
-    if (!may_search) files->disks.probed.clear();
-    files->disks.holders.insert(serving.loaded.begin(), serving.loaded.end());
-    if (files->disks.holders.empty() && !may_search) continue;
-    models_[key].push_back(files);
+    const FilesPtr files = versions.emplace_back(
+        same != before.end()
+            ? *same
+            : std::make_shared<Files>(Files{&known, key, world.model->metadata.uid}));
+    files->disks.holders.insert(wanted.loaded.begin(), wanted.loaded.end());
+    files->wanted = std::move(wanted);
     for (const Text& pod_uid : files->disks.holders)
-      world.disk_copies.push_back({pod_uid, files->digest});
-    const SecondCopyPlan plan = plan_second_copy(serving, files->disks, *world.workers);
-    world.searches_disks = world.searches_disks || !plan.probes.empty();
-    start_calls(world, serving, plan, files);
+      world.disk_copies.push_back({pod_uid, files->wanted.version.digest});
+    if (advance(files) && files->wanted.may_be_lost) world.searches_disks = true;
   }
-  if (models_[key].empty()) forget(key);
+  set_versions(known, key, std::move(versions));
 }
 
-bool SecondCopies::lacks_holder(const kinds::DynamoModel& model) const {
-  const auto found = models_.find(model.metadata.key());
-  const auto is_unknown = [&](const std::optional<kinds::AcceptedVersion>& accepted) {
-    const auto is_held = [&](const FilesPtr& files) {
-      return files->digest == accepted->digest && !files->disks.holders.empty();
-    };
-    return accepted && !accepted->digest.empty() &&
-           (found == models_.end() || std::ranges::none_of(found->second, is_held));
-  };
-  return is_unknown(model.status.accepted) ||
-         (model.status.canary && is_unknown(model.status.canary->accepted));
+void SecondCopies::forget(const std::string& fleet, const kube::ObjectKey& model) {
+  if (const auto found = fleets_.find(fleet); found != fleets_.end())
+    set_versions(found->second, model, {});
 }
 
-void SecondCopies::start_calls(const ModelWorld& world, const ServingVersion& serving,
-                               const SecondCopyPlan& plan, const FilesPtr& files) {
-  if (files->probes > 0 || files->is_copying || files->is_paused) return;
-  const auto call_to = [&](const WorkerView& worker) {
-    return Call{.files = files,
-                .address = worker.worker_address(),
-                .uri = serving.version.uri,
-                .terms = demand_terms(serving.version),
-                .hints = {.uid = world.model->metadata.uid}};
-  };
-  for (const WorkerView* worker : plan.probes) {
-    Call probe = call_to(*worker);
-    probe.hints.listing_limit = Duration::zero();
-    ++files->probes;
-    submit({worker->pod_uid, Purpose::kProbe}, std::move(probe));
+void SecondCopies::set_versions(FleetFiles& fleet, const kube::ObjectKey& model,
+                                std::vector<FilesPtr> versions) {
+  for (const FilesPtr& files : std::exchange(fleet.models[model], versions)) {
+    if (std::ranges::count(versions, files) == 0) set_waits(*files, {});
   }
-  if (plan.target == nullptr) return;
-  Call copy = call_to(*plan.target);
-  copy.hints.peers = hints_for(holders_of(world, serving.version), *plan.target).peers;
-  copy.hints.wants_digest = true;
-  files->is_copying = true;
-  submit({plan.target->pod_uid, Purpose::kCopy}, std::move(copy));
+  if (versions.empty()) fleet.models.erase(model);
+  if (fleet.unreviewed.erase(model) > 0 && fleet.unreviewed.empty()) listeners_.on_stops(fleet.id);
 }
 
-void SecondCopies::submit(QueueKey key, Call call) {
-  const auto [queue, is_new] = queues_.try_emplace(key);
-  queue->second.push_back(std::move(call));
-  if (is_new) tasks_.spawn("keep second copies", drain(std::move(key)));
+void SecondCopies::set_waits(Files& files, std::vector<StopWait> waits) {
+  std::multiset<StopWait>& all = files.fleet->waits;
+  bool has_changed = false;
+  for (const StopWait& wait : waits) {
+    has_changed = has_changed || !all.contains(wait);
+    all.insert(wait);
+  }
+  for (const StopWait& wait : std::exchange(files.waits, std::move(waits))) {
+    all.erase(all.find(wait));
+    has_changed = has_changed || !all.contains(wait);
+  }
+  if (has_changed) listeners_.on_stops(files.fleet->id);
 }
 
+Duration SecondCopies::stop_delay(const std::string& fleet, const Text& pod_uid) const {
+  const auto found = fleets_.find(fleet);
+  if (found == fleets_.end()) return Duration::zero();
+  const FleetFiles& known = found->second;
+  const WorkerView* pod = worker_with_uid(*known.workers, pod_uid);
+  if (pod == nullptr || !pod->shares_files || (known.models.empty() && known.unreviewed.empty()))
+    return Duration::zero();
+  if (!pod->terminating) return kHeirWait;
+  Duration wait = Duration::zero();
+  for (const auto& [waiting, limit] : known.waits) {
+    if (waiting == pod_uid) wait = std::max(wait, limit);
+  }
+  for (const WorkerView& heir : *known.workers) {
+    if (!known.unreviewed.empty()) wait = std::max(wait, wait_for_heir(heir));
+  }
+  const SteadyTime now = context_.clock.now();
+  return std::max(wait - (now - pod->terminating_since.value_or(now)), Duration::zero());
+}
+
+bool SecondCopies::lacks_holder(const std::string& fleet, const kinds::DynamoModel& model) const {
+  const auto known = fleets_.find(fleet);
+  if (known == fleets_.end()) return false;
+  const auto found = known->second.models.find(model.metadata.key());
+  return found != known->second.models.end() &&
+         std::ranges::any_of(found->second, [](const FilesPtr& files) {
+           return files->wanted.copies > 1 && files->disks.holders.empty();
+         });
+}
+
+bool SecondCopies::advance(const FilesPtr& files) {
+  const std::vector<WorkerView>& workers = *files->fleet->workers;
+  // Any cache may evict the files before the next search.
+  if (!files->wanted.may_be_lost && std::ranges::all_of(workers, keeps_its_disk))
+    files->disks.probed.clear();
+  const SecondCopyPlan plan = plan_second_copy(files->wanted, files->disks, workers);
+  std::vector<StopWait> waits;
+  for (const WorkerView* worker : plan.awaited) waits.emplace_back(worker->pod_uid, plan.wait);
+  set_waits(*files, std::move(waits));
+  const auto submit = [&](QueueKey key) {
+    ++files->calls;
+    const auto [queue, is_new] = queues_.try_emplace(key);
+    queue->second.push_back(files);
+    if (is_new) tasks_.spawn("keep second copies", drain(std::move(key)));
+  };
+  if (files->calls == 0 && !files->is_paused) {
+    for (const WorkerView* worker : plan.probes) submit({worker->pod_uid, Purpose::kProbe});
+    if (plan.target != nullptr) submit({plan.target->pod_uid, Purpose::kCopy});
+  }
+  return !plan.probes.empty();
+}
+
+// A call is put together when its turn comes, because the workers may have changed meanwhile.
 Async<> SecondCopies::drain(QueueKey key) {
+  const bool is_copy = key.second == Purpose::kCopy;
   std::optional<worker::ResolveOutcome> silence;  // The rest of the queue would wait as long.
   while (!queues_.at(key).empty()) {
-    const Call call = std::move(queues_.at(key).front());
+    const std::weak_ptr<Files> queued = std::move(queues_.at(key).front());
     queues_.at(key).pop_front();
-    if (call.files.expired()) continue;
-    worker::ResolveOutcome outcome;
-    if (silence) {
-      outcome = *silence;
-    } else {
-      outcome = co_await client_.resolve(call.address, call.uri, call.terms, call.hints);
+    FilesPtr files = queued.lock();
+    if (!files) continue;
+    const Workers workers = files->fleet->workers;
+    const WorkerView* worker = worker_with_uid(*workers, key.first);
+    std::optional<worker::ResolveOutcome> outcome;
+    if (worker != nullptr && worker->answers() && !(is_copy && worker->terminating)) {
+      const ModelVersion version = files->wanted.version;
+      worker::ResolveHints hints;
+      if (is_copy) {
+        hints = copy_hints(files->disks, *workers, *worker);
+      } else {
+        hints.listing_limit = Duration::zero();
+      }
+      hints.uid = files->uid;
+      files.reset();
+      outcome = silence;
+      if (!outcome) {
+        outcome = co_await client_.resolve(worker->worker_address(), version.uri,
+                                           demand_terms(version), hints);
+      }
+      if (has_no_answer(*outcome)) silence = outcome;
+      files = queued.lock();
+      if (!files) continue;
     }
-    if (has_no_answer(outcome)) silence = outcome;
-    if (const FilesPtr files = call.files.lock()) record(key, files, outcome);
+    if (outcome) record(key, files, *outcome);
+    --files->calls;
+    advance(files);
+    if (files->wanted.may_be_lost) listeners_.on_model(files->model);
   }
   queues_.erase(key);
   co_return Result<>();
@@ -153,11 +257,7 @@ void SecondCopies::record(const QueueKey& key, const FilesPtr& files,
                           const worker::ResolveOutcome& outcome) {
   const auto& [pod_uid, purpose] = key;
   KnownDisks& disks = files->disks;
-  if (purpose == Purpose::kProbe) {
-    --files->probes;
-  } else {
-    files->is_copying = false;
-  }
+  if (worker_with_uid(*files->fleet->workers, pod_uid) == nullptr) return;
   if (!outcome.failure) {
     disks.holders.insert(pod_uid);
     disks.probed.insert(pod_uid);
@@ -170,14 +270,13 @@ void SecondCopies::record(const QueueKey& key, const FilesPtr& files,
     const unsigned doublings = std::min(disks.failures++, kCopyPauseDoublingsMax);
     tasks_.spawn("retry a second copy", resume(files, kFirstCopyPause * (1U << doublings)));
   }
-  if (files->probes == 0 || !outcome.failure) on_change_(files->model);
 }
 
 Async<> SecondCopies::resume(std::weak_ptr<Files> files, Duration pause) {
   co_await context_.clock.sleep_for(pause);
   if (const FilesPtr paused = files.lock()) {
     paused->is_paused = false;
-    on_change_(paused->model);
+    if (!advance(paused) && paused->wanted.may_be_lost) listeners_.on_model(paused->model);
   }
   co_return Result<>();
 }

@@ -44,17 +44,23 @@ Placer::Placer(Services services, Enqueue enqueue)
       resolver_(services.context(), services.workers,
                 [this](const kube::ObjectKey& model) { enqueue_(model, Priority::kNormal); }),
       retention_({services.context(), services.caches, services.workers, services.events,
-                  services.local_cache},
+                  [this](const std::string& fleet, const Text& pod_uid) {
+                    return second_copies_.stop_delay(fleet, pod_uid);
+                  },
+                  services.local_cache, services.cluster},
                  [this](const kube::ObjectKey& model) {
                    if (services_.caches.models.find(model)) enqueue_(model, Priority::kNormal);
                  }),
+      second_copies_(
+          services.context(), services.workers,
+          {.on_model =
+               [this](const kube::ObjectKey& model) { enqueue_(model, Priority::kBackground); },
+           .on_stops = [this](const std::string& fleet) { retention_.stops_changed(fleet); }}),
       frontend_lists_(services.context(), services.caches, services.workers,
                       [this](const kube::ObjectKey& model) { enqueue_(model, Priority::kNormal); }),
       tasks_(services.executor) {}
 
 void Placer::model_changed(const ModelPtr& before, const ModelPtr& now) {
-  if (before && (!now || now->metadata.uid != before->metadata.uid))
-    second_copies_.forget(before->metadata.key());
   const bool is_same = before && now && before->metadata.uid == now->metadata.uid &&
                        before->spec.base_model_name == now->spec.base_model_name;
   const bool was_placed = before && is_placed(*before);
@@ -64,7 +70,10 @@ void Placer::model_changed(const ModelPtr& before, const ModelPtr& now) {
   if (before && !is_same) {
     resolver_.forget(before->metadata.key());
     follower_.forget(before->metadata.key());
+    second_copies_.forget(find_or_add(*before).id, before->metadata.key());
   }
+  if (now && !is_same && now->spec.model_type == kinds::ModelType::kLora)
+    second_copies_.expect(find_or_add(*now).id, *now);
   if (now && is_placed(*now) && !stays_placed) {
     find_or_add(*now).ledger.set(now->metadata.key(), stored_entry(*now));
     if (services_.caches.watch_frontends()) tasks_.spawn("await frontends", await_frontends());

@@ -59,6 +59,7 @@ class Placer {
     runtime::EventRecorder& events;
     PortOverride worker_port;
     LocalCache local_cache = {};
+    std::string cluster = {};  // See RetentionLog::Services.
   };
 
   using Enqueue = std::function<void(const kube::ObjectKey& model, Priority priority)>;
@@ -72,6 +73,9 @@ class Placer {
   // Marks a fleet as stale after a change of a pod, an EndpointSlice or a worker's traits. `base`
   // is a base key, or a namespace for all of its base models.
   void workers_changed(const std::string& base);
+  // Call for every pod that is seen. Its cache may have the files of deleted models, even if its
+  // base model has no models any more.
+  void pod_appeared(const kube::Pod& pod);
   // Acts on those changes now. Otherwise a timer does, so that several are taken together.
   void refresh_scheduled();
 
@@ -97,8 +101,8 @@ class Placer {
     if (world.is_lora()) second_copies_.review(base_of(*world.model).id, world);
   }
 
-  [[nodiscard]] bool lacks_holder(const kinds::DynamoModel& model) const {
-    return second_copies_.lacks_holder(model);
+  [[nodiscard]] bool lacks_holder(const kinds::DynamoModel& model) {
+    return second_copies_.lacks_holder(find_or_add(model).id, model);
   }
 
   // Sets world.frontends if the workers are Dynamo's and use versioned names.
@@ -145,9 +149,7 @@ class Placer {
   Follower follower_{services_.context(), services_.workers,
                      [this](const kube::ObjectKey& model) { enqueue_(model, Priority::kNormal); }};
   RetentionLog retention_;
-  SecondCopies second_copies_{
-      services_.context(), services_.workers,
-      [this](const kube::ObjectKey& model) { enqueue_(model, Priority::kBackground); }};
+  SecondCopies second_copies_;
   FrontendLists frontend_lists_;
   TaskGroup tasks_;
 };

@@ -31,16 +31,6 @@ bool prefills_every_adapter(const Caches& caches, const WorkerView& worker) {
       });
 }
 
-// Returns nothing for a single worker, which has nobody to pass its files on to.
-std::set<Text> departing_pods(const Fleet& fleet) {
-  std::set<Text> pods;
-  for (const WorkerView& worker : fleet.workers()) {
-    if (fleet.workers().size() > 1 && worker.answers() && !keeps_its_disk(worker))
-      pods.insert(worker.pod_uid);
-  }
-  return pods;
-}
-
 bool concerns_all_models(const Fleet& before, const Fleet& after) {
   // A generation serves or stops as a whole, which concerns the copies on its other workers too.
   const bool generations_changed =
@@ -100,6 +90,13 @@ void Placer::workers_changed(const std::string& base) {
   }
 }
 
+// The cache of one machine gets every deletion from the operator itself.
+void Placer::pod_appeared(const kube::Pod& pod) {
+  const std::string base(pod.metadata.annotation(kinds::kBaseModelAnnotation));
+  if (base.empty() || services_.local_cache) return;
+  find_or_add({.metadata = {.ns = pod.metadata.ns}, .spec = {.base_model_name = base}});
+}
+
 // If pods may not be listed, the workers' own watch reports that.
 Async<> Placer::await_frontends() {
   co_await services_.caches.frontends.wait_answered();
@@ -124,7 +121,9 @@ void Placer::refresh_scheduled() {
   for (const std::string& id : std::exchange(scheduled_, {})) {
     PlacedBase& base = bases_.at(id);
     refresh(base);
-    if (services_.caches.models.count(kByBase, base.key) > 0) continue;
+    if (services_.caches.models.count(kByBase, base.key) > 0 ||
+        std::ranges::any_of(base.fleet.workers(), &WorkerView::has_agent_container))
+      continue;
     if (resolver_.is_busy(id) || !retention_.forget_if_idle(id)) {
       schedule(base, kUnusedBaseRecheck);
       continue;
@@ -189,6 +188,8 @@ std::vector<std::size_t> Placer::rebuild(PlacedBase& base) {
   for (WorkerView& worker : members.all) {
     if (base.idle == kinds::IdleState::kIdle) worker.is_in_service = false;
     worker.needs_every_copy = worker.is_prefill && prefills_every_adapter(caches, worker);
+    // The workers of one machine share their cache, and a new one may need an old one's memory.
+    if (services_.local_cache) worker.arrival = Arrival::kNotExpected;
     if (base.has_old_dynamo) worker.group = worker.key;
     static_cast<WorkerContact&>(worker) = services_.pool.contact_of(worker.pod_uid);
     if (worker.traits.host_slots != 0) worker.host_slots = worker.traits.host_slots;
@@ -205,11 +206,8 @@ std::vector<std::size_t> Placer::rebuild(PlacedBase& base) {
   report_warnings(base, std::move(members.warnings));
   resolver_.set_workers(base.id, base.fleet.workers());
   follower_.set_workers(base.id, base.fleet.workers());
-  second_copies_.set_workers(base.id, base.fleet.workers());
+  second_copies_.set_workers(base.id, base.fleet.shared());
   retention_.set_workers(base.id, base.fleet.workers());
-  // A worker that is leaving may have the only files of a model that has no copy in any engine.
-  if (!std::ranges::includes(departing_pods(before), departing_pods(base.fleet)))
-    enqueue_indexed(policy_key(base.key, PlacementPolicy::kOnDemand), Priority::kBackground);
 
   const auto enqueue_models_on = [&](const Text& pod_uid) {
     for (const kube::ObjectKey& model : base.ledger.models_on(pod_uid))

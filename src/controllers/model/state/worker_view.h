@@ -56,6 +56,14 @@ struct WorkerContact {
   friend bool operator==(const WorkerContact&, const WorkerContact&) = default;
 };
 
+// How far a pod has come, which says whether it is worth waiting for while it does not answer.
+enum class Arrival : std::uint8_t {
+  kNotExpected,  // One of its containers fails.
+  kUnscheduled,
+  kScheduled,  // It has a node, and no address yet.
+  kRunning,
+};
+
 struct WorkerView : WorkerIdentity, WorkerContact {
   Text origin;        // "http://10.0.1.5:9090"; "" without a pod IP
   Text container_id;  // Identifies the container that serves adapters; "" while it does not run.
@@ -64,6 +72,8 @@ struct WorkerView : WorkerIdentity, WorkerContact {
   bool has_agent_container = false;
   // An agent has served it, and the pod has not ended. Its copies outlive the agent's container.
   bool has_started_agent = false;
+  bool shares_files = false;  // Its agent has the token with which agents copy from each other.
+  Arrival arrival = Arrival::kNotExpected;
   bool is_prefill = false;
   std::string pod_message;  // why it is not ready
   // For a vLLM prefill worker, this names the group whose members can serve an adapter in its

@@ -13,6 +13,7 @@
 #include "kinds/worker/next_to_stop.h"
 #include "kinds/worker/pod_reading.h"
 #include "protocol/lora/log_excerpt.h"
+#include "protocol/placement/agent_token.h"
 #include "protocol/placement/rendezvous.h"
 
 namespace dynamod::controllers::model {
@@ -96,6 +97,30 @@ bool has_agent_container(const kube::Pod& pod) {
          std::ranges::any_of(pod.spec.init_containers, is_agent);
 }
 
+bool has_peer_token(const kube::Container& container) {
+  const auto is_variable = [](const kube::EnvVar& variable) {
+    return variable.name.view() == placement::kPeerTokenVariable && !variable.value.empty();
+  };
+  const auto has_flag = [](const std::string& word) { return word.contains("--peer-token-file"); };
+  return std::ranges::any_of(container.env, is_variable) ||
+         std::ranges::any_of(container.command, has_flag) ||
+         std::ranges::any_of(container.args, has_flag);
+}
+
+Arrival arrival_of(const kube::Pod& pod) {
+  const auto fails = [](const kube::ContainerStatus& container) {
+    const auto& [waiting, terminated] = container.state;
+    if (terminated) return terminated->exit_code != 0;
+    return waiting && waiting->reason != "ContainerCreating" &&
+           waiting->reason != "PodInitializing";
+  };
+  if (std::ranges::any_of(pod.status.init_container_statuses, fails) ||
+      std::ranges::any_of(pod.status.container_statuses, fails))
+    return Arrival::kNotExpected;
+  if (!pod.status.pod_ip.empty()) return Arrival::kRunning;
+  return pod.spec.node_name.empty() ? Arrival::kUnscheduled : Arrival::kScheduled;
+}
+
 // The group in which a vLLM prefill worker is covered by a sibling; nothing for other pods.
 std::optional<std::string> prefill_group(const kube::Pod& pod) {
   const auto label = [&](std::string_view name) { return std::string(pod.metadata.label(name)); };
@@ -146,6 +171,8 @@ WorkerView describe_worker(const kube::Pod& pod, PortOverride fixed) {
     worker.container_id = status->container_id;
   worker.pod_ready = kube::is_ready(pod);
   worker.has_agent_container = has_agent_container(pod);
+  worker.shares_files = serving != nullptr && has_peer_token(*serving);
+  worker.arrival = arrival_of(pod);
   worker.pod_message = unready_message(pod);
   worker.is_prefill = kinds::has_prefill_role(pod);
   worker.prefill_group = prefill_group(pod);

@@ -79,6 +79,45 @@ TEST(JoinMembers, KnowsWhetherAnAgentHasStarted) {
   }
 }
 
+TEST(JoinMembers, KnowsHowFarAPodHasCome) {
+  using Detail = kube::ContainerStateDetail;
+  using enum Arrival;
+
+  const struct {
+    const char* node;
+    const char* ip;
+    kube::ContainerState state;
+    Arrival arrival;
+  } cases[] = {
+      {"", "", {}, kUnscheduled},
+      {"n", "", {.waiting = Detail{.reason = "ContainerCreating"}}, kScheduled},
+      {"n", "10.0.0.1", {.waiting = Detail{.reason = "PodInitializing"}}, kRunning},
+      {"n", "10.0.0.1", {.terminated = Detail{.exit_code = 0}}, kRunning},
+      {"n", "10.0.0.1", {.terminated = Detail{.exit_code = 1}}, kNotExpected},
+      {"n", "10.0.0.1", {.waiting = Detail{.reason = "CrashLoopBackOff"}}, kNotExpected},
+      {"n", "", {.waiting = Detail{.reason = "ImagePullBackOff"}}, kNotExpected},
+  };
+
+  for (const auto& one : cases) {
+    kube::Pod coming = pod("w-0", one.ip);
+    coming.spec.node_name = one.node;
+    coming.status.init_container_statuses.push_back({.name = "init", .state = one.state});
+    EXPECT_EQ(join({coming}, {}).all.at(0).arrival, one.arrival) << &one - cases;
+  }
+}
+
+TEST(JoinMembers, KnowsWhetherAnAgentSharesFiles) {
+  kube::Pod agent = pod("w-0");
+  EXPECT_FALSE(join({agent}, {}).all.at(0).shares_files);
+  agent.spec.containers[0].env.push_back({.name = "DYNAMOD_PEER_TOKEN_FILE"});
+  EXPECT_FALSE(join({agent}, {}).all.at(0).shares_files);
+  agent.spec.containers[0].env[0].value = "/token";
+  EXPECT_TRUE(join({agent}, {}).all.at(0).shares_files);
+  agent.spec.containers[0].env.clear();
+  agent.spec.containers[0].args = {"--peer-token-file=/token"};
+  EXPECT_TRUE(join({agent}, {}).all.at(0).shares_files);
+}
+
 TEST(JoinMembers, QuotesOnlyTheErrorOfACrashedContainer) {
   kube::Pod crashed = pod("w-0");
   crashed.status.conditions.clear();

@@ -38,6 +38,8 @@ struct SourceJob {
   // Only a base model has this. It takes the place of Source::look().
   Lister list_model = {};
   std::string folder = {};  // If it is set, Source::look_in_folder() is asked with this root.
+  // A download from a peer has no owner, because it proves no access. It is for this model.
+  std::string copied_for = {};
 
   [[nodiscard]] Source& source() const { return *set->sources.at(parsed.scheme); }
 

@@ -401,7 +401,9 @@ Async<Fetched> Store::fetch_snapshot(FlightPtr flight) {
         TRY(made.cached, cache_.find(flight->fingerprint));
       }
       if (made.cached) return made;
-      TRY(auto partial, cache_.begin(flight->fingerprint, flight->progress->total_bytes));
+      const Job& job = flight->job;
+      TRY(auto partial, cache_.begin(flight->fingerprint, flight->progress->total_bytes,
+                                     job.owner.empty() ? job.copied_for : job.owner));
       if (partial) made.partial = std::make_shared<Partial>(*std::move(partial));
       return made;
     };

@@ -22,8 +22,7 @@ constexpr Duration kDirectoryLimit = std::chrono::seconds(2);
 
 // The digits of the content that a pin or its hint names; "" if it names none.
 std::string named_digest(const Pin& pin) {
-  const std::string& digest = pin.terms.digest.empty() ? pin.known_digest : pin.terms.digest;
-  return digest.substr(digest.find(':') + 1);
+  return hex_of_digest(pin.terms.digest.empty() ? pin.known_digest : pin.terms.digest);
 }
 
 // A revision identifies this agent's own content, whatever the hint says.
@@ -86,7 +85,7 @@ Task<Store::CopyResult> Store::fetch_copy(Job job, Pin pin, std::shared_ptr<Watc
 // Another process may have read a directory into this cache before its model existed. A model that
 // may read any path could name that copy itself, so it needs no record. Returns the new record.
 Task<std::optional<ContentRead>> Store::adopt_local_copy(Job job) {
-  const std::string digest = job.terms.digest.substr(job.terms.digest.find(':') + 1);
+  const std::string digest = hex_of_digest(job.terms.digest);
   ContentRead read = job.read_of(digest, content_revision(digest));
   if (!read.trust.empty() || !read.bounds.empty()) co_return std::nullopt;
   auto check = [this, digest, uri = lora::redact_uri(job.uri)] {
@@ -182,7 +181,8 @@ Async<Fetched> Store::copy_from(Job job, std::shared_ptr<PeerSource> peer,
     CO_CHECK(co_await access_.mark_private());
   }
   const auto set = std::make_shared<SourceSet>(SourceSet{.sources = {{job.parsed.scheme, peer}}});
-  const Job from_peer{job.uri, job.parsed, {}, set};
+  const Job from_peer{
+      .uri = job.uri, .parsed = job.parsed, .terms = {}, .set = set, .copied_for = job.owner};
   CO_TRY(Fetched fetched, co_await fetch_listed(from_peer, std::move(snapshot), std::move(watch)));
   if (fetched.adapter.digest != read.digest) {
     co_return fail(Error::Kind::kConflict, "its files do not have the digest that it offered");

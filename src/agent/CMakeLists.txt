@@ -11,7 +11,7 @@ dynamod_layer(agent
     copies/engine_slots_list.cc copies/eviction.cc copies/lifecycle.cc copies/resident_table.cc
     copies/work_tracker.cc
     demand/demand_loader.cc demand/drain.cc demand/holdings_feed.cc demand/leases.cc demand/load_line.cc demand/placement_server.cc
-    fetch/cache_keeper.cc fetch/first_load_log.cc fetch/failure_log.cc fetch/fetcher.cc fetch/file_holds.cc fetch/room_wait.cc
+    fetch/cache_keeper.cc fetch/failure_log.cc fetch/fetcher.cc fetch/file_holds.cc fetch/room_wait.cc
     group/group_cache.cc group/group_engine.cc group/group_follower.cc group/group_leader.cc group/members.cc group/sync_api.cc
     progress/engine_checks.cc progress/engine_reporter.cc progress/judge.cc progress/progress_monitor.cc progress/watched_transport.cc
     queue/admission.cc queue/waiting_requests.cc

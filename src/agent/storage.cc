@@ -7,10 +7,8 @@
 #include <unistd.h>
 
 #include "agent/fetch/cache_keeper.h"
-#include "agent/fetch/first_load_log.h"
 #include "base/system/files.h"
 #include "base/system/unique_fd.h"
-#include "base/text/hash.h"
 
 namespace dynamod::agent {
 
@@ -63,15 +61,6 @@ class DiskStorage final : public Storage {
     };
     CO_TRY(adapter::Fetched fetched, co_await with_room<adapter::Fetched>(std::move(start)));
     if (fetched.report.problems.empty()) {
-      if (!pin.owner.empty() && !pin.revision.empty() && pin.terms.digest.empty()) {
-        auto log = [root = store_.cache().root(),
-                    version = placement::Version{pin.owner, sha256_hex(uri), pin.revision,
-                                                 "sha256:" + fetched.adapter.digest}] {
-          log_first_load(root, version);
-          return Result<>();
-        };
-        (void)co_await offload(offload_, std::move(log));
-      }
       placement::SourceProbe probe{
           .uri = std::move(uri), .terms = pin.terms, .revision = fetched.adapter.revision};
       co_await keeper_.note_load(pin.owner, fetched.adapter.digest, std::move(probe));
@@ -88,8 +77,7 @@ class DiskStorage final : public Storage {
   }
 
   Task<std::vector<placement::Version>> earlier_first_loads() override {
-    auto read = [root = store_.cache().root()] { return unreported_first_loads(root); };
-    co_return co_await offload(offload_, std::move(read));
+    return keeper_.unnamed_loads();
   }
 
   Task<Replication> replicate(std::string digest) override {

@@ -39,8 +39,7 @@ class Storage {
   // Finds the revision to which a source points; see adapter::Store::resolve_for().
   [[nodiscard]] virtual Async<adapter::Resolved> resolve(std::string uri, adapter::Pin pin) = 0;
 
-  // Returns the first loads that an earlier agent may not have reported; see
-  // fetch/first_load_log.h.
+  // Returns the first loads that an earlier agent may not have reported.
   [[nodiscard]] virtual Task<std::vector<placement::Version>> earlier_first_loads() {
     co_return std::vector<placement::Version>();
   }

@@ -267,7 +267,8 @@ Result<> Cache::alias(const std::string& fingerprint, const std::string& digest)
   return write_whole(place("sources", fingerprint), digest);
 }
 
-Result<std::optional<Partial>> Cache::begin(const std::string& fingerprint, std::uint64_t bytes) {
+Result<std::optional<Partial>> Cache::begin(const std::string& fingerprint, std::uint64_t bytes,
+                                            const std::string& uid) {
   const std::string folder = place("partial", fingerprint);
   TRY(auto taken, lock_partial(folder));
   if (!taken) return std::nullopt;
@@ -278,7 +279,8 @@ Result<std::optional<Partial>> Cache::begin(const std::string& fingerprint, std:
     CHECK_OK(remove_tree(folder));
   CHECK_OK(make_folder(folder));
   TRY(const DiskFile guard, lock());
-  const std::string need = fmt::format("{} {}", bytes, options_.boot);
+  const std::string suffix = fmt::format("{} {}", model_tag(uid), options_.boot);
+  const std::string need = std::to_string(bytes) + suffix;
   CHECK_OK(note.resize(0));
   CHECK_OK(note.write(0, need));
   TRY(std::optional<Totals> totals, noted_totals(guard));
@@ -290,7 +292,7 @@ Result<std::optional<Partial>> Cache::begin(const std::string& fingerprint, std:
       // What has arrived stays counted, so that room is made only for the rest.
       const std::uint64_t here = before.empty() ? 0 : std::min(bytes, bytes_on_disk(folder));
       CHECK_OK(note.resize(0));
-      CHECK_OK(note.write(0, fmt::format("{} {}", here, options_.boot)));
+      CHECK_OK(note.write(0, std::to_string(here) + suffix));
       auto made = remove_locked(bytes - here);
       CHECK_OK(note.resize(0));
       if (!made) {  // what is here of it may be what is in the way

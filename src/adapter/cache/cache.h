@@ -12,6 +12,7 @@
 //   reads-1/                 what was read for which model, and which versions the operator has
 //   named (copies/record_files.h, retention.h)
 //   *-request-1              adapters that need another engine (room_request.h)
+//   machine-1                marks the cache of a data directory (copies/record_files.h)
 //   lock                     has the totals, so that a start counts nothing while there is room
 //
 // All of it is blocking: run it through an Offload. Any process may be killed at any instant.
@@ -131,14 +132,19 @@ class Cache {
   // As take(), without holding or verifying it.
   [[nodiscard]] Result<std::optional<CachedAdapter>> read(const std::string& digest) const;
   // Nothing when another process is fetching the same. Makes room for `bytes` first; kTooLarge when
-  // there is none.
+  // there is none. `uid` is that of the model for which it is fetched, or "".
   [[nodiscard]] Result<std::optional<Partial>> begin(const std::string& fingerprint,
-                                                     std::uint64_t bytes);
+                                                     std::uint64_t bytes,
+                                                     const std::string& uid = "");
   // Makes what is in `partial` visible, held by us. `about` needs no digest and folder. Where it is
   // more than was begun with (an archive), room is made for the rest; kTooLarge when there is none.
   [[nodiscard]] Result<CachedAdapter> publish(const Partial& partial,
                                               const std::string& fingerprint, CachedAdapter about);
   [[nodiscard]] Result<> discard(const Partial& partial) const;
+  // Discards the interrupted downloads that were last begun for these models. Returns the UIDs of
+  // those whose download still runs.
+  [[nodiscard]] Result<std::vector<std::string>> discard_downloads(
+      const std::vector<std::string>& uids) const;
 
   // What we hold, by digest; after a restart, what the last run held.
   [[nodiscard]] Result<std::set<std::string>> holds() const;
@@ -154,6 +160,8 @@ class Cache {
 
   // Returns the other agents that hold anything.
   [[nodiscard]] std::vector<Holder> other_holders() const;
+  // Call it only once the holder's engine has ended. Its journal stays.
+  [[nodiscard]] Result<> end_holds(const Holder& holder) const;
 
   // By use, the last used first.
   [[nodiscard]] Result<std::vector<CachedAdapter>> list() const;
@@ -227,6 +235,7 @@ class Cache {
   [[nodiscard]] Result<bool> surely_fit(const std::optional<Totals>& totals) const;
   Result<bool> all_fits();
   [[nodiscard]] Result<std::vector<std::string>> partials() const;
+  [[nodiscard]] static std::string model_tag(const std::string& uid);
   [[nodiscard]] static Result<std::optional<DiskFile>> lock_partial(const std::string& folder);
   [[nodiscard]] Result<std::vector<Partial>> broken_downloads() const;
   [[nodiscard]] WallTime last_use(const std::string& digest) const;

@@ -16,7 +16,8 @@ namespace dynamod::adapter {
 
 namespace {
 
-// Further sources are asked than one download needs, in case some have lost their version.
+// Further sources are asked than one download needs, in case some have lost their version. Each
+// one that has lost it adds another, so a long run of those takes few rounds of questions.
 constexpr std::size_t kSpareSourceQuestions = 3;
 
 bool is_local_copy(const CachedAdapter& adapter) {
@@ -34,6 +35,21 @@ CopyOrigin presumed_origin(const CachedAdapter& adapter, std::span<const CopyUse
   return {.directory = has_other_source ? "" : directory};
 }
 
+// Returns the models whose remote sources decide whether a copy has its presumed rank.
+std::vector<std::string> models_to_ask(std::span<const CopyUse> uses, const CopyOrigin& origin) {
+  const CopyRole role = strongest_role(uses);
+  const EvictionRank as_only_copy =
+      role == CopyRole::kServing ? EvictionRank::kNever : EvictionRank::kOnlyPrevious;
+  std::vector<std::string> uids;
+  if (!origin.directory.empty() || role < CopyRole::kPrevious ||
+      eviction_rank(uses, origin) == as_only_copy)
+    return uids;
+  for (const CopyUse& use : uses) {
+    if (use.role == role) uids.push_back(use.uid);
+  }
+  return uids;
+}
+
 // An archive is not unpacked to compare it. It must not have changed since the copy was made.
 bool path_has_content(const std::string& path, const CachedAdapter& adapter) {
   struct stat source{};
@@ -49,17 +65,20 @@ bool path_has_content(const std::string& path, const CachedAdapter& adapter) {
 
 // Each is the number of bytes that must go. Nodes often stay near their target of free space, so
 // named versions go only when it is missed by a fifth. A version that nothing else may bring back
-// to this machine goes only to let a download fit.
+// to this machine goes only to let a download fit. So does any such version in a data directory,
+// where no kubelet evicts pods for lack of space.
 struct Cache::Shortage {
   std::int64_t of_target = 0;
   std::int64_t of_urgent_target = 0;
   std::int64_t of_download = 0;
+  bool is_of_machine = false;
 
   [[nodiscard]] std::int64_t that_evicts(EvictionRank rank, const CachedAdapter& adapter) const {
     if (rank == EvictionRank::kNever) return 0;
     if (rank <= EvictionRank::kHistory) return of_target;
-    return is_local_copy(adapter) && rank >= EvictionRank::kServingLast ? of_download
-                                                                        : of_urgent_target;
+    if (rank == EvictionRank::kUnaskedServing) return of_download;
+    const bool is_spared = is_of_machine || is_local_copy(adapter);
+    return is_spared && rank >= EvictionRank::kServingLast ? of_download : of_urgent_target;
   }
 };
 
@@ -72,7 +91,8 @@ Result<Cache::Shortage> Cache::shortage(std::uint64_t used, std::uint64_t bytes_
   const auto wanted = static_cast<std::int64_t>(bytes_wanted);
   return Shortage{.of_target = wanted - spare,
                   .of_urgent_target = wanted - urgent,
-                  .of_download = wanted == 0 ? 0 : wanted - room};
+                  .of_download = wanted == 0 ? 0 : wanted - room,
+                  .is_of_machine = is_cache_of_machine(options_.root)};
 }
 
 // A directory is read only if it decides, and again only when its files have changed.
@@ -81,12 +101,14 @@ EvictionRank Cache::checked_rank(const CachedAdapter& adapter, const CopyUses& u
   CopyOrigin origin = presumed_origin(adapter, own);
   const EvictionRank presumed = eviction_rank(own, origin);
   if (origin.directory.empty()) {
-    if (presumed == EvictionRank::kNever || strongest_role(own) != CopyRole::kServing)
-      return presumed;
-    if (board_->is_attended())
-      return board_->answer_for(adapter.digest).value_or(true) ? presumed : EvictionRank::kNever;
-    // Nobody can ask. A directory is too easily overwritten even for a last resort.
-    return is_local_copy(adapter) ? EvictionRank::kNever : EvictionRank::kOnlyPrevious;
+    const SourceAnswer said =
+        board_->answer_for(adapter.digest).value_or(SourceAnswer::kHasContent);
+    if (said == SourceAnswer::kHasContent || models_to_ask(own, origin).empty()) return presumed;
+    if (strongest_role(own) == CopyRole::kPrevious) return EvictionRank::kOnlyPrevious;
+    // A directory is too easily overwritten even for a last resort.
+    return said == SourceAnswer::kCannotAsk && !is_local_copy(adapter)
+               ? EvictionRank::kUnaskedServing
+               : EvictionRank::kNever;
   }
   origin.has_content = false;
   const EvictionRank without = eviction_rank(own, origin);
@@ -102,13 +124,8 @@ EvictionRank Cache::checked_rank(const CachedAdapter& adapter, const CopyUses& u
 // Returns whether a remote source must answer before this copy may go. If so, it is asked.
 bool Cache::ask_source(const CachedAdapter& adapter, const CopyUses& uses) {
   const std::span<const CopyUse> own = uses_of(uses, adapter.digest);
-  std::vector<std::string> uids;
-  for (const CopyUse& use : own) {
-    if (use.role == CopyRole::kServing) uids.push_back(use.uid);
-  }
-  if (uids.empty() || !presumed_origin(adapter, own).directory.empty() || !board_->is_attended() ||
-      board_->answer_for(adapter.digest).has_value())
-    return false;
+  std::vector<std::string> uids = models_to_ask(own, presumed_origin(adapter, own));
+  if (uids.empty() || board_->answer_for(adapter.digest).has_value()) return false;
   board_->ask(adapter.digest, std::move(uids));
   return true;
 }
@@ -126,8 +143,8 @@ std::vector<Cache::Victim> Cache::choose_victims(const std::vector<CachedAdapter
   }
   std::vector<Victim> victims;
   std::int64_t asked_bytes = 0;
-  std::size_t spare_questions = 0;
-  while (!queue.empty() && spare_questions < kSpareSourceQuestions) {
+  std::size_t spare_questions = kSpareSourceQuestions;
+  while (!queue.empty() && spare_questions > 0) {
     auto next = queue.extract(queue.begin());
     const CachedAdapter& adapter = *next.mapped();
     const std::int64_t wanted = missing.that_evicts(next.key().first, adapter);
@@ -135,8 +152,9 @@ std::vector<Cache::Victim> Cache::choose_victims(const std::vector<CachedAdapter
     const EvictionRank rank = checked_rank(adapter, uses);
     if (std::exchange(next.key().first, rank) < rank) {
       queue.insert(std::move(next));
+      ++spare_questions;
     } else if (ask_source(adapter, uses)) {
-      if (freed + asked_bytes >= wanted) ++spare_questions;
+      if (freed + asked_bytes >= wanted) --spare_questions;
       asked_bytes += static_cast<std::int64_t>(adapter.bytes);
     } else if (rank < EvictionRank::kOnlyPrevious || asked_bytes == 0) {
       victims.push_back({.adapter = &adapter, .rank = rank});
@@ -205,8 +223,8 @@ Result<Cache::Removed> Cache::remove_locked(std::uint64_t bytes_wanted) {
     ++removed.adapters;
     removed.bytes += victim.adapter->bytes;
     for (const CopyUse& use : uses_of(survey.uses, victim.adapter->digest)) {
-      if (victim.rank == EvictionRank::kOnlyPrevious && use.role == CopyRole::kPrevious)
-        board_->report({.uid = use.uid, .digest = "sha256:" + victim.adapter->digest});
+      if (victim.rank >= EvictionRank::kOnlyPrevious && use.role == CopyRole::kPrevious)
+        note_evicted(options_.root, {.uid = use.uid, .digest = "sha256:" + victim.adapter->digest});
     }
   }
   CHECK_OK(forget_sources());

@@ -12,6 +12,7 @@
 #include "adapter/cache/cache.h"
 #include "adapter/cache/disk_space.h"
 #include "adapter/copies/record_files.h"
+#include "base/text/hash.h"
 
 namespace dynamod::adapter {
 
@@ -88,6 +89,12 @@ std::vector<Cache::Holder> Cache::other_holders() const {
   return holders;
 }
 
+Result<> Cache::end_holds(const Holder& holder) const {
+  TRY(const auto held, digests_in("holds/" + holder.agent));
+  for (const std::string& digest : held) CHECK_OK(remove_tree(holder.directory + "/" + digest));
+  return {};
+}
+
 Result<std::set<std::string>> Cache::all_held() const {
   const std::string folder = options_.root + "/holds";
   TRY(const auto agents, list_folder(folder));
@@ -145,6 +152,33 @@ Result<std::optional<DiskFile>> Cache::lock_partial(const std::string& folder) {
   TRY(const bool still_a_lock, file.is_in_place());
   if (!still_a_lock) return std::nullopt;
   return file;
+}
+
+// A download's lock has this between its size and the boot ID, where earlier releases ignore it.
+std::string Cache::model_tag(const std::string& uid) {
+  constexpr std::size_t kTagDigits = 32;
+  return uid.empty() ? "" : " for:" + sha256_hex(uid).substr(0, kTagDigits);
+}
+
+Result<std::vector<std::string>> Cache::discard_downloads(
+    const std::vector<std::string>& uids) const {
+  std::vector<std::string> running;
+  if (uids.empty()) return running;
+  TRY(const auto folders, partials());
+  for (const std::string& folder : folders) {
+    const std::string note = read_small(folder + kLock, kNoteSize).value_or("");
+    const auto uid = std::ranges::find_if(uids, [&note](const std::string& one) {
+      return !one.empty() && note.contains(model_tag(one));
+    });
+    if (uid == uids.end()) continue;
+    TRY(auto lock, lock_partial(folder));
+    if (lock) {
+      CHECK_OK(discard(Partial(folder, 0, *std::move(lock))));
+    } else {
+      running.push_back(*uid);
+    }
+  }
+  return running;
 }
 
 // What nobody goes on with, now ours.

@@ -59,6 +59,7 @@ enum class EvictionRank : std::uint8_t {
   kServing,
   kServingLast,  // See placement::NamedDigests::is_evicted_last.
   kOnlyPrevious,
+  kUnaskedServing,  // This process cannot ask its remote source.
   kNever,
 };
 

@@ -3,7 +3,7 @@
 // methods may be called from any thread.
 #pragma once
 
-#include <cstddef>
+#include <cstdint>
 #include <map>
 #include <mutex>
 #include <optional>
@@ -11,16 +11,20 @@
 #include <utility>
 #include <vector>
 
-#include "protocol/placement/retention.h"
+#include "base/system/clock.h"
 
 namespace dynamod::adapter {
 
-// An agent reports evicted versions within a minute, and other processes never do.
-inline constexpr std::size_t kEvictedVersionsMax = 256;
+// Says whether a model's source still has a copy's content. A later value overrides an earlier one.
+enum class SourceAnswer : std::uint8_t {
+  kHasContent,
+  kCannotAsk,  // This process lacks the model's URI or its credentials.
+  kLacksContent,
+};
 
 class EvictionBoard {
  public:
-  // Maps a digest to the UIDs of the models that serve it.
+  // Maps a digest to the UIDs of the models that need it.
   using Questions = std::map<std::string, std::vector<std::string>>;
 
   // Until this is called, nobody answers, so an eviction asks nothing.
@@ -29,16 +33,12 @@ class EvictionBoard {
     is_attended_ = true;
   }
 
-  [[nodiscard]] bool is_attended() const {
+  // Returns nothing if the sources must be asked.
+  [[nodiscard]] std::optional<SourceAnswer> answer_for(const std::string& digest) const {
     const std::scoped_lock lock(mutex_);
-    return is_attended_;
-  }
-
-  // Returns whether the sources still have this content, or nothing if they must be asked.
-  [[nodiscard]] std::optional<bool> answer_for(const std::string& digest) const {
-    const std::scoped_lock lock(mutex_);
+    if (!is_attended_) return SourceAnswer::kCannotAsk;
     const auto found = answers_.find(digest);
-    return found == answers_.end() ? std::nullopt : std::optional(found->second.has_content);
+    return found == answers_.end() ? std::nullopt : std::optional(found->second.answer);
   }
 
   void ask(const std::string& digest, std::vector<std::string> uids) {
@@ -51,10 +51,10 @@ class EvictionBoard {
     return std::exchange(questions_, {});
   }
 
-  void answer(const std::string& digest, bool has_content, SteadyTime until) {
+  void answer(const std::string& digest, SourceAnswer said, SteadyTime until) {
     const std::scoped_lock lock(mutex_);
     questions_.erase(digest);
-    answers_[digest] = {.has_content = has_content, .until = until};
+    answers_[digest] = {.answer = said, .until = until};
   }
 
   void expire_answers(SteadyTime now) {
@@ -62,27 +62,16 @@ class EvictionBoard {
     std::erase_if(answers_, [now](const auto& entry) { return entry.second.until <= now; });
   }
 
-  void report(placement::EvictedVersion version) {
-    const std::scoped_lock lock(mutex_);
-    if (evicted_.size() < kEvictedVersionsMax) evicted_.push_back(std::move(version));
-  }
-
-  [[nodiscard]] std::vector<placement::EvictedVersion> take_evicted() {
-    const std::scoped_lock lock(mutex_);
-    return std::exchange(evicted_, {});
-  }
-
  private:
-  struct SourceAnswer {
-    bool has_content = false;
+  struct TimedAnswer {
+    SourceAnswer answer = SourceAnswer::kLacksContent;
     SteadyTime until;
   };
 
   mutable std::mutex mutex_;
   bool is_attended_ = false;
   Questions questions_;
-  std::map<std::string, SourceAnswer> answers_;
-  std::vector<placement::EvictedVersion> evicted_;
+  std::map<std::string, TimedAnswer> answers_;
 };
 
 }  // namespace dynamod::adapter

@@ -20,14 +20,17 @@ constexpr std::size_t kHolderPodBytesMax = 4096;
 
 // A model that has nothing in this cache gets no record, so that a large catalogue does not slow
 // down a small cache. An agent stores the names when it has read something.
-Result<> store_names(const Cache& cache, const placement::NamedDigests& named, WallTime at) {
+Result<> store_names(const Cache& cache, const placement::NamedDigests& named,
+                     const placement::RetentionUpdate& update) {
   const ModelRecord stored = load_record(cache.root(), named.uid);
   const auto is_cached = [&cache](const std::string& digest) {
     return ::access(cache.folder_of(hex_of_digest(digest)).c_str(), F_OK) == 0;
   };
   if (stored == ModelRecord() && std::ranges::none_of(named.all(), is_cached)) return {};
-  return update_record(cache.root(), named.uid,
-                       [&named, at](ModelRecord& record) { set_names(record, named, at); });
+  return update_record(cache.root(), named.uid, [&named, &update](ModelRecord& record) {
+    set_names(record, named, update.at);
+    if (!update.fleet.empty()) record.owner = {named.uid, update.fleet};
+  });
 }
 
 // An agent that does not run may still have an engine, but not once its pod is gone.
@@ -39,10 +42,7 @@ Result<> end_holds_of_gone_pods(const Cache& cache, const placement::RetentionUp
     if (!holder.is_silent || !pod.starts_with(prefix) ||
         std::ranges::count(update.pods, pod.substr(prefix.size())) > 0)
       continue;
-    TRY(const std::vector<std::string> names, list_folder(holder.directory));
-    for (const std::string& name : names) {
-      if (is_digest(name)) CHECK_OK(remove_tree(holder.directory + "/" + name));
-    }
+    CHECK_OK(cache.end_holds(holder));
   }
   return {};
 }
@@ -61,9 +61,9 @@ Result<> apply_retention(Cache& cache, const placement::RetentionUpdate& update)
   const auto note = [&result](Result<> step) {
     if (result) result = std::move(step);
   };
-  for (const placement::NamedDigests& named : update.named)
-    note(store_names(cache, named, update.at));
+  for (const placement::NamedDigests& named : update.named) note(store_names(cache, named, update));
   for (const std::string& uid : update.deleted) note(mark_record_deleted(cache.root(), uid));
+  (void)cache.discard_downloads(update.deleted);  // An agent tries again, and reports the error.
   if (!update.pod.empty()) note(note_holder_pod(cache, update));
   if (update.is_current) note(end_holds_of_gone_pods(cache, update));
   if (has_deleted_records(cache.root())) {

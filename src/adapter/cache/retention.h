@@ -16,8 +16,8 @@
 namespace dynamod::adapter {
 
 // Stores the names and the deletions, ends the holds of agents whose pods are gone, and erases the
-// copies of deleted models that no engine holds and no other model has. It does as much as it can,
-// and returns the first error.
+// interrupted downloads of deleted models, and their copies that no engine holds and no other model
+// has. It does as much as it can, and returns the first error.
 [[nodiscard]] Result<> apply_retention(Cache& cache, const placement::RetentionUpdate& update);
 
 // The ages of copies count from the first sweep that has found them unnamed.

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <filesystem>
 #include <functional>
+#include <thread>
 #include <tuple>
 
 #include <gmock/gmock.h>
@@ -88,6 +89,22 @@ class CacheRetention : public ::testing::Test {
                                             .source = sha256_hex("file://" + path_of(uid))}}}));
   }
 
+  // Stores versions from one remote URI, of which the first serves and the second is the previous.
+  static void store_remote(Cache& cache, const std::string& uid, std::string_view versions) {
+    const std::string uri = "s3://bucket/" + uid;
+    for (const char version : versions) {
+      copy_into(cache, uri, version);
+      EXPECT_TRUE(cache.release(hex(version)));
+      EXPECT_TRUE(update_record(cache.root(), uid, [&](ModelRecord& record) {
+        add_read(record, {.source = sha256_hex(uri), .digest = hex(version)});
+      }));
+    }
+    EXPECT_TRUE(apply_retention(cache, {.named = {{.uid = uid,
+                                                   .serving = digests(versions.substr(0, 1)),
+                                                   .previous = digests(versions.substr(1)),
+                                                   .source = sha256_hex(uri)}}}));
+  }
+
   void erase(const std::string& uid) { EXPECT_TRUE(apply_retention(cache_, {.deleted = {uid}})); }
 
   [[nodiscard]] std::string cached() const {
@@ -160,6 +177,9 @@ TEST_F(CacheRetention, NamesThatNobodyRepeatsForAMonthBlockNoDownload) {
   EXPECT_FALSE(cache_.make_room(60));
   age_records();
   EXPECT_EQ(cached_after(kAnyAge), "a");
+  ASSERT_TRUE(mark_cache_of_machine(cache_.root()));
+  EXPECT_FALSE(cache_.make_room(60)) << "a data directory's cache has missed no deletion";
+  ASSERT_TRUE(remove_tree(cache_.root() + "/machine-1"));
   EXPECT_TRUE(cache_.make_room(60));
 }
 
@@ -207,6 +227,26 @@ TEST_F(CacheRetention, ADeletionErasesAllVersionsExceptThoseOfOtherModels) {
   EXPECT_TRUE(std::filesystem::exists(path_of("gone") + "/adapter_model.safetensors"));
 }
 
+TEST_F(CacheRetention, ADeletionErasesTheFilesWhileAnotherAgentSweeps) {
+  // Other models' records make each sweep long enough to overlap a deletion.
+  for (int other = 0; other < 50; ++other) read(std::to_string(other), "z");
+  Cache second({.root = cache_.root(), .bytes_max = 60, .agent = "second"});
+  ASSERT_TRUE(second.open());
+  for (int round = 0; round < 20; ++round) {
+    const std::string uid = fmt::format("m{}", round);
+    read(uid, "a");
+    name(uid, "a");
+    {
+      const std::jthread sweeping([&second](const std::stop_token& stop) {
+        while (!stop.stop_requested()) EXPECT_TRUE(Sweeper().sweep(second, std::nullopt));
+      });
+      ASSERT_TRUE(Sweeper().sweep(cache_, std::nullopt));
+      erase(uid);
+    }
+    ASSERT_EQ(cached(), "z");
+  }
+}
+
 TEST_F(CacheRetention, AnyLaterCallCompletesAnErasure) {
   read("m", "ab");
   ASSERT_TRUE(cache_.take(hex('b')));
@@ -248,7 +288,7 @@ TEST_F(CacheRetention, EvictsInTheOrderOfWhatWouldBeLost) {
     ASSERT_TRUE(cache_.make_room(wanted += 10));
     EXPECT_EQ(cached(), left);
   }
-  EXPECT_THAT(cache_.board().take_evicted(), IsEmpty());
+  EXPECT_THAT(take_evicted(cache_.root()), IsEmpty());
   ASSERT_TRUE(cache_.clear());
 
   const auto refused = cache_.make_room(60);
@@ -258,10 +298,12 @@ TEST_F(CacheRetention, EvictsInTheOrderOfWhatWouldBeLost) {
               HasSubstr("10 B of it are the only copies of serving versions. Raise"));
   EXPECT_EQ(cached(), "bc");
 
-  ASSERT_TRUE(cache_.make_room(50));
+  // Another process evicts it, as the check of `serve --watch` does.
+  ASSERT_TRUE(Cache({.root = cache_.root(), .bytes_max = 60}).make_room(50));
   EXPECT_EQ(cached(), "c");
-  EXPECT_THAT(cache_.board().take_evicted(),
+  EXPECT_THAT(take_evicted(cache_.root()),
               ElementsAre(placement::EvictedVersion{"overwritten", "sha256:" + hex('b')}));
+  EXPECT_THAT(take_evicted(cache_.root()), IsEmpty());
 }
 
 TEST_F(CacheRetention, AServingVersionGoesOnlyWhileItsDirectoryHasIt) {
@@ -299,6 +341,51 @@ TEST_F(CacheRetention, TheTargetOfFreeSpaceTakesNoOnlyCopyOfADirectory) {
   train("m", 'z');
   ASSERT_TRUE(Cache({.root = cache_.root(), .keep_free_percent = 100}).make_room(0));
   EXPECT_EQ(cached(), "bc");
+}
+
+TEST_F(CacheRetention, OnlyANodesTargetOfFreeSpaceTakesAPreviousVersionOfAStore) {
+  store_remote(cache_, "m", "ba");
+  Cache checker({.root = cache_.root(), .keep_free_percent = 200});
+  ASSERT_TRUE(mark_cache_of_machine(cache_.root()));
+  ASSERT_TRUE(checker.make_room(0));
+  EXPECT_EQ(cached(), "ab");
+  ASSERT_TRUE(remove_tree(cache_.root() + "/machine-1"));
+  ASSERT_TRUE(checker.make_room(0));
+  EXPECT_EQ(cached(), "b");
+}
+
+TEST_F(CacheRetention, AServingVersionWhoseSourceCannotBeAskedGoesLast) {
+  store_remote(cache_, "m", "a");
+  read("local", "bc");
+  name("local", "c", "b");
+  train("local", 'z');
+  ASSERT_TRUE(cache_.make_room(40));
+  EXPECT_EQ(cached(), "ac");
+  ASSERT_TRUE(cache_.make_room(50));
+  EXPECT_EQ(cached(), "c");
+}
+
+TEST_F(CacheRetention, ManyOverwrittenSourcesTakeFewRoundsOfQuestions) {
+  const std::string all = "abcdefghijklmnopqrstuvwxyz";
+  Cache cache({.root = cache_.root(), .bytes_max = 10 * all.size()});
+  for (const char version : all) store_remote(cache, {version}, std::string{version});
+  cache.board().take_questions_from_now();
+  for (int round = 0; round < 3; ++round) {
+    ASSERT_FALSE(cache.make_room(10));
+    for (const auto& [digest, uids] : cache.board().take_questions())
+      cache.board().answer(digest, SourceAnswer::kLacksContent, SteadyTime::max());
+  }
+  for (const char version : all) EXPECT_TRUE(cache.board().answer_for(hex(version))) << version;
+}
+
+TEST_F(CacheRetention, ADeletionDiscardsOnlyTheModelsOwnInterruptedDownload) {
+  const std::string own = cache_.begin(hex('a'), 10, "gone").value().value().folder();
+  const std::string other = cache_.begin(hex('b'), 10, "other").value().value().folder();
+  write_text(other + "/part", "arrived");
+  erase("gone");
+  EXPECT_FALSE(std::filesystem::exists(own));
+  ASSERT_TRUE(cache_.begin(hex('b'), 10).value());
+  EXPECT_TRUE(std::filesystem::exists(other + "/part"));
 }
 
 TEST(EvictionRanks, FollowTheStrongestUse) {

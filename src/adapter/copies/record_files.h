@@ -28,6 +28,26 @@ inline constexpr std::size_t kRecordsPerDirectoryMax = 256;
 [[nodiscard]] Result<> mark_record_deleted(const std::string& root, const std::string& uid);
 [[nodiscard]] bool has_deleted_records(const std::string& root);
 
+// Any process notes the previous versions that it has evicted, and the next agent that the operator
+// calls takes them. Errors are ignored.
+void note_evicted(const std::string& root, const placement::EvictedVersion& version);
+[[nodiscard]] std::vector<placement::EvictedVersion> take_evicted(const std::string& root);
+
+// The operator of a data directory updates its cache even while no worker runs. That cache misses
+// no deletion, so its names never expire.
+[[nodiscard]] Result<> mark_cache_of_machine(const std::string& root);
+[[nodiscard]] bool is_cache_of_machine(const std::string& root);
+
+// Returns the records of models that were loaded and that no operator has named since. It leaves
+// out what it cannot read.
+[[nodiscard]] std::vector<ModelRecord> unnamed_loads(const std::string& root);
+
+// Returns the UIDs of the fleet's models that have records, except for the `known` ones, whose
+// records are not read. It leaves out what it cannot read.
+[[nodiscard]] std::vector<std::string> other_models_of(const std::string& root,
+                                                       const std::string& fleet,
+                                                       const std::set<std::string>& known);
+
 struct RecordSurvey {
   struct File {
     std::string path;

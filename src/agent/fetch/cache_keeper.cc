@@ -30,11 +30,8 @@ constexpr std::size_t kSourceProbesAtOnce = 8;
 constexpr Duration kSourceAnswerLasts = std::chrono::seconds(10);
 constexpr Duration kChangedSourceAnswerLasts = std::chrono::minutes(10);
 
-placement::SourceProbe accepted_probe(const placement::NamedDigests& named,
-                                      const std::string& digest) {
-  const bool is_accepted =
-      !named.serving.empty() && adapter::hex_of_digest(named.serving.front()) == digest;
-  return is_accepted ? named.probe : placement::SourceProbe();
+bool is_serving(const placement::NamedDigests& named, const std::string& digest) {
+  return std::ranges::count(named.serving, "sha256:" + digest) > 0;
 }
 
 // A copy records its URI without secrets. That is enough if its model has read it on no terms.
@@ -61,26 +58,59 @@ Task<placement::RetentionAnswer> CacheKeeper::take(placement::RetentionUpdate up
   if (has_first_ && update.is_current) current_at_ = now;
   knows_fleet_ |= current_at_.has_value();
   sent_at_ = update.at;
+  fleet_ = update.fleet;
+  if (update.is_first) logged_.clear();
   is_due_ |= !update.named.empty() || !update.deleted.empty();
   for (placement::NamedDigests& named : std::exchange(update.named, {})) {
+    logged_.insert(named.uid);
     placement::NamedDigests& known = names_[*unstored_.insert(named.uid).first];
     known = std::move(named);
   }
   for (const std::string& uid : std::exchange(update.deleted, {})) {
     names_.erase(uid);
+    logged_.erase(uid);
     deleted_.add(uid);
+    downloading_.push_back(uid);
     unstored_.insert(uid);
   }
+  const bool wants_unnamed = update.wants_unnamed && has_first_;
   const AsyncMutex::Lock lock = co_await working_.lock();
   (void)co_await store(std::move(update));
-  co_return placement::RetentionAnswer{.needs_all = !has_first_,
-                                       .evicted = cache_.board().take_evicted()};
+  placement::RetentionAnswer answer{.needs_all = !has_first_};
+  if (wants_unnamed) {
+    auto find = [root = cache_.root(), fleet = fleet_, logged = logged_] {
+      return adapter::other_models_of(root, fleet, logged);
+    };
+    answer.unnamed = co_await offload(offload_, std::move(find));
+    answer.unnamed.resize(std::min(answer.unnamed.size(), placement::kUnnamedModelsMax));
+  }
+  if (!unowned_.empty()) co_await store_owners();
+  auto take_evicted = [this] { return adapter::take_evicted(cache_.root()); };
+  answer.evicted = co_await offload(offload_, std::move(take_evicted));
+  co_return answer;
+}
+
+// A record gets its owner with its names. This is for the models that have none, as when all their
+// files were refused.
+Task<> CacheKeeper::store_owners() {
+  std::set<std::string> uids = std::exchange(unowned_, {});
+  std::erase_if(uids, [this](const std::string& uid) { return names_.contains(uid); });
+  auto write = [root = cache_.root(), fleet = fleet_, uids = std::move(uids)] -> Result<> {
+    for (const std::string& uid : uids) {
+      if (adapter::load_record(root, uid) == adapter::ModelRecord()) continue;
+      CHECK_OK(adapter::update_record(
+          root, uid, [&](adapter::ModelRecord& record) { record.owner = {uid, fleet}; }));
+    }
+    return {};
+  };
+  (void)co_await offload(offload_, std::move(write));
 }
 
 // Adds what is not stored yet to `update`, and applies it.
 Async<> CacheKeeper::store(placement::RetentionUpdate update) {
   std::set<std::string> uids = std::exchange(unstored_, {});
   update.at = sent_at_;
+  update.fleet = fleet_;
   for (const std::string& uid : uids) {
     const auto named = names_.find(uid);
     if (named == names_.end()) {
@@ -100,11 +130,16 @@ Task<> CacheKeeper::note_read(std::string uid, bool may_be_new) {
   is_due_ |= may_be_new;
   if (deleted_.contains(uid)) unstored_.insert(uid);
   const auto named = names_.find(uid);
-  if (named == names_.end()) co_return;
-  auto write = [root = cache_.root(), names = named->second, at = sent_at_] -> Result<> {
+  if (named == names_.end()) {
+    if (!uid.empty() && unowned_.size() < kUnnamedLoadsMax) unowned_.insert(std::move(uid));
+    co_return;
+  }
+  auto write = [root = cache_.root(), names = named->second, at = sent_at_,
+                fleet = fleet_] -> Result<> {
     if (adapter::load_record(root, names.uid).names) return {};
-    return adapter::update_record(root, names.uid, [&names, at](adapter::ModelRecord& record) {
+    return adapter::update_record(root, names.uid, [&](adapter::ModelRecord& record) {
       if (!record.names) adapter::set_names(record, names, at);
+      record.owner = {names.uid, fleet};
     });
   };
   const Result<> written = co_await offload(offload_, std::move(write));
@@ -124,6 +159,20 @@ Task<> CacheKeeper::note_load(std::string uid, std::string digest, placement::So
   (void)co_await offload(offload_, std::move(write));
 }
 
+Task<std::vector<placement::Version>> CacheKeeper::unnamed_loads() {
+  auto read = [this] { return adapter::unnamed_loads(cache_.root()); };
+  const std::vector<adapter::ModelRecord> records = co_await offload(offload_, std::move(read));
+  std::vector<placement::Version> versions;
+  for (const adapter::ModelRecord& record : records) {
+    for (const adapter::ContentRead& load : record.reads) {
+      if (std::ranges::count(record.served, load.digest) > 0 && !load.revision.empty())
+        versions.push_back(
+            {record.loaded_for, load.source, load.revision, "sha256:" + load.digest});
+    }
+  }
+  co_return versions;
+}
+
 Task<> CacheKeeper::check_sources() {
   const AsyncMutex::Lock lock = co_await checking_.lock();
   const adapter::EvictionBoard::Questions asked = cache_.board().take_questions();
@@ -138,36 +187,54 @@ Task<> CacheKeeper::check_sources() {
 
 // A source that cannot be read does not have the content.
 Async<> CacheKeeper::check_source(std::string digest, std::vector<std::string> uids) {
-  Result<bool> has_content = true;
+  using enum adapter::SourceAnswer;
+  Result<adapter::SourceAnswer> said = kHasContent;
   for (const std::string& uid : uids) {
-    if (has_content.value_or(false)) has_content = co_await source_has(digest, uid);
+    if (said.value_or(kLacksContent) == kLacksContent) break;
+    const adapter::SourceAnswer before = *said;
+    said = co_await ask_for_model(digest, uid);
+    if (said) said = std::max(*said, before);
   }
-  const bool has_changed = !has_content.value_or(true);
-  cache_.board().answer(digest, has_content.value_or(false),
-                        now_ + (has_changed ? kChangedSourceAnswerLasts : kSourceAnswerLasts));
+  const bool lasts = said.value_or(kHasContent) != kHasContent;
+  cache_.board().answer(digest, said.value_or(kLacksContent),
+                        now_ + (lasts ? kChangedSourceAnswerLasts : kSourceAnswerLasts));
   co_return Result<>();
 }
 
-// Where a source identifies no versions, it is enough that it has an adapter.
-Async<bool> CacheKeeper::source_has(std::string digest, std::string uid) {
+// The operator sends only the source of an accepted version. For an earlier version and for another
+// fleet's model, the agent knows no more than the copy's URI.
+Async<adapter::SourceAnswer> CacheKeeper::ask_for_model(std::string digest, std::string uid) {
+  using enum adapter::SourceAnswer;
   auto load = [this, digest, uid] {
     return std::pair(adapter::load_record(cache_.root(), uid), cache_.read(digest));
   };
   const auto [record, copy] = co_await offload(offload_, std::move(load));
   const auto named = names_.find(uid);
   const bool is_foreign = named == names_.end();
+  const bool is_previous = !is_foreign && !is_serving(named->second, digest);
+  const placement::SourceProbe* loaded = is_foreign ? load_sources_.find(uid + digest) : nullptr;
   placement::SourceProbe probe;
-  if (!is_foreign) {
-    probe = accepted_probe(named->second, digest);
-  } else if (const placement::SourceProbe* loaded = load_sources_.find(uid + digest)) {
+  if (loaded != nullptr) {
     probe = *loaded;
-  } else if (knows_fleet_) {
-    probe = public_probe(record, copy.value_or(std::nullopt));
-  } else {
+  } else if (is_foreign && !knows_fleet_) {
     co_return fail(Error::Kind::kUnavailable, "no operator has named its source yet");
+  } else if (is_foreign || is_previous) {
+    probe = public_probe(record, copy.value_or(std::nullopt));
+  } else if (named->second.serving.front() == "sha256:" + digest) {
+    probe = named->second.probe;
   }
   // Another fleet's catalogue must not take the whole cache for good.
-  if (probe.uri.empty()) co_return is_foreign;
+  if (probe.uri.empty()) co_return is_foreign ? kCannotAsk : kLacksContent;
+  const Result<bool> has_content = co_await source_has(std::move(probe), digest, record);
+  if (has_content.value_or(false)) co_return kHasContent;
+  if (has_content || is_previous) co_return kLacksContent;
+  if (is_foreign && has_content.error().kind == Error::Kind::kForbidden) co_return kCannotAsk;
+  co_return std::unexpected(has_content.error());
+}
+
+// Where a source identifies no versions, it is enough that it has an adapter.
+Async<bool> CacheKeeper::source_has(placement::SourceProbe probe, std::string digest,
+                                    adapter::ModelRecord record) {
   if (probe.uri.starts_with("file:")) {
     CO_TRY(lora::SourceUri uri, lora::parse_source_uri(probe.uri));
     auto read = [path = std::move(uri.path)] { return adapter::read_local_content(path); };
@@ -193,7 +260,6 @@ Async<bool> CacheKeeper::source_has(std::string digest, std::string uid) {
         probe.uri.starts_with("hf://");
   }
   if (listed.error().kind == Error::Kind::kNotFound) co_return false;
-  if (is_foreign && listed.error().kind == Error::Kind::kForbidden) co_return true;
   co_return std::unexpected(listed.error());
 }
 
@@ -202,12 +268,24 @@ Async<> CacheKeeper::sweep(SteadyTime now) {
   now_ = now;
   cache_.board().expire_answers(now);
   CO_CHECK(co_await sweep_if_due(now));
+  CO_CHECK(co_await discard_downloads());
   if (checking_.is_locked()) co_return Result<>();
   const std::uint64_t checks_before = finished_checks_;
   co_await check_sources();
   if (finished_checks_ == checks_before) co_return Result<>();
   auto evict = [this] { return cache_.make_room(0); };
   CO_CHECK(co_await offload(offload_, std::move(evict)));
+  co_return Result<>();
+}
+
+// A deletion ends its model's download, but that may take longer than storing the deletion.
+Async<> CacheKeeper::discard_downloads() {
+  if (downloading_.empty()) co_return Result<>();
+  auto discard = [this, uids = std::exchange(downloading_, {})] {
+    return cache_.discard_downloads(uids);
+  };
+  CO_TRY(const std::vector<std::string> running, co_await offload(offload_, std::move(discard)));
+  downloading_.insert(downloading_.end(), running.begin(), running.end());
   co_return Result<>();
 }
 

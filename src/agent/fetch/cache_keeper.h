@@ -19,6 +19,7 @@
 #include "base/async_mutex.h"
 #include "base/lru_map.h"
 #include "base/system/offload.h"
+#include "protocol/placement/version.h"
 
 namespace dynamod::agent {
 
@@ -40,9 +41,13 @@ class CacheKeeper {
   // names the model, which it can do only once it has heard of a first load.
   [[nodiscard]] Task<> note_load(std::string uid, std::string digest, placement::SourceProbe probe);
 
+  // Returns the loads that an earlier agent of this cache may not have reported, because it ended
+  // before the operator's next list.
+  [[nodiscard]] Task<std::vector<placement::Version>> unnamed_loads();
+
   void note_release() { is_due_ |= awaits_release_; }
 
-  // Asks the remote sources of the serving versions that evictions have wanted to remove; see
+  // Asks the remote sources of the named versions that evictions have wanted to remove; see
   // adapter/cache/eviction_board.h. If that raises finished_checks(), there may be room now.
   [[nodiscard]] Task<> check_sources();
 
@@ -53,9 +58,13 @@ class CacheKeeper {
 
  private:
   Async<> store(placement::RetentionUpdate update);
+  Task<> store_owners();
   Async<> sweep_if_due(SteadyTime now);
   Async<> check_source(std::string digest, std::vector<std::string> uids);
-  Async<bool> source_has(std::string digest, std::string uid);
+  Async<adapter::SourceAnswer> ask_for_model(std::string digest, std::string uid);
+  Async<bool> source_has(placement::SourceProbe probe, std::string digest,
+                         adapter::ModelRecord record);
+  Async<> discard_downloads();
 
   adapter::Store& store_;
   adapter::Cache& cache_;
@@ -69,8 +78,12 @@ class CacheKeeper {
   base::LruMap<std::string, placement::SourceProbe> load_sources_{
       kUnnamedLoadsMax};  // by UID and digest
   Revocations deleted_;
-  std::set<std::string> unstored_;  // the UIDs whose names or deletion are not on the disk
-  WallTime sent_at_ = {};           // of the last message
+  std::vector<std::string> downloading_;  // These deleted models may still have a download.
+  std::set<std::string> unstored_;        // the UIDs whose names or deletion are not on the disk
+  WallTime sent_at_ = {};                 // of the last message
+  std::string fleet_;                     // of the last message
+  std::set<std::string> logged_;          // The present operator's log has named these UIDs.
+  std::set<std::string> unowned_;         // These were read without names, since the last message.
   bool has_first_ = false;
   bool knows_fleet_ = false;  // It has had the whole log.
   std::optional<SteadyTime> current_at_;

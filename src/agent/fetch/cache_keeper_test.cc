@@ -62,6 +62,32 @@ TEST_F(CacheKeeperTest, SweepsOnlyWhileAnOperatorHasToldEverything) {
   EXPECT_TRUE(is_cached(second));
 }
 
+TEST_F(CacheKeeperTest, ReportsTheModelsOfItsFleetThatANewLogLacksAndKeepsTheirFiles) {
+  const auto survey = [this](const std::string& fleet, std::vector<placement::NamedDigests> named) {
+    return tell({.named = std::move(named),
+                 .is_first = true,
+                 .is_current = true,
+                 .fleet = fleet,
+                 .wants_unnamed = true})
+        .unnamed;
+  };
+  const std::vector<std::string> none;
+  const std::vector<std::string> only_a{"uid-a"};
+  const std::string digest = read_version("one");
+  const placement::NamedDigests named{.uid = "uid-a", .serving = {digest}};
+  EXPECT_EQ(survey("fleet", {}), none) << "it does not know the fleet before this message";
+  EXPECT_EQ(survey("fleet", {}), only_a) << "the model has never had names";
+  EXPECT_EQ(survey("fleet", {named}), none);
+  EXPECT_EQ(survey("fleet", {}), only_a) << "the operator has restarted";
+  stop();
+  start();
+  EXPECT_EQ(tell({.is_current = true, .fleet = "fleet", .wants_unnamed = true}).unnamed, none);
+  EXPECT_EQ(survey("other", {}), none);
+  EXPECT_EQ(survey("fleet", {}), only_a);
+  loop.run_for(1min);
+  EXPECT_TRUE(is_cached(digest));
+}
+
 TEST_F(CacheKeeperTest, KeepsAnUnnamedCopyWhileTheOperatorIsSilent) {
   tell(whole_log(read_version("one")));
   const std::string accepted_unheard = read_version("two");
@@ -107,6 +133,31 @@ TEST_F(CacheKeeperTest, ErasesADeletedModelOnceTheEngineHasLetGo) {
   const std::string late = read_version("two");
   loop.run_for(5s);
   EXPECT_FALSE(is_cached(late));
+}
+
+TEST_F(CacheKeeperTest, ErasesADeletedModelsDownloadThatEndsAfterTheDeletion) {
+  auto running = store->cache().begin(sha256_hex("files"), 10, "uid-a").value();
+  const std::string directory = running.value().folder();
+  tell({.deleted = {"uid-a"}});
+  loop.run_for(5s);
+  EXPECT_TRUE(std::filesystem::exists(directory));
+  running.reset();
+  loop.run_for(5s);
+  EXPECT_FALSE(std::filesystem::exists(directory));
+}
+
+TEST_F(CacheKeeperTest, ErasesTheDownloadThatADeletionHasInterrupted) {
+  const CarriedRequest wanted = model("a");
+  files->before_read = [this](const std::string&) { return loop.sleep_for(1h); };
+  const auto downloads = [this] {
+    return adapter::list_folder(store->cache().root() + "/partial").value();
+  };
+  begin(wanted);
+  loop.run_for(1s);
+  ASSERT_FALSE(downloads().empty());
+  tell({.deleted = {"uid-a"}});
+  loop.run_for(5s);
+  EXPECT_TRUE(downloads().empty());
 }
 
 TEST_F(CacheKeeperTest, AVersionWhoseDirectoryHasMovedCanStillBeEvicted) {
@@ -176,11 +227,24 @@ class RemoteEvictionTest : public ::testing::Test {
                                                  .probe = {.uri = uri}}},
                                       .is_first = true,
                                       .is_current = true};
-    if (has_operator_) (void)loop_.await(storage_->retain(std::move(update), loop_.now()));
+    if (has_operator_) tell(std::move(update));
     EXPECT_TRUE(loop_.await(storage_->hold_only({})));
     return fetched->adapter.folder;
   }
 
+  // Makes the model's version its previous one, as after an update to another URI.
+  void supersede(char name, const std::string& directory) {
+    const std::string digest = "sha256:" + storage_->digest_of(directory);
+    tell({.named = {
+              {.uid = std::string(1, name), .previous = {digest}, .source = sha256_hex("new")}}});
+  }
+
+  void tell(placement::RetentionUpdate update) {
+    reported_evictions_ +=
+        loop_.await(storage_->retain(std::move(update), loop_.now())).evicted.size();
+  }
+
+  std::size_t reported_evictions_ = 0;
   bool has_operator_ = true;
   testing::SimLoop loop_;
   adapter::TemporaryFolder folder_;
@@ -199,6 +263,44 @@ TEST_F(RemoteEvictionTest, TakesOnlyWhatItsSourceStillHas) {
   EXPECT_NE(serve('c'), "");
   EXPECT_TRUE(std::filesystem::exists(overwritten));
   EXPECT_FALSE(std::filesystem::exists(intact));
+}
+
+TEST_F(RemoteEvictionTest, TakesAPreviousVersionFirstIfItsSourceStillHasIt) {
+  const std::string serving = serve('a');
+  supersede('b', serve('b'));
+  EXPECT_NE(serve('c'), "");
+  EXPECT_TRUE(std::filesystem::exists(serving));
+  EXPECT_EQ(reported_evictions_, 0U);
+}
+
+TEST_F(RemoteEvictionTest, TakesAPreviousVersionLastIfItsSourceHasLostIt) {
+  const std::string previous = serve('a');
+  supersede('a', previous);
+  ASSERT_NE(serve('b'), "");
+  std::filesystem::remove_all(path_of('a'));
+  EXPECT_NE(serve('c'), "");
+  EXPECT_TRUE(std::filesystem::exists(previous));
+
+  std::filesystem::remove_all(path_of('c'));
+  EXPECT_NE(serve('b'), "");
+  EXPECT_FALSE(std::filesystem::exists(previous));
+  EXPECT_EQ(reported_evictions_, 1U);
+}
+
+TEST_F(RemoteEvictionTest, TakesLastWhatAnotherFleetHasReadWithASecret) {
+  const std::string secret = serve('a');
+  ASSERT_NE(serve('b'), "");
+  ASSERT_TRUE(adapter::update_record(store_.cache().root(), "a", [](adapter::ModelRecord& record) {
+    for (adapter::ContentRead& read : record.reads) read.had_secret = true;
+  }));
+  storage_ = make_disk_storage(store_, loop_);
+  (void)loop_.await(storage_->retain({.is_first = true, .is_current = true}, loop_.now()));
+  EXPECT_NE(serve('c'), "");
+  EXPECT_TRUE(std::filesystem::exists(secret));
+
+  std::filesystem::remove_all(path_of('c'));
+  EXPECT_NE(serve('b'), "");
+  EXPECT_FALSE(std::filesystem::exists(secret));
 }
 
 TEST_F(RemoteEvictionTest, AsksTheSourceOfAFirstLoadThatIsNotNamedYet) {

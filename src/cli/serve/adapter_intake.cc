@@ -310,7 +310,7 @@ Async<CheckedAdapter> AdapterIntake::read_remembered(kinds::ModelSource source) 
   std::vector<std::string> uris;
   if (const std::string& digest = source.digest; !digest.empty()) {
     const adapter::Cache cache({.root = setup_.plan.machine->cache_dir});
-    uris.push_back("file://" + cache.folder_of(digest.substr(digest.find(':') + 1)));
+    uris.push_back("file://" + cache.folder_of(adapter::hex_of_digest(digest)));
   }
   if (!kinds::local_path(source.uri).empty() || (!has_slow_source_ && !source.secret_ref))
     uris.push_back(source.uri);

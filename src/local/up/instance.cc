@@ -25,12 +25,8 @@ bool is_model_key(const ObjectWatch::Key& key) {
 // Blocking. No engine reads the cache any more, so the files that deleted models have left can go.
 Result<> end_all_holds(const std::string& root) {
   adapter::Cache cache({.root = root});
-  for (const adapter::Cache::Holder& holder : cache.other_holders()) {
-    TRY(const std::vector<std::string> names, adapter::list_folder(holder.directory));
-    for (const std::string& name : names) {
-      if (adapter::is_digest(name)) CHECK_OK(adapter::remove_tree(holder.directory + "/" + name));
-    }
-  }
+  for (const adapter::Cache::Holder& holder : cache.other_holders())
+    CHECK_OK(cache.end_holds(holder));
   return adapter::apply_retention(cache, {});
 }
 

@@ -160,9 +160,7 @@ Result<std::vector<apiserver::Write>> convert_models(const StoredModels& stored,
       CHECK_OK(adapter::update_record(cache.root(), uid, [&](auto& one) { one = record; }));
 
     placement::NamedDigests named = migrated_digests(after);
-    for (const auto* list : {&named.serving, &named.previous, &named.history}) {
-      for (const std::string& digest : *list) digests.insert(digest.substr(digest.find(':') + 1));
-    }
+    for (const std::string& digest : named.all()) digests.insert(adapter::hex_of_digest(digest));
     // These cover a version whose digest only the workers knew.
     digests.insert(record.served.begin(), record.served.end());
     if (!record.reads.empty()) digests.insert(record.reads.front().digest);
@@ -194,6 +192,7 @@ Async<> migrate_database(ProcessDoors* doors, std::vector<EarlierCache> caches,
 Result<> migrate_data_directory(const Env& env, const std::string& data_dir) {
   const auto files = make_real_files();
   CHECK_OK(make_real_folders()->make(machine_cache_dir(data_dir)));
+  CHECK_OK(adapter::mark_cache_of_machine(machine_cache_dir(data_dir)));
   if (files->exists(data_dir + kFormatMarker)) return {};
   const std::vector<EarlierCache> caches = find_earlier_caches(env, data_dir);
   if (files->exists(data_dir + "/dynamod.db")) {

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "adapter/cache/digest.h"
 #include "adapter/revision.h"
 #include "base/document/json_fields.h"
 #include "base/text/hash.h"
@@ -98,8 +99,7 @@ void unpin_accepted(kinds::AcceptedVersion& accepted) {
 
 void label_accepted(kinds::AcceptedVersion& accepted) {
   if (accepted.revision.empty() && accepted.integrity.empty() && !accepted.digest.empty())
-    accepted.revision =
-        adapter::content_revision(accepted.digest.substr(accepted.digest.find(':') + 1));
+    accepted.revision = adapter::content_revision(adapter::hex_of_digest(accepted.digest));
 }
 
 // An update that was under way begins again, so the operator's records go back to its start.

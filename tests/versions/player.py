@@ -219,9 +219,14 @@ class Player:
             self._run(model, self.fleet.abort, abort)
 
     def on_undo(self, model: Expectation) -> None:
+        def can_serve(state: State, target: Release | None) -> bool:
+            """Rule 3 stops a version whose followed source has been deleted, also after an undo."""
+            if not target or not target.can_load(self.world):
+                return False
+            return bool(target.source.version) or not model.is_overdue(state.accept(target), self.world)
+
         def is_possible(state: State) -> bool:
-            targets = state.undo_targets()
-            return not state.canary and not state.is_gone and all(one and one.can_load(self.world) for one in targets)
+            return not state.canary and not state.is_gone and all(can_serve(state, one) for one in state.undo_targets())
 
         def undo(state: State) -> list[State]:
             return [model.undo(state, target, self.world) for target in state.undo_targets() if target]

@@ -15,7 +15,6 @@
 #include "kinds/model/proposal.h"
 #include "kinds/model/weights_pin.h"
 #include "protocol/lora/source_uri.h"
-#include "ui/diagnosis/why/status_message.h"
 #include "ui/rollout/edits.h"
 #include "ui/rollout/history.h"
 #include "ui/rollout/model_client.h"
@@ -31,10 +30,7 @@ using ProgressOf = rollout::Progress (*)(const DynamoModel&);
 
 // Whether an update fails because the source has other content than the wanted one.
 bool finds_other_files(const DynamoModel& model) {
-  const kinds::Assessment found = kinds::assess(model);
-  const std::string_view reason = found.reason == kinds::Reason::kUpdateFailed
-                                      ? diagnosis::StatusMessage{found.message}.leading_reason()
-                                      : found.reason;
+  const std::string_view reason = kinds::assess(model).reason;
   return reason == kinds::Reason::kDigestMismatch || reason == kinds::Reason::kSourceChanged;
 }
 

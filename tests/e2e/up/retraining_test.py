@@ -365,6 +365,23 @@ def test_a_lost_version_fails_until_the_user_sets_another(user):
     user.await_weights("added", second)
 
 
+def test_an_undo_says_that_the_previous_version_is_lost(user):
+    user.train("output")
+    user.serve("output")
+    models = {policy.lower(): policy for policy in ("All", "Replicas", "OnDemand")}
+    for name, policy in models.items():
+        user.train(name)
+        user.do("add", name, name, f"--placement={policy}")
+        user.train(name)
+        user.do("set", name, name)
+    user.down()
+    shutil.rmtree(user.cache.parent)
+    user.serve("output")
+    for name in models:
+        assert "no worker has that version's files" in user.run("rollout", "undo", name).stderr
+        user.await_weights(name, user.digest(name))
+
+
 def test_the_base_model_comes_from_the_adapters_config(user):
     shutil.copytree(EXAMPLES / "adapters/pirate", user.folder / "output")
     assert "base model: HuggingFaceTB/SmolLM2-135M-Instruct" in user.serve(base="./output")

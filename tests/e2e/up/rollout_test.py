@@ -4,6 +4,7 @@ import json
 import re
 import shlex
 import shutil
+import uuid
 from pathlib import Path
 
 import pytest
@@ -187,7 +188,44 @@ def test_weights_on_demand_are_checked_at_once_or_called_unchecked(plugin):
     assert "not checked yet" in plugin.dynamo("rollout", "status", "diverged-3").stdout
     assert re.search(r"diverged-3 +adapter +Ready, unchecked", plugin.dynamo("list").stdout)
     assert "not checked" in plugin.dynamo("why", "diverged-3").stdout
-    plugin.kubectl("delete", "dynamomodels", "diverged-1", "diverged-2", "diverged-3")
+
+    plugin.add_model("diverged-4", uri + "-typo", placement={"policy": "OnDemand"})
+    plugin.dynamo("rollout", "status", "diverged-4", status=1)
+    assert "NaN" in plugin.dynamo("set", "diverged-4", uri, status=1).stderr
+    assert "(sha256:" in plugin.dynamo("set", "diverged-4", plugin.adapter("converged", "robot")).stdout
+    plugin.kubectl("delete", "dynamomodels", *(f"diverged-{number}" for number in range(1, 5)))
+
+
+@pytest.mark.parametrize("policy", ["All", "Replicas", "OnDemand"])
+def test_set_waits_for_the_update_of_a_model_whose_source_is_gone(plugin, policy):
+    name = f"gone-{policy.lower()}"
+    uri = plugin.adapter(name, "pirate")
+    plugin.dynamo("add", name, uri, f"--base={BASE}", f"--placement={policy}", "--interval=1h")
+    first = digest(plugin, name)
+
+    def remove(source: str) -> None:
+        shutil.rmtree(source.removeprefix("file://"))
+        # This look is overdue, so the absence needs no confirmation.
+        plugin.kubectl("annotate", "--overwrite", "dynamomodel", name, f"dynamod.dev/look={uuid.uuid4()}")
+        eventually(lambda: "gone" in plugin.get("dynamomodel", name)["status"], "the absence of the source")
+
+    remove(uri)
+    assert "SourceGone" in plugin.dynamo("set", name, uri, status=1).stderr
+    overwrite(uri, "pirate")
+    assert f"({first}) is served" in plugin.dynamo("set", name, uri).stdout
+
+    remove(uri)
+    overwrite(uri, "robot")
+    assert first not in plugin.dynamo("set", name, uri).stdout
+    assert digest(plugin, name) != first
+
+    remove(uri)
+    spoil(diverged := plugin.adapter(f"{name}-diverged", "pirate"))
+    assert "NaN" in plugin.dynamo("set", name, diverged, status=1).stderr
+    assert "gone" in plugin.get("dynamomodel", name)["status"]
+    assert f"({first}) is served" in plugin.dynamo("set", name, plugin.adapter(f"{name}-moved", "pirate")).stdout
+    assert digest(plugin, name) == first
+    plugin.dynamo("delete", name)
 
 
 def test_undo_ignores_a_change_of_the_interval_and_never_suggests_itself(plugin):

@@ -16,6 +16,7 @@
 #include "base/system/folders.h"
 #include "base/text/ascii.h"
 #include "base/text/hash.h"
+#include "controllers/model/calls/named_digests.h"
 #include "install/install_names.h"
 #include "kinds/model/assessment.h"
 #include "kinds/model/proposal.h"
@@ -84,6 +85,30 @@ std::string find_other_data_dir(const std::filesystem::path& own, const std::str
   return "";
 }
 
+// A run may end between accepting a version and naming it to the cache. This start's check would
+// then evict that version first, and no operator would ever name it if its model is now hidden.
+Result<> catch_up_names(const std::string& cache_dir, const serve::Recalled& recalled,
+                        WallTime now) {
+  placement::RetentionUpdate update{.at = now};
+  for (const auto* models : {&recalled.live, &recalled.of_other_bases}) {
+    for (const serve::RememberedModel& one : *models) {
+      const std::string accepted = serve::accepted_digest(one.model);
+      if (accepted.empty()) continue;
+      const auto stored = adapter::load_record(cache_dir, one.model.metadata.uid).names;
+      const auto served = stored ? stored->serving : std::vector<std::string>();
+      if (served == std::vector{accepted} && !one.model.status.canary) continue;
+      auto names = controllers::model::named_digests(one.model);
+      if (!names) continue;
+      // The model's history may lag too.
+      if (!served.empty() && std::ranges::count(names->all(), served.front()) == 0)
+        names->previous.push_back(served.front());
+      update.named.push_back(*std::move(names));
+    }
+  }
+  adapter::Cache cache({.root = cache_dir});
+  return adapter::apply_retention(cache, update);
+}
+
 Error with_fresh_advice(Error error, const std::string& what) {
   error.message =
       fmt::format("the adapters of the last start cannot be read from {}: {}", what, error.message);
@@ -126,7 +151,8 @@ Async<> ServeMemory::recall(ProcessDoors* doors, serve::RecallFor start, std::st
     if (serve::accepted_digest(one.model).empty())
       serve::adopt_first_load(one.model, adapter::load_record(cache_dir, one.model.metadata.uid));
   }
-  co_return make_deleted_evictable();
+  CO_CHECK(make_deleted_evictable());
+  co_return catch_up_names(cache_dir, recalled, start.now);
 }
 
 Async<> ServeMemory::read_database(ProcessDoors* doors,

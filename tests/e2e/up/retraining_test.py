@@ -339,6 +339,26 @@ def test_a_full_cache_gives_up_the_previous_version_and_never_the_serving_one(us
     assert user.weights("output") == third
 
 
+@pytest.mark.parametrize("base", [BASE, "org/other"])
+def test_a_start_keeps_a_version_that_the_last_run_accepted_and_did_not_name(user, monkeypatch, base):
+    user.train("output")
+    size = (user.folder / "output" / WEIGHTS).stat().st_size
+    monkeypatch.setenv("DYNAMOD_CACHE_SIZE", str(int(2.5 * size)))
+    user.serve("output")
+    records, earlier = user.data / "cache/reads-1", user.folder / "earlier-records"
+    user.down()
+    shutil.copytree(records, earlier)
+    user.serve("output")
+    second = user.train("output")
+    user.do("set", "output", "output")
+    user.down()
+    shutil.copytree(earlier, records, dirs_exist_ok=True)
+
+    third = user.train("output")
+    user.serve("output", base=base)
+    assert user.cached() == {second, third}
+
+
 def test_copies_that_their_directories_have_make_room(user, monkeypatch):
     digests = {f"n{number}": user.train(f"all/n{number}") for number in range(12)}
     monkeypatch.setenv("DYNAMOD_CACHE_SIZE", str(int(7.5 * (user.folder / "all/n0" / WEIGHTS).stat().st_size)))

@@ -25,7 +25,7 @@ namespace dynamod::agent {
 namespace {
 
 constexpr std::size_t kControlBodyMax = std::size_t{1} << 20;  // 25,000 UIDs
-constexpr std::size_t kResolvesMax = 64;                       // an operator sends 8 at once
+constexpr std::size_t kResolvesMax = 64;                       // An operator may use them all.
 
 http::Response response_of(Reply reply) {
   return http::text_response(reply.status, std::move(reply.body), std::move(reply.content_type));

@@ -27,6 +27,14 @@ bool has_no_answer(const worker::ResolveOutcome& outcome) {
                              outcome.failure->reason == lora::EndpointReason::kTimeout);
 }
 
+// An agent that is too busy or not ready, or that refuses the caller, has not looked at its cache.
+bool has_not_looked(const worker::ResolveOutcome& outcome) {
+  using enum lora::EndpointReason;
+  const lora::EndpointReason reason = outcome.failure->reason;
+  return has_no_answer(outcome) || reason == kLoadFailed || reason == kWorkerStarting ||
+         reason == kAgentDenied;
+}
+
 const WorkerView* worker_with_uid(const std::vector<WorkerView>& workers, const Text& pod_uid) {
   const auto found = std::ranges::find(workers, pod_uid, &WorkerView::pod_uid);
   return found == workers.end() ? nullptr : &*found;
@@ -261,7 +269,7 @@ void SecondCopies::record(const QueueKey& key, const FilesPtr& files,
   if (!outcome.failure) {
     disks.holders.insert(pod_uid);
     disks.probed.insert(pod_uid);
-  } else if (purpose == Purpose::kProbe && !has_no_answer(outcome)) {
+  } else if (purpose == Purpose::kProbe && !has_not_looked(outcome)) {
     disks.holders.erase(pod_uid);
     disks.probed.insert(pod_uid);
   } else if (!std::exchange(files->is_paused, true)) {

@@ -38,6 +38,7 @@ class DiskAgent final : public http::Handler {
     const json::object body = decode_json(text).value().as_object();
     EXPECT_EQ(text_at(body, "terms.digest"), stored_digest());
     const bool is_probe = body.contains("listingLimitMs");
+    if (is_busy) co_return http::json_response(429, R"({"status":"error","message":"try again"})");
     ++(is_probe ? probes : copies);
     has_files = has_files || (!is_full && !texts_in(body, "peers").empty());
     if (!has_files) {
@@ -51,6 +52,7 @@ class DiskAgent final : public http::Handler {
 
   bool has_files = false;
   bool is_full = false;
+  bool is_busy = false;
   int probes = 0;
   int copies = 0;
 };
@@ -239,6 +241,19 @@ TEST_F(SecondCopiesTest, AStopDoesNotRelyOnACopyThatHasBeenEvicted) {
   terminate({0});
   EXPECT_EQ(stops(), "w-");
   settle();
+  EXPECT_EQ(disks(), "xx");
+  EXPECT_EQ(stops(), ".-");
+}
+
+TEST_F(SecondCopiesTest, AnAgentThatIsTooBusyToLookMayHaveTheFiles) {
+  add_workers({1, 2});
+  agents_[0].has_files = true;
+  agents_[0].is_busy = true;
+  terminate({0});
+  settle();
+  EXPECT_EQ(stops(), "w-");
+  agents_[0].is_busy = false;
+  settle(5);
   EXPECT_EQ(disks(), "xx");
   EXPECT_EQ(stops(), ".-");
 }

@@ -104,7 +104,10 @@ def test_status_must_be_calm_unless_something_was_broken_lately(time, rules):
 
 @pytest.mark.parametrize(
     ("exit_code", "should_succeed", "is_right"),
-    [(0, True, True), (1, False, True), (1, True, False), (0, False, False), (None, False, False), (-11, False, False)],
+    [
+        *[(0, True, True), (1, False, True), (0, None, True), (1, None, True)],
+        *[(1, True, False), (0, False, False), (None, False, False), (-11, False, False), (-11, None, False)],
+    ],
 )
 def test_a_command_must_end_with_a_true_exit_code(exit_code, should_succeed, is_right):
     assert (not broken_rules(commands=[Command(1, 2, "set", exit_code, "", should_succeed)])) == is_right

@@ -1,5 +1,6 @@
 """Has one method for each event of the table. Each returns when its cause is over and all pods are ready again."""
 
+import json
 import os
 import signal
 import subprocess
@@ -233,17 +234,21 @@ class Events:
         inside = ["nsenter", f"--target={pid}", "--mount", "--root"]
         with self._adding_a_model() as add, self._fault(f"the disk of {pod.name} {state}"):
             subprocess.run([*inside, "sh", "-ec", script, "sh", downloads], check=True)
-            add()
+            # The agents share a cache, so this one needs no download if another has been faster.
+            add(may_succeed=bool(pod.dynamod()))
             subprocess.run([*inside, "umount", "--lazy", downloads], check=True)
 
     @contextmanager
     def _adding_a_model(self):
-        """During the outage, no model can be loaded on every worker. Afterwards that must heal by itself."""
+        """A model that the outage keeps from some worker must heal by itself afterwards."""
 
-        def add():
+        def add(may_succeed=False):
             end = time.monotonic() + SHORT_OUTAGE_SECONDS
             words = "add", "late", uri_of(version), f"--base={BASE}"
-            self._fleet.plugin(*words, should_succeed=False, seconds=SHORT_OUTAGE_SECONDS)
+            if self._fleet.plugin(*words, should_succeed=None if may_succeed else False, seconds=SHORT_OUTAGE_SECONDS):
+                status = json.loads(self._fleet.kubectl("get", "dynamomodel/late", "--output=json"))["status"]
+                is_everywhere = status["readyEndpoints"] == status["totalEndpoints"] == len(self._fleet.workers())
+                self._record.expect(is_everywhere, f"every worker has the model that was added: {status}")
             time.sleep(max(0, end - time.monotonic()))
 
         version = self._fleet.versions.new()

@@ -144,7 +144,7 @@ def _judge_floods(record):
 
 def _judge_commands(record):
     for command in record.commands:
-        if command.exit_code != (0 if command.should_succeed else 1):
+        if command.exit_code not in {True: [0], False: [1], None: [0, 1]}[command.should_succeed]:
             yield Rule.COMMAND, f"`{command.words}` ended with {command.exit_code}", command
 
 

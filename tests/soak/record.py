@@ -52,7 +52,7 @@ class Command:
     words: str
     exit_code: int | None  # It is None if the command did not end.
     output: str
-    should_succeed: bool = True
+    should_succeed: bool | None = True  # With None, both outcomes are right.
 
 
 @dataclass(frozen=True)

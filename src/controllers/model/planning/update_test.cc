@@ -367,6 +367,32 @@ TEST_F(UpdateTest, ARollbackLastsUntilTheSourceHasOtherContent) {
   EXPECT_THAT(kinds::seen_of(model_), ::testing::IsEmpty());
 }
 
+TEST_F(UpdateTest, TheFollowerDoesNotOvertakeARollback) {
+  follow();
+  look_at("r2");
+  answer(2, "r2");
+  roll_out();
+  propose({ProposalKind::kVersion, content_number(1)});
+  answer(1, "r1");
+  look_at("r3");
+  EXPECT_THAT(plan_->agenda.resolves, ::testing::IsEmpty());
+  roll_out();
+  EXPECT_EQ(accepted_digest(), content_number(1));
+
+  answer(3, "r3");
+  EXPECT_EQ(plan_->replaced.value().digest, content_number(1));
+}
+
+TEST_F(UpdateTest, ARollbackThatFailsDoesNotHoldTheFollowerUp) {
+  follow();
+  propose({ProposalKind::kVersion, content_number(7)});
+  answer(0, "", Failure{lora::EndpointReason::kDigestMismatch, "it has other files"});
+  look_at("r2");
+  answer(2, "r2");
+  roll_out();
+  EXPECT_EQ(accepted_digest(), content_number(2));
+}
+
 TEST_F(UpdateTest, FilesThatChangeAfterTheFollowersLookAreNotTaken) {
   follow();
   look_at("r2");

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "controllers/model/state/loaded_content.h"
+#include "kube/condition.h"
 
 namespace dynamod::controllers::model {
 
@@ -22,6 +23,14 @@ bool can_try_secret(const ModelWorld& world) {
          std::ranges::none_of(world.endpoints, [](const EndpointView& endpoint) {
            return endpoint.worker->listed_once && !endpoint.worker->traits.has_agent;
          });
+}
+
+// The follower waits for a rollback's outcome. If it overtook the rollback, the history would still
+// offer the version that was rolled back.
+bool is_rolling_back(const kinds::DynamoModel& model) {
+  return kinds::proposal_of(model).kind == kinds::Proposal::Kind::kVersion &&
+         kinds::is_update_pending(model) &&
+         !kube::is_condition_true(model.status.conditions, kinds::kDegradedCondition);
 }
 
 class VersionReader {
@@ -185,6 +194,7 @@ class VersionReader {
       versions_.read_request = view_.request;
       if (read.has_found(view_.request)) take_files({});
     } else if (can_choose() && can_compare && !listed.empty() && listed != last.revision) {
+      if (is_rolling_back(*world_.model)) return;
       versions_.read_request = followed_request(world_);
       // With another revision, the upload is still going on.
       if (read.has_found(versions_.read_request) && read.revision == listed) take_files(last);

@@ -22,6 +22,18 @@ bool SourceCheck::is_from_folder() const {
   return model && model->is_from_folder && !services_.shared.options.folders.empty();
 }
 
+// The operator reads an interval's source when a worker has woken, and when its files are lost.
+bool SourceCheck::is_followed() const {
+  const ModelPtr& model = exchange_.target.model;
+  return is_from_folder() || (model->has_interval && (exchange_.record.has_awaited_waking() ||
+                                                      model->declined_revision.empty()));
+}
+
+bool SourceCheck::is_outdated() const {
+  const ModelPtr& model = exchange_.target.model;
+  return is_outdated_ && (!model || !model->is_degraded || is_followed());
+}
+
 bool SourceCheck::is_overdue() const {
   const Target& target = exchange_.target;
   if (!target.model || !target.model->has_interval || target.is_canary()) return false;
@@ -69,19 +81,15 @@ void SourceCheck::read(Attempt& attempt) {
   using enum lora::EndpointReason;
   const ModelPtr& model = exchange_.target.model;
   if (!attempt.answer || !model) return;
-  // The operator reads an interval's source when a worker has woken, and when its files are lost.
-  const bool is_followed =
-      is_from_folder() || (model->has_interval && (exchange_.record.has_awaited_waking() ||
-                                                   model->declined_revision.empty()));
-  // It also replaces a version that was never loaded, or reports why it cannot.
+  // The operator also replaces a version that was never loaded, or reports why it cannot.
   const bool awaits_first_load = model->is_on_demand && model->version.digest.empty() &&
                                  !model->is_degraded && !exchange_.target.is_canary();
-  if (!is_followed && !awaits_first_load) return;
+  if (!is_followed() && !awaits_first_load) return;
   Answer& answer = *attempt.answer;
   const auto refusal = placement::read_refusal(answer.response.status, answer.response.headers, "");
   if (!refusal) return;
   if (refusal->reason == kSourceChanged ||
-      (is_followed && refusal->kind == placement::Refusal::Kind::kRevoked)) {
+      (is_followed() && refusal->kind == placement::Refusal::Kind::kRevoked)) {
     is_outdated_ = true;
     if (is_final(attempt.result)) attempt.result = AttemptResult::kDeclined;
   } else if (is_from_folder() &&

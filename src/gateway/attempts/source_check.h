@@ -30,7 +30,7 @@ class SourceCheck {
   void read(Attempt& attempt);
 
   // Returns whether the request waits for a version that replaces its own.
-  [[nodiscard]] bool is_outdated() const { return is_outdated_; }
+  [[nodiscard]] bool is_outdated() const;
 
   // Has the target's directory looked up, if the request depends on that. It does not wait.
   [[nodiscard]] std::optional<LookupResult> look_up();
@@ -39,6 +39,7 @@ class SourceCheck {
 
  private:
   [[nodiscard]] bool is_from_folder() const;
+  [[nodiscard]] bool is_followed() const;
   [[nodiscard]] bool is_overdue() const;
   [[nodiscard]] std::optional<LookupResult> ask(Lookup::Purpose purpose) const;
 

@@ -521,6 +521,21 @@ TEST_F(FolderModelsTest, ARequestWaitsOnlyForTheReplacementOfAVersionThatWasNeve
   EXPECT_EQ(agents_[0].seen.back().headers.get(placement::kRevisionHeader), "r2");
 }
 
+TEST_F(FolderModelsTest, AWaitForAFirstVersionEndsWhenThePresentFilesAreRefused) {
+  options_.folders.clear();
+  declare("new");
+  start_with_worker();
+  agents_[0].replies = {failed_load("SourceChanged")};
+  ClientCall& call = begin(chat("new"));
+  loop.run_for(seconds(2));
+  ASSERT_FALSE(call.is_done) << call.body;
+  api.patch("dynamomodels", "ns", "new",
+            parsed(R"({"status":{"conditions":[{"type":"Degraded","status":"True"}]}})"));
+  loop.run_for(seconds(3));
+  ASSERT_TRUE(call.is_done);
+  EXPECT_EQ(call.status, 502);
+}
+
 TEST_F(FolderModelsTest, AColdLoadFailsAsAFirstRequestWould) {
   start_with_worker();
   serve_first("acme/x");

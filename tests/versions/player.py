@@ -11,6 +11,7 @@ from sources import CONFIG, Source, Version
 from fleet import BASE, Fault, Fleet
 from harness.folder_fleet import WEIGHTS
 
+_RESTORE_SECONDS = 3600
 _ERASE_SECONDS = 70  # An engine may read an adapter's files for a minute after it has unloaded it.
 _WAIT_STEP_SECONDS = 5
 
@@ -251,13 +252,17 @@ class Player:
             self.observer.check_erased(model, _ERASE_SECONDS)
 
     def on_miss(self, model: Expectation) -> None:
-        """The model is deleted while no worker runs, and the operator restarts before they return."""
+        """The model is deleted while no worker runs, and the operator restarts before they return.
+
+        It might be a model that a restore will bring back, so its files stay for an hour.
+        """
         count = self.fleet.replicas
         self.do_scale("0")
         model.is_deleted = model.is_quiet = True
         self._run(model, self.fleet.delete, lambda one: [one])
         self.do_restart()
         self.do_scale(str(count))
+        self.fleet.sleep(_RESTORE_SECONDS)
         self.observer.check_erased(model, _ERASE_SECONDS)
 
     def on_hush(self, model: Expectation) -> None:

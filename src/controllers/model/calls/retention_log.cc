@@ -27,6 +27,9 @@ constexpr Duration kNamesConfirmedEvery = std::chrono::days(1);
 constexpr Duration kDeletionsKeptFor = std::chrono::days(7);
 constexpr std::size_t kDeletionsKeptMax = 100'000;
 constexpr std::size_t kUnconfirmedNamesMax = 3;
+// A restore from a backup gives models new UIDs, and may bring the workers back first. The models
+// have this long to name the files that their former UIDs have in a cache.
+constexpr Duration kRestoreWait = std::chrono::hours(1);
 
 std::size_t wire_bytes_of(const placement::SourceProbe& probe) {
   std::size_t bytes = kLogEntryBytes + probe.uri.size();
@@ -246,15 +249,20 @@ Async<> RetentionLog::send_batch(JournalPtr journal, std::shared_ptr<Cursor> cur
   }
   const WorkerIdentity identity = *cursor->identity;
   update.pod = identity.pod_uid.str();
+  // Until the models are listed, any pod may have the last copy of one.
   update.stop_delay =
-      std::min(services_.stop_delay(journal->fleet, identity.pod_uid), kStopDelayMax);
+      services_.caches.models.synced()
+          ? std::min(services_.stop_delay(journal->fleet, identity.pod_uid), kStopDelayMax)
+          : kStopDelayMax;
   // On one machine, the cache also has the models that `serve` keeps outside the API server.
   const bool surveys = update.is_current && !cursor->is_surveyed && !services_.local_cache;
   update.wants_unnamed = surveys;
   CO_TRY(const placement::RetentionAnswer answer,
          co_await services_.workers.retain(identity.worker_address(), std::move(update)));
   cursor->next = answer.needs_all ? 0 : next;
-  if (surveys) cursor->is_surveyed = note_missed_deletions(journal, answer.unnamed);
+  if (surveys) cursor->is_surveyed = true;
+  if (!answer.unnamed.empty())
+    tasks_.spawn("erase missed deletions", note_missed_deletions(journal, answer.unnamed));
   for (const placement::EvictedVersion& version : answer.evicted)
     report(version, identity.pod_name);
   co_return Result<>{};
@@ -262,16 +270,21 @@ Async<> RetentionLog::send_batch(JournalPtr journal, std::shared_ptr<Cursor> cur
 
 // An agent reads files only for a model that an operator has seen, so a current watch knows each
 // of these models unless it is deleted.
-bool RetentionLog::note_missed_deletions(const JournalPtr& journal,
-                                         const std::vector<std::string>& uids) {
+Async<> RetentionLog::note_missed_deletions(JournalPtr journal, std::vector<std::string> uids) {
   const auto& models = services_.caches.models;
-  if (models.contact().state != runtime::Contact::State::kConnected) return false;
+  do {
+    co_await services_.clock.sleep_for(kRestoreWait);
+  } while (models.contact().state != runtime::Contact::State::kConnected);
   const Position end = journal->end;
   for (const std::string& uid : uids) {
     if (models.count(kByUid, uid) == 0)
       append(journal, {.names = {.uid = uid}, .deleted = kube::ObjectKey()});
   }
-  return journal->end == end;
+  // An answer has a limit, so a cache may have more such models.
+  if (journal->end != end) {
+    for (const auto& [pod, cursor] : journal->cursors) cursor->is_surveyed = false;
+  }
+  co_return Result<>{};
 }
 
 void RetentionLog::report(const placement::EvictedVersion& version, const Text& pod) {

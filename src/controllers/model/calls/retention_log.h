@@ -7,7 +7,8 @@
 // call also says how long its pod should stay once it is deleted; see second_copies.h.
 //
 // The log is lost with the process. So an agent that has got all of it reports the other models of
-// this fleet that its cache has, and those that no longer exist enter the log as deleted.
+// this fleet that its cache has, and those that do not exist an hour later enter the log as
+// deleted.
 #pragma once
 
 #include <cstdint>
@@ -81,7 +82,7 @@ class RetentionLog {
     bool answers = true;                          // If not, it is not called, but deletions wait.
     Position next = 0;                            // the first one that it has not confirmed
     bool knows_pods = false;   // It has been told of the pods, and of its own delay.
-    bool is_surveyed = false;  // Its cache has no model whose deletion it has missed.
+    bool is_surveyed = false;  // It has reported the models that the log has not named.
     bool is_sending = false;
     bool has_failed = false;  // Its last call has failed.
   };
@@ -109,8 +110,7 @@ class RetentionLog {
   void advance(const JournalPtr& journal);
   Async<> send(JournalPtr journal, std::shared_ptr<Cursor> cursor);
   Async<> send_batch(JournalPtr journal, std::shared_ptr<Cursor> cursor);
-  // Returns whether it has found none, and can rely on that.
-  bool note_missed_deletions(const JournalPtr& journal, const std::vector<std::string>& uids);
+  Async<> note_missed_deletions(JournalPtr journal, std::vector<std::string> uids);
   void report(const placement::EvictedVersion& version, const Text& pod);
 
   Services services_;

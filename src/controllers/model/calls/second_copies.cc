@@ -123,6 +123,7 @@ void SecondCopies::review(const std::string& fleet, ModelWorld& world) {
   const std::vector<FilesPtr> before =
       earlier == known.models.end() ? std::vector<FilesPtr>() : earlier->second;
   // The spec or the workers are unreliable, so the last review holds.
+  if (world.discovery_failure && known.unreviewed.contains(key)) return;
   if (mode_of(world) == Mode::kIdle) return set_versions(known, key, before);
   std::vector<FilesPtr> versions;
   for (ProtectedVersion& wanted : versions_to_protect(world, named_digests(*world.model))) {

@@ -100,6 +100,7 @@ class SecondCopiesTest : public ::testing::Test {
     ModelWorld world = world_of(ModelBuilder(model_), std::nullopt, {});
     world.workers = std::make_shared<const std::vector<WorkerView>>(workers_);
     world.demand = demand_;
+    world.idle = idle_;
     copies_.review("fleet", world);
     return world;
   }
@@ -147,6 +148,7 @@ class SecondCopiesTest : public ::testing::Test {
   std::deque<DiskAgent> agents_;
   std::vector<WorkerView> workers_;
   std::vector<DemandReport> demand_;
+  kinds::IdleState idle_ = kinds::IdleState::kAwake;
   bool is_due_ = true;
   int stop_changes_ = 0;
   SecondCopies copies_{{loop_.executor(), loop_, loop_.rng(), log_, metrics_},
@@ -275,6 +277,19 @@ TEST_F(SecondCopiesTest, TheOnlyWorkerWaitsForASuccessorThatIsComingUp) {
   settle();
   EXPECT_EQ(disks(), "xx");
   EXPECT_EQ(stops(), ".-");
+}
+
+TEST_F(SecondCopiesTest, TheOnlyWorkerWaitsBrieflyForItsSuccessorToBeCreatedUnlessItIdles) {
+  add_workers({1});
+  load_once_on(0);
+  workers_[0].arrival = Arrival::kRunning;
+  terminate({0});
+  settle(5);
+  EXPECT_EQ(copies_.stop_delay("fleet", workers_[0].pod_uid),
+            kReplacementWait - std::chrono::seconds(5));
+  idle_ = kinds::IdleState::kIdle;
+  (void)review();
+  EXPECT_EQ(stops(), ".");
 }
 
 TEST_F(SecondCopiesTest, AStopGivesUpOnWorkersThatCannotTakeTheFiles) {

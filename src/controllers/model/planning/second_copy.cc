@@ -79,6 +79,11 @@ void plan_stops(const ProtectedVersion& version, const KnownDisks& disks,
       wait = std::max(wait, wait_for_heir(worker));
     }
   }
+  // An evicted pod is seen before its successor has been created.
+  const auto may_be_replaced = [](const WorkerView& worker) {
+    return worker.terminating && worker.arrival == Arrival::kRunning;
+  };
+  if (!version.is_idling && std::ranges::all_of(workers, may_be_replaced)) wait = kReplacementWait;
   if (awaited.empty() || wait == Duration::zero()) return;
   plan.awaited = std::move(awaited);
   plan.wait = wait;
@@ -119,7 +124,10 @@ std::vector<ProtectedVersion> versions_to_protect(
   const auto add = [&](ModelVersion version) -> ProtectedVersion* {
     const auto is_same = [&](const auto& other) { return other.version.digest == version.digest; };
     if (std::ranges::any_of(versions, is_same)) return nullptr;
-    return &versions.emplace_back(ProtectedVersion{.version = std::move(version), .copies = 1});
+    return &versions.emplace_back(
+        ProtectedVersion{.version = std::move(version),
+                         .copies = 1,
+                         .is_idling = world.idle == kinds::IdleState::kIdle});
   };
   const auto add_serving = [&](const std::optional<ModelVersion>& version, Track track) {
     ProtectedVersion* serving = version ? add(*version) : nullptr;

@@ -39,6 +39,7 @@ struct ProtectedVersion {
   std::set<Text> loaded = {};    // These are a few of the workers that have it in their engines.
   std::set<Text> assigned = {};  // These few are to keep it there, and have not failed to.
   bool may_be_lost = false;      // A load has failed, or the source is known to lack it.
+  bool is_idling = false;        // Its workers stop for lack of requests, so none is replaced.
 };
 
 // Returns the accepted version, the canary and the previous version, except for those that agents

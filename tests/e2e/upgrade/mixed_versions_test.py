@@ -1,5 +1,6 @@
 """The operator, the gateway and the agents are upgraded in turn, during a canary and failed updates."""
 
+import json
 import os
 import re
 import subprocess
@@ -89,6 +90,16 @@ def traffic(fleet, expected):
     assert client.result() == []
 
 
+def wait_for_every_worker(fleet, name, digest):
+    def loaded():
+        status = json.loads(fleet.kubectl("get", f"dynamomodel/{name}", "--output=json"))["status"]
+        ready = {one["podName"]: one.get("digest") for one in status.get("endpoints", []) if one.get("ready")}
+        workers = [pod.removeprefix("pod/") for pod in fleet.pods("worker")]
+        return status["accepted"]["digest"] == digest and ready == dict.fromkeys(workers, digest)
+
+    fleet.wait(f"{digest} on every worker", loaded)
+
+
 @pytest.fixture
 def fleet(tmp_path):
     with Fleet(tmp_path, releases.program_of(releases.PREVIOUS)) as made:
@@ -127,13 +138,14 @@ def test_each_part_is_upgraded_beside_the_old_others(fleet):
     assert fleet.programs("agent") == agents
     assert fleet.ask(BASE)
 
-    # A new worker would read the overwritten source, so the old ones get those files first.
-    fleet.kubectl("annotate", "dynamomodel/overwritten", "dynamod.dev/reconcile=now")
-    fleet.wait("the new files", lambda: fleet.status("overwritten").count(rewritten) >= fleet.workers)
-    expected["overwritten", "stable"] = rewritten
+    # The new worker must copy the accepted files of "overwritten" from the old one.
     with traffic(fleet, expected):
         fleet.replace_pod(fleet.pods("worker")[0])
     assert set(fleet.programs("agent").values()) == {old, DYNAMOD.resolve()}
+    wait_for_every_worker(fleet, "overwritten", expected["overwritten", "stable"])
+    fleet.kubectl("annotate", "dynamomodel/overwritten", "dynamod.dev/reconcile=now")
+    wait_for_every_worker(fleet, "overwritten", rewritten)
+    expected["overwritten", "stable"] = rewritten
     # The old agent still gets its share.
     shares = Counter(fleet.ask(BASE) for _ in range(40))
     assert len(shares) == fleet.workers

@@ -31,7 +31,8 @@ def measure_starts(count: int) -> None:
         try:
             for label in ("a first start", "a restart"):
                 began = time.monotonic()
-                instance.start("Qwen/Qwen3-0.6B", adapters, "--engine=mock", verb="serve")
+                arguments = "Qwen/Qwen3-0.6B", adapters, "--engine=mock"
+                instance.start(*arguments, verb="serve", limit_seconds=START_SECONDS_MAX)
                 instance.wait_printed("Ctrl-C stops everything", START_SECONDS_MAX)
                 if (answer := served(instance, name)) != digest:
                     raise RuntimeError(f"{name} has answered with {answer or 'nothing'}")

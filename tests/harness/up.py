@@ -44,12 +44,12 @@ class Up:
     def set_up(self) -> None:
         self.start()
 
-    def start(self, *arguments: object, verb: str = "up") -> None:
+    def start(self, *arguments: object, verb: str = "up", limit_seconds: float = WAIT_SECONDS) -> None:
         """Returns when the API server answers."""
         self.runs += 1
         command = [self._up_program, verb, f"--data-dir={self.data}", f"--port={self.port}", *arguments]
         self.process = Process("up", command, self.folder / f"up-{self.runs}.txt", folder=self.folder)
-        self.wait_printed("export KUBECONFIG")
+        self.wait_printed("export KUBECONFIG", limit_seconds)
 
     def stop(self) -> int:
         """Returns the exit code. Fails with the end of the logs if the process had to be killed."""

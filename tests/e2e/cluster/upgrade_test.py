@@ -6,6 +6,7 @@ Both have managed base weights and a published model. A third has a worker witho
 
 import hashlib
 import json
+import re
 from collections.abc import Iterator
 from http.client import HTTPConnection
 
@@ -85,10 +86,12 @@ def test_from_the_previous_release(
         before, base_bytes, adapter_bytes = workers(), hub.sent_bytes, store.sent_bytes
         upgrade(namespace)
         check_traffic()
-        assert "Loaded LoRA" not in installation.operator_log(namespace)
+        # Agents get the digest that "kept" has adopted. A reload by an engine would show in `workers()` as an unload.
+        calls = re.findall(r'msg="(\w+) LoRA".* lora=(\S+)', installation.operator_log(namespace))
+        assert set(calls) <= {("Loaded", "kept")}
         assert hub.sent_bytes == base_bytes
-        # A worker that gets the second copy of "rare" from its peer reads one byte of each file to prove its access.
-        assert store.sent_bytes - adapter_bytes <= 2 * len(TEAMS)
+        # Agents read single bytes to prove their access, but download no file again.
+        assert store.sent_bytes - adapter_bytes < min(map(len, store.latest["kept"].values()))
         assert [gateway.ask("unused") for gateway in gateways] == [unused] * 2
         wait_for_answer(gateways, "added", declare(store, "added", "All"))
         assert workers() == before

@@ -72,6 +72,12 @@ bool has_loaded_copy(const ModelWorld& world) {
   return world.is_listed(world.name()) || std::ranges::any_of(world.demand, is_loaded);
 }
 
+bool passes_over_next_look(const ModelWorld& world) {
+  return std::ranges::any_of(kinds::seen_of(*world.model), [&](const kinds::SeenFiles& files) {
+    return files.source == world.source.version.source && files.revision.empty();
+  });
+}
+
 }  // namespace
 
 struct Follower::Followed {
@@ -99,6 +105,7 @@ struct Follower::Followed {
   bool is_awaited = false;    // A gateway has asked for the look.
   bool has_proposal = false;  // The answer to a proposal waits for the look.
   bool is_loaded = false;
+  bool passes_over = false;  // A rollback declines the files that the next look finds.
   unsigned source_failures = 0;
   unsigned agent_failures = 0;
 
@@ -165,6 +172,7 @@ SourceLook Follower::observe(const std::string& fleet, const ModelWorld& world) 
   const Duration earlier_period = period_of(*followed);
   followed->interval = world.source.interval.value_or(kQuietLookPeriod);
   followed->is_loaded = has_loaded_copy(world);
+  followed->passes_over = passes_over_next_look(world);
   followed->used_at.reset();
   if (kinds::is_folder_model(metadata))
     followed->used_at =
@@ -374,6 +382,11 @@ bool Follower::record(Followed& followed, const Report& report, SourceWatch::Pac
     // config alone still waits for them.
     if (pace == SourceWatch::Pace::kOverdue && !followed.is_loaded && !listing.age)
       listing.age = kSettleTime;
+    // Files that are declined need not settle. A wait would decline the next upload too.
+    if (followed.passes_over) {
+      listing.age = lora::kListedAgeMax;
+      pace = SourceWatch::Pace::kOverdue;
+    }
     followed.watch.see_files(report.outcome.revision, listing, pace, now);
     if (!followed.used_at) return true;
     Neighbours& neighbours = followed.agents->folders[followed.origin];

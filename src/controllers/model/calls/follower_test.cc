@@ -15,6 +15,7 @@
 #include "base/text/timestamp.h"
 #include "kinds/model/folder_model.h"
 #include "kinds/model/following.h"
+#include "kinds/model/proposal.h"
 #include "kinds/names.h"
 #include "testing/sim_loop.h"
 #include "testing/sim_net.h"
@@ -172,6 +173,16 @@ TEST_F(FollowerTest, ANewSourceThatComesWithAProposalIsListedAtOnce) {
   add_many("acme/a", 10);
   loop_.run_for(seconds(2));
   EXPECT_EQ(agent_.listings.size(), 10U);
+}
+
+TEST_F(FollowerTest, FilesThatARollbackDeclinesNeedNotSettle) {
+  add("a/x");
+  loop_.run_for(minutes(1));
+  agent_.entries["s3://b/a/x"] = {.revision = "r2"};
+  annotate("a/x", kinds::kSeenAnnotation, kinds::encode_seen({{sha256_hex("s3://b/a/x")}}));
+  EXPECT_EQ(look("a/x").revision, "");
+  loop_.run_for(seconds(1));
+  EXPECT_EQ(look("a/x").revision, "r2");
 }
 
 TEST_F(FollowerTest, AProposalForASourceThatIsGoneWaitsForALook) {

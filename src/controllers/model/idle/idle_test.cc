@@ -21,6 +21,7 @@
 #include "kinds/model/assessment.h"
 #include "kinds/model/dynamo_model.h"
 #include "kinds/model/placement.h"
+#include "kinds/model/proposal.h"
 #include "kinds/names.h"
 #include "kinds/worker/idle_state.h"
 #include "kinds/worker/serving_facts.h"
@@ -118,6 +119,17 @@ TEST(NeedsTracker, ReadsTheStoredStatus) {
   const auto annotated = [](std::string_view key) {
     return [=](kinds::DynamoModel& model) { model.metadata.annotations.emplace(key, "x"); };
   };
+  // The model has accepted content 1, and its source had this content last.
+  const auto source_had = [](const char* uri, char content) {
+    return [=](kinds::DynamoModel& model) {
+      const auto digest = [](char digit) { return "sha256:" + std::string(64, digit); };
+      model.spec.source->uri = uri;
+      model.status.accepted->source_hash = source_hash(uri);
+      model.status.accepted->digest = digest('1');
+      model.metadata.annotations.emplace(
+          kinds::kSeenAnnotation, kinds::encode_seen({{source_hash(uri), "r2", digest(content)}}));
+    };
+  };
 
   const struct {
     std::vector<IdleEdit> edits;
@@ -143,6 +155,9 @@ TEST(NeedsTracker, ReadsTheStoredStatus) {
       {{suspend_it, with_condition("Ready", false, "NoEndpoints")}, ""},
       {{make_cold, with_condition("Degraded", true, "UpdateFailed")}, "last-good "},
       {{make_cold, with_condition("FetchFailed", true, "InvalidAdapter")}, "last-good "},
+      {{source_had("s3://b/x", '2')}, "last-good "},
+      {{source_had("s3://b/x", '1')}, ""},
+      {{source_had("hf://b/x", '2')}, ""},
   };
 
   for (const auto& row : rows) {

@@ -38,6 +38,16 @@ bool awaits_reload(const kinds::DynamoModel& model, const NeedsScene& scene) {
          copies < std::min(status.total_endpoints, static_cast<std::int32_t>(scene.ready_workers));
 }
 
+// Returns whether the source had other files when it was last read, as after a rollback or with a
+// canary. The hub keeps every commit.
+bool has_other_files(const kinds::DynamoModel& model) {
+  if (kinds::seen_of(model).empty() || !model.status.accepted || !model.spec.source ||
+      model.spec.source->uri.starts_with("hf://"))
+    return false;
+  const std::string digest = kinds::last_seen(model).digest;
+  return !digest.empty() && digest != model.status.accepted->digest;
+}
+
 // Returns why the source may no longer have the version that the model serves.
 std::optional<kinds::ModelNeeds::Kept> kept_reason(const kinds::DynamoModel& model) {
   using enum kinds::ModelNeeds::Kept;
@@ -48,7 +58,7 @@ std::optional<kinds::ModelNeeds::Kept> kept_reason(const kinds::DynamoModel& mod
   const bool is_last_good = (degraded != nullptr && !kinds::is_outage(degraded->reason)) ||
                             kube::is_condition_true(conditions, kinds::kFetchFailedCondition) ||
                             kube::is_condition_true(conditions, kinds::kStalledCondition);
-  return is_last_good ? std::optional(kLastGood) : std::nullopt;
+  return is_last_good || has_other_files(model) ? std::optional(kLastGood) : std::nullopt;
 }
 
 void note_kept_version(const kinds::DynamoModel& model, kinds::ModelNeeds& needs) {

@@ -367,6 +367,20 @@ TEST_F(UpdateTest, ARollbackLastsUntilTheSourceHasOtherContent) {
   EXPECT_THAT(kinds::seen_of(model_), ::testing::IsEmpty());
 }
 
+TEST_F(UpdateTest, ARollbackDeclinesFilesThatTheFollowerHasNotSeenYet) {
+  follow();
+  look_at("r2");
+  answer(2, "r2");
+  roll_out();
+  propose({ProposalKind::kVersion, content_number(1)});
+  look_.revision = "r3";
+  answer(1, "r1");
+  roll_out();
+  EXPECT_EQ(accepted_digest(), content_number(1));
+  EXPECT_EQ(model_.status.declined_revision, "r3");
+  EXPECT_THAT(plan_->agenda.resolves, ::testing::IsEmpty());
+}
+
 TEST_F(UpdateTest, TheFollowerDoesNotOvertakeARollback) {
   follow();
   look_at("r2");

@@ -167,8 +167,11 @@ class VersionReader {
     if (digest == wanted_.digest) return;
     if (view_.proposal.kind == kinds::Proposal::Kind::kVersion) {
       if (wanted_.names_content()) seen = last_files();
-      // Nobody has followed this source lately, so whatever it has now must not undo the rollback.
-      if (is_new_source() && view_.interval) seen = {wanted_.source, "", last_files().digest};
+      // The source may have files that nobody has seen yet, which must not undo the rollback. If it
+      // cannot be listed now, the next files that it shows may be newer than the rollback.
+      const bool is_listable = !view_.look.failure && !world_.status().gone;
+      if (view_.interval && (is_new_source() || is_listable))
+        seen = {wanted_.source, "", last_files().digest};
     }
     want("", digest);
   }

@@ -30,11 +30,12 @@ http::Request move_notice(std::string_view header, std::string id) {
   return notice;
 }
 
-// The files of a version that has been replaced may be gone from its source.
+// The files of a version that has been replaced may be gone from its source. A version that has
+// only gained its digest is the same one.
 bool is_current(const Router& router, const Exchange& exchange) {
   const Target& target = exchange.target;
   const auto current = find_again(router, exchange.tenant.get(), target);
-  return current && (!target.model || target.model->version == current->model->version);
+  return current && (!target.model || target.model->version.is_served_by(current->model->version));
 }
 
 Async<> send_recall(DispatchServices* services, WorkerPtr worker, std::string id) {

@@ -1,7 +1,7 @@
 dynamod_layer(cli
   USES
-    adapter agent agent/engine base controllers/graph controllers/operator http install kinds kube kube/client kube/runtime local/mock
-    local/node local/shim local/up protocol/engines protocol/inference protocol/lora protocol/placement protocol/telemetry ui gateway
+    adapter agent agent/engine base controllers/graph controllers/model controllers/operator http install kinds kube kube/client kube/runtime
+    local/mock local/node local/shim local/up protocol/engines protocol/inference protocol/lora protocol/placement protocol/telemetry ui gateway
     gateway/tenants
     agent/auth
     ui/overview

@@ -526,7 +526,7 @@ TEST_F(FolderModelsTest, AWaitForAFirstVersionEndsWhenThePresentFilesAreRefused)
   declare("new");
   start_with_worker();
   agents_[0].replies = {failed_load("SourceChanged")};
-  ClientCall& call = begin(chat("new"));
+  const ClientCall& call = begin(chat("new"));
   loop.run_for(seconds(2));
   ASSERT_FALSE(call.is_done) << call.body;
   api.patch("dynamomodels", "ns", "new",

@@ -139,8 +139,7 @@ std::optional<Obstacle> failed_update(const ModelWorld& world, const ModelPlan& 
   if (!serves_previous) return std::nullopt;
 
   if (const std::optional<Failure> failure = update_failure(world, plan)) {
-    std::string cure =
-        "the previous version serves; correct spec.source, or run `kubectl dynamo rollout undo`";
+    std::string cure = "the previous version serves; correct spec.source, or roll the model back";
     if (plan.goal.versions.awaits_secret) {
       cure = failure->reason == EndpointReason::kSourceUnavailable
                  ? "the previous Secret stays in use until the source answers to the new one"

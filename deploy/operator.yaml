@@ -324,7 +324,7 @@ spec:
                   rank:
                     type: integer
                     format: int32
-                    description: The largest rank of its modules. Agents before 0.5.0 do not report it.
+                    description: The largest rank of its modules.
                   warnings:
                     type: array
                     items:
@@ -402,7 +402,7 @@ spec:
                       rank:
                         type: integer
                         format: int32
-                        description: The largest rank of its modules. Agents before 0.5.0 do not report it.
+                        description: The largest rank of its modules.
                       warnings:
                         type: array
                         items:

@@ -50,7 +50,8 @@ struct Error {
     kSecretContent,  // Its keys or its prefixes do not fit.
     kDiskFull,
     kSlots,
-    kDiskFailed,  // A disk has failed for another reason than a lack of space.
+    kDiskFailed,      // A disk has failed for another reason than a lack of space.
+    kContainerFails,  // A container of the pod has crashed, or cannot be started.
   };
 
   Kind kind = Kind::kInternal;
@@ -82,7 +83,8 @@ using Result = std::expected<T, Error>;
   return std::unexpected(Error{kind, std::move(message)});
 }
 
-[[nodiscard]] inline std::unexpected<Error> fail_forbidden(Error::Cause cause, std::string message) {
+[[nodiscard]] inline std::unexpected<Error> fail_forbidden(Error::Cause cause,
+                                                           std::string message) {
   return std::unexpected(Error{Error::Kind::kForbidden, std::move(message), std::nullopt, cause});
 }
 

@@ -28,8 +28,8 @@ constexpr Duration kDownloadWatchInterval = std::chrono::milliseconds(500);
 constexpr std::string_view kSourceErrorShown =
     "its source could not be used; the log of the worker's agent has the details";
 constexpr std::string_view kSourceChangedShown =
-    "its files were changed after they were accepted; restore them, or accept the new ones by "
-    "changing the DynamoModel's annotation dynamod.dev/reconcile";
+    "its files were changed after they were accepted; restore them, or release the new ones with "
+    "`dynamod set`";
 constexpr std::string_view kDiskFull = "the cache's disk has no room for it";
 constexpr std::string_view kDiskFailedShown = "the worker cannot use its cache's disk";
 constexpr std::string_view kFollowerShown = "a follower could not get the files";

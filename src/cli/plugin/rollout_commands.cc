@@ -34,6 +34,10 @@ bool finds_other_files(const DynamoModel& model) {
   return reason == kinds::Reason::kDigestMismatch || reason == kinds::Reason::kSourceChanged;
 }
 
+void note_waiting(const std::string& text) {
+  Session::note("Waiting: " + text);
+}
+
 class RolloutCommand {
  public:
   RolloutCommand(Session& session, Arguments arguments)
@@ -161,8 +165,8 @@ class RolloutCommand {
     if (arguments_.is_on("--wait") && model_.metadata.has_finalizer(kinds::kWeightsFinalizer))
       CO_CHECK(co_await refuse_if_used());
     if (arguments_.is_on("--dry-run")) co_return say(" deleted (dry run)");
-    const auto removed =
-        co_await client_.remove(model_, arguments_.is_on("--wait") ? timeout() : Duration::zero());
+    const Duration limit = arguments_.is_on("--wait") ? timeout() : Duration::zero();
+    const auto removed = co_await client_.remove(model_, limit, note_waiting);
     if (removed) {
       for (const std::string& warning : *removed)
         Session::note("Warning: " + ui::terminal_line(warning));
@@ -276,9 +280,7 @@ class RolloutCommand {
   // Returns the text of a progress that is done; any other end is an error.
   Async<std::string> wait(ProgressOf progress_of, Duration limit) {
     const rollout::Wait request{
-        .progress_of = progress_of, .limit = limit, .on_waiting = [](const std::string& text) {
-          Session::note("Waiting: " + text);
-        }};
+        .progress_of = progress_of, .limit = limit, .on_waiting = note_waiting};
     CO_TRY(rollout::Waited waited, co_await client_.wait(model_, request));
     model_ = std::move(waited.model);
     if (waited.progress.stage == Stage::kDone) co_return waited.progress.text;

@@ -372,7 +372,9 @@ std::optional<Answer> Attempts::refresh_target() {
   if (!current) return Answer{respond(exchange_.api(), current.error())};
   // Failures say nothing about another version.
   if (target.model && current->model && target.model->version != current->model->version) {
-    if (exchange_.keep_alive && exchange_.keep_alive->is_committed_to_version())
+    // A first load adds the digest, and replaces nothing.
+    if (exchange_.keep_alive && exchange_.keep_alive->is_committed_to_version() &&
+        !target.model->version.is_served_by(current->model->version))
       return error_or(version_replaced(target.name()));
     policy_.note_new_version();
     source_.note_new_version();

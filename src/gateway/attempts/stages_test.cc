@@ -98,6 +98,22 @@ TEST_F(StagesTest, ARefusalOrABreakAfterAWaitIsRetried) {
   }
 }
 
+TEST_F(StagesTest, AStreamWhoseHeadWasSentEndsOnlyIfItsVersionIsReplaced) {
+  const auto status_after = [this](const json::object& accepted) {
+    const char* refusal = "status 503\nx-dynamod-refusal: elsewhere\n\n{}";
+    agent_.seen.clear();
+    agent_.replies = {staged({"queued\n", refusal}, Ending::kClean, seconds(60))};
+    ClientCall& call = begin_stream();
+    while (comments_ == 0) loop.run_for(seconds(1));
+    const json::object status{{"accepted", accepted}};
+    api.patch("dynamomodels", "ns", "cold", json::object{{"status", status}});
+    finish(call);
+    return agent_.seen.size() == 2 ? "retried" : "ended";
+  };
+  EXPECT_STREQ(status_after({{"digest", "sha256:" + std::string(64, '1')}}), "retried");
+  EXPECT_STREQ(status_after({{"digest", "sha256:" + std::string(64, '2')}}), "ended");
+}
+
 TEST_F(StagesTest, ReportsDoNotExtendTheAnswerLimit) {
   agent_.usual = staged({"queued\n", "engine\n"}, Ending::kHang, seconds(120));
   const ClientCall& call = send(chat("base"));

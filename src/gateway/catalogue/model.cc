@@ -9,6 +9,7 @@
 #include "base/text/url.h"
 #include "gateway/folders/lookup_errors.h"
 #include "gateway/tenants/model_access.h"
+#include "kinds/model/assessment.h"
 #include "kinds/model/dynamo_model.h"
 #include "kinds/model/folder_model.h"
 #include "kinds/model/reasons.h"
@@ -48,10 +49,15 @@ std::string_view failure_in(const json::object& status) {
   return {};
 }
 
-bool has_degraded_condition(const json::object& status) {
-  return std::ranges::any_of(array_in(status, "conditions"), [](const json::value& item) {
-    return item.is_object() && text_in(item.get_object(), "type") == kinds::kDegradedCondition;
-  });
+// Returns "" unless the condition Degraded is true.
+std::string_view degraded_reason(const json::object& status) {
+  for (const json::value& item : array_in(status, "conditions")) {
+    const json::object* condition = item.if_object();
+    if (condition != nullptr && text_in(*condition, "type") == kinds::kDegradedCondition &&
+        text_in(*condition, "status") == "True")
+      return text_in(*condition, "reason");
+  }
+  return {};
 }
 
 kube::Labels labels_in(const json::object& metadata) {
@@ -196,7 +202,9 @@ std::optional<Model> read_model(const json::object& object, TextPool& texts) {
   model.rendezvous_key = placement::rendezvous_key(model.name);
   model.has_interval = spec.source && !spec.source->interval.empty();
   model.has_ready_endpoint = fields.ready_endpoints > 0;
-  model.is_degraded = has_degraded_condition(status);
+  const std::string_view degraded = degraded_reason(status);
+  model.is_degraded = !degraded.empty();
+  model.is_down = kinds::is_outage(degraded);
   if (model.is_accepted) take_version(serving.stable, texts, model);
   if (model.is_on_demand && model.uri.empty()) {
     // A new pin leaves the URI as it was.

@@ -42,6 +42,7 @@ struct Model {
   bool has_interval = false;       // The operator accepts new files at its source by itself.
   bool is_scaled_to_zero = false;  // see kinds::Availability
   bool is_degraded = false;        // The status has the condition Degraded.
+  bool is_down = false;            // That condition says that no worker can serve the version.
   Startup startup = Startup::kDone;
   std::uint32_t copies_max = UINT32_MAX;
   std::int64_t observed_generation = 0;

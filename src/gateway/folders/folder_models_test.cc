@@ -401,6 +401,21 @@ TEST_F(FolderModelsTest, ARequestWaitsForTheFilesThatReplacedItsVersion) {
   EXPECT_THAT(finish(next).error("message"), HasSubstr("InvalidAdapter: the weights are cut"));
 }
 
+TEST_F(FolderModelsTest, ARequestForLostFilesEndsOnceTheOperatorHasDeclinedThePresentOnes) {
+  start_with_worker();
+  serve_first("acme/x");
+  write_status("acme/x", {{"declinedRevision", "r2"}});
+  loop.run_for(seconds(1));
+  agents_[0].replies = {failed_load("SourceChanged")};
+  agents_[0].usual.pieces = {R"({"revision":"r2"})"};
+  ClientCall& call = begin_and_wait(chat("acme/x"));
+  EXPECT_FALSE(call.is_done) << "another worker may still have the files";
+  report("acme/x", "Degraded", "LoadsFailing");
+  EXPECT_EQ(finish(call).status, 502);
+  EXPECT_EQ(call.error("code"), "SourceChanged");
+  EXPECT_LT(call.took, seconds(5));
+}
+
 enum class Overdue : std::uint8_t { kAfterQuiet, kForWake, kAfterWake };
 
 // The worker still has the accepted files, as it does with a persistent cache.

@@ -237,6 +237,10 @@ Task<LookupResult> SourceLookups::request_update(ModelPtr model, std::string rev
                           reason == kinds::Reason::kSourceNotFound;
     if (!may_pass)
       co_return LookupResult{unusable_folder(model->name, reason, model->failure_message)};
+    // The operator has found that the accepted files are lost, and will not take the present ones.
+    if (!is_first && !model->gone_at && reason.empty() && model->is_down)
+      co_return LookupResult{
+          unusable_folder(model->name, to_string(kinds::Reason::kSourceChanged), "")};
     if (!model->gone_at) co_return pending;
   }
   auto writing = is_first ? models_.annotate(model, kinds::kReconcileAnnotation, request)

@@ -179,10 +179,10 @@ ApiError unusable_model(const Model& model) {
             "model"};
   }
   const auto reason = lora::parse_endpoint_reason(model.failure.view());
-  const std::string_view cure = reason == lora::EndpointReason::kSourceChanged
-                                    ? "Restore its files, or accept the new ones by changing the "
-                                      "annotation dynamod.dev/reconcile. "
-                                    : "";
+  const std::string_view cure =
+      reason == lora::EndpointReason::kSourceChanged
+          ? "Restore its files, or release the new ones with `dynamod set`. "
+          : "";
   return {.status = 502,
           .code = model.failure.str(),
           .message = fmt::format("The adapter {} cannot be loaded: {}. {}{}", in_quotes(model.name),

@@ -28,8 +28,7 @@ struct AdapterStatus {
   std::vector<AdapterWarning> warnings = {};
 
   static constexpr void fields(auto&& field) {
-    field("rank", &AdapterStatus::rank, kube::kOptional,
-          "The largest rank of its modules. Agents before 0.5.0 do not report it.");
+    field("rank", &AdapterStatus::rank, kube::kOptional, "The largest rank of its modules.");
     field("warnings", &AdapterStatus::warnings, kube::kOptional,
           "Why it may not answer as it was trained, although it is served.");
   }

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "kinds/model/proposal.h"
 #include "kinds/model/serving.h"
 #include "kinds/names.h"
 
@@ -104,6 +105,7 @@ Health assess_unready(const DynamoModel& model, const DynamoModelStatus& status,
                       Assessment& found) {
   if (const kube::Condition* degraded = true_condition(status, kDegradedCondition)) {
     // A retry shows as progress, and must not hide the failure.
+    found.is_retried = found.outlook() == Outlook::kProgress;
     if (!find_reason(found.reason).is_failure() ||
         (degraded == failed_check(status) && found.pod.empty()))
       take_cause(*degraded, found);
@@ -194,6 +196,18 @@ Assessment assess(const DynamoModel& model, const DynamoModelStatus& status) {
   }
   take_refused_checkpoint(model, found);
   return found;
+}
+
+bool lacks_only_failing_workers(const DynamoModel& model, const Assessment& found) {
+  const DynamoModelStatus& status = model.status;
+  const auto is_settled = [](const ModelEndpoint& one) {
+    return one.ready || one.lora_fallback_covered ||
+           lora::parse_cause(one.cause.view()) == lora::Cause::kContainerFails;
+  };
+  Assessment without_them = found;
+  return !found.pod.empty() && found.serves && status.ready_endpoints > 0 &&
+         status.outdated_endpoints == 0 && std::ranges::all_of(status.endpoints, is_settled) &&
+         !is_update_pending(model) && assess_ready(model, status, without_them) == Health::kReady;
 }
 
 bool has_unseen_change(const DynamoModel& model, const DynamoModelStatus& status) {

@@ -23,7 +23,8 @@ enum class Health : std::uint8_t { kFailed, kDegraded, kProgressing, kSuspended,
 // It points into the status that was assessed. Its texts are the cluster's, and not escaped.
 struct Assessment {
   Health health = Health::kProgressing;
-  bool serves = false;  // some version answers requests, though perhaps not the wanted one
+  bool serves = false;      // some version answers requests, though perhaps not the wanted one
+  bool is_retried = false;  // The cause is an earlier failure, and work on it is under way.
   // The most specific cause of `health`: the worst endpoint's, or else a condition's.
   std::string_view reason = {};
   std::string_view message = {};
@@ -46,6 +47,10 @@ struct Assessment {
 [[nodiscard]] inline Assessment assess(const DynamoModel& model) {
   return assess(model, model.status);
 }
+
+// Returns whether the model would be ready without the workers that have a failing container. No
+// command waits for those, and they load the accepted version if they recover.
+[[nodiscard]] bool lacks_only_failing_workers(const DynamoModel& model, const Assessment& found);
 
 // Whether the status describes an earlier spec. False for a model without a status.
 [[nodiscard]] bool has_unseen_change(const DynamoModel& model, const DynamoModelStatus& status);

@@ -41,8 +41,7 @@ struct AdapterSummary {
 // Adds the members "rank" and "answerWarnings" to `object`, unless they are empty.
 void put_summary(const AdapterSummary& summary, json::object& object);
 
-// Agents before 0.5.0 write neither member, but only the texts in "notes". Those that are warnings
-// are recognised by their wording. A warning without a message gets a general one.
+// Both members are optional. A warning without a message gets a general one.
 [[nodiscard]] AdapterSummary read_summary(const json::object& object);
 
 }  // namespace dynamod::lora

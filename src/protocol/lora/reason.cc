@@ -81,9 +81,9 @@ static_assert(std::ranges::is_sorted(kReasonWords, {}, [](const auto& row) { ret
 static_assert(kReasonWords.size() == std::to_underlying(Reason::kCheckpointRefused) + 1);
 
 constexpr std::array kCauseWords{
-    "",         "Rule",  "Credentials", "SecretLabel", "SecretAccess", "SecretContent",
-    "DiskFull", "Slots", "DiskFailed"};
-static_assert(kCauseWords.size() == std::to_underlying(Cause::kDiskFailed) + 1);
+    "",         "Rule",  "Credentials", "SecretLabel",   "SecretAccess", "SecretContent",
+    "DiskFull", "Slots", "DiskFailed",  "ContainerFails"};
+static_assert(kCauseWords.size() == std::to_underlying(Cause::kContainerFails) + 1);
 
 }  // namespace
 

@@ -135,7 +135,7 @@ struct ModelActivity {
   WallTime last_used = {};
   RecentRequests recent = {};
   std::optional<Comparison> comparison = {};
-  std::uint64_t requests = 0;           // all that have arrived; 0 from a gateway before 0.5.0
+  std::uint64_t requests = 0;           // all that have arrived
   std::vector<PeriodTotals> past = {};  // as in Activity; at most 100 adapters have it
 
   friend bool operator==(const ModelActivity&, const ModelActivity&) = default;
@@ -166,7 +166,7 @@ struct Activity {
   // Those of `unnamed` again, for up to 100 names that it does not serve, or not to that client.
   std::vector<ModelActivity> unknown = {};
   std::vector<TenantActivity> tenants = {};  // There are at most 100.
-  // The latest complete periods, oldest first. Gateways before 0.5.0 report none.
+  // The latest complete periods, oldest first.
   std::vector<PeriodTotals> past = {};
 
   friend bool operator==(const Activity&, const Activity&) = default;

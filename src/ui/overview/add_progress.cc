@@ -123,6 +123,7 @@ AddOutcome AddJudge::judge(const view::View& view, const view::Model& model, Ste
   if (model.weights ? model.weights->reason == kinds::Reason::kVerified
                     : model.health == view::Health::kReady)
     return AddOutcome::kReady;
+  if (model.lacks_only_failing_workers && !model.has_pending_request) return AddOutcome::kReady;
   if (model.health == view::Health::kProgressing) return AddOutcome::kWaiting;
   // The check of a version that has never loaded has already tried several workers.
   if (model.reason == kinds::Reason::kLoadsFailing && model.digest.empty() &&
@@ -136,6 +137,7 @@ AddOutcome AddJudge::judge(const view::View& view, const view::Model& model, Ste
 }
 
 std::string_view ready_text(const view::Model& model) {
+  if (model.lacks_only_failing_workers) return "is served, except by workers whose containers fail";
   return model.is_unchecked() ? "is ready, but its weights are not checked before its first request"
                               : "is ready";
 }

@@ -66,6 +66,15 @@ TEST(AddJudge, WaitsForTheCheckOfAModelOnDemand) {
   EXPECT_EQ(ready_text(model), "is ready");
 }
 
+TEST(AddJudge, DoesNotWaitForWorkersWhoseContainersFail) {
+  AddJudge judge;
+  view::Model model{.serves = true, .reason = "PodNotReady"};
+  EXPECT_EQ(judge.judge({}, model, SteadyTime()), AddOutcome::kWaiting);
+  model.lacks_only_failing_workers = true;
+  EXPECT_EQ(judge.judge({}, model, SteadyTime()), AddOutcome::kReady);
+  EXPECT_THAT(std::string(ready_text(model)), ::testing::HasSubstr("containers fail"));
+}
+
 TEST(AddJudge, FailsWhenTheRetryFailsToo) {
   AddJudge judge;
   const view::Model failed{.health = view::Health::kFailed, .reason = "LoadFailed"};

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "base/text/timestamp.h"
+#include "kinds/model/assessment.h"
 #include "protocol/lora/source_prefix.h"
 #include "protocol/lora/source_uri.h"
 #include "ui/plugin/newer_files.h"
@@ -217,8 +218,10 @@ json::object edit_annotations(const kinds::DynamoModel& model,
     token += fmt::format(" {}{}", ui::kRefusedTokenWord, format_micro_time(*refused_at));
   json::object annotations;
   if (proposal) annotations[kinds::kReconcileAnnotation] = kinds::encode_proposal(*proposal, token);
-  // A first version that loads on demand gets no trial, so only this request checks its weights.
-  if (proposal && proposal->kind == ProposalKind::kFiles && !model.status.accepted)
+  // A version that loads on demand gets no trial if it is the first, or if its lost files have been
+  // restored. Only this request then checks its weights.
+  if (proposal && proposal->kind == ProposalKind::kFiles &&
+      (!model.status.accepted || kinds::is_outage(kinds::assess(model).reason)))
     annotations[kinds::kRetryAnnotation] = token;
   if (kinds::is_parked(model.metadata)) {
     annotations[kinds::kParkedAnnotation] = nullptr;

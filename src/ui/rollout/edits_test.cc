@@ -181,13 +181,16 @@ TEST(Edits, OnlySetServesAKeptModelAgain) {
   EXPECT_FALSE(annotations.contains(kinds::kReconcileAnnotation));
 }
 
-TEST(Edits, TheFilesOfAFirstVersionAreCheckedAtOnce) {
+TEST(Edits, TheFilesOfAFirstOrALostVersionAreCheckedAtOnce) {
   kinds::DynamoModel model = ready_model();
   const auto asks_for_check = [&](Proposed kind) {
     return edit_annotations(model, kinds::Proposal{.kind = kind}, WallTime())
         .contains(kinds::kRetryAnnotation);
   };
   EXPECT_FALSE(asks_for_check(Proposed::kFiles));
+  set_condition(model, "Ready", false, "LoadsFailing");
+  EXPECT_TRUE(asks_for_check(Proposed::kFiles));
+  model = ready_model();
   model.status.accepted.reset();
   EXPECT_TRUE(asks_for_check(Proposed::kFiles));
   EXPECT_FALSE(asks_for_check(Proposed::kCanaryFiles));

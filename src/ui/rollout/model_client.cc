@@ -2,10 +2,12 @@
 #include "ui/rollout/model_client.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "kinds/model/assessment.h"
 #include "kinds/model/dynamo_model_validation.h"
 #include "kinds/names.h"
 #include "kube/event.h"
@@ -32,6 +34,10 @@ std::string unfinished_deletion_text(const kinds::DynamoModel& model) {
   for (const kinds::ModelEndpoint& endpoint : model.status.endpoints) {
     if (pods.size() < kPodsNamedMax) pods.push_back(endpoint.pod_name.str());
   }
+  // A model without kept copies has no endpoints, so its condition names the workers.
+  const kube::Condition* ready = kinds::assess(model).ready;
+  if (pods.empty() && ready != nullptr && ready->reason == kinds::Reason::kNoReadyEndpoints)
+    return " is still being unloaded. " + ready->message;
   return fmt::format(" is still being unloaded{}{}", pods.empty() ? "" : " from ",
                      fmt::join(pods, ", "));
 }
@@ -62,23 +68,25 @@ Async<std::vector<kinds::SourceRevision>> ModelClient::history(kinds::DynamoMode
   co_return revisions;
 }
 
-Async<std::vector<std::string>> ModelClient::remove(kinds::DynamoModel model, Duration limit) {
+Async<std::vector<std::string>> ModelClient::remove(kinds::DynamoModel model, Duration limit,
+                                                    OnWaiting on_waiting) {
   const kube::ObjectKey key = model.metadata.key();
   client::RemoveOptions options;
   options.uid = model.metadata.uid;
   CO_CHECK(co_await client_.remove<kinds::DynamoModel>(key, options));
   if (limit == Duration::zero()) co_return std::vector<std::string>();
   const SteadyTime start = clock_.now();
+  std::string reported;
   for (Duration pause = kFirstPoll;; pause = std::min(2 * pause, kPollIntervalMax)) {
     const auto stored = co_await client_.get<kinds::DynamoModel>(key);
     if (stored ? stored->metadata.uid != model.metadata.uid
                : stored.error().kind == Error::Kind::kNotFound)
       break;
     if (!stored && !is_temporary(stored.error())) co_return std::unexpected(stored.error());
-    if (clock_.now() >= start + limit) {
-      co_return fail(Error::Kind::kTimeout,
-                     object_name(model) + unfinished_deletion_text(stored.value_or(model)));
-    }
+    const std::string text = object_name(model) + unfinished_deletion_text(stored.value_or(model));
+    if (clock_.now() >= start + limit) co_return fail(Error::Kind::kTimeout, text);
+    if (on_waiting && clock_.now() > start + kSlowDeletion && std::exchange(reported, text) != text)
+      on_waiting(text);
     co_await clock_.sleep_for(pause);
   }
   const Duration took = clock_.now() - start;

@@ -12,11 +12,13 @@
 
 namespace dynamod::rollout {
 
+using OnWaiting = std::function<void(const std::string& text)>;
+
 struct Wait {
   std::function<Progress(const kinds::DynamoModel&)> progress_of;
   Duration limit = {};
   // Called with each new text while the stage is kWaiting.
-  std::function<void(const std::string& text)> on_waiting = {};
+  OnWaiting on_waiting = {};
 };
 
 struct Waited {
@@ -48,8 +50,9 @@ class ModelClient {
 
   // Deletes this very object, and waits up to `limit` until it is gone: error kTimeout. Zero does
   // not wait. Returns the operator's warnings about workers that it could not reach, as far as the
-  // caller may list events.
-  [[nodiscard]] Async<std::vector<std::string>> remove(kinds::DynamoModel model, Duration limit);
+  // caller may list events. While it waits, `on_waiting` gets each new text that names workers.
+  [[nodiscard]] Async<std::vector<std::string>> remove(kinds::DynamoModel model, Duration limit,
+                                                       OnWaiting on_waiting = {});
 
  private:
   Task<std::vector<std::string>> deletion_warnings(kube::ObjectMeta deleted, Duration took);

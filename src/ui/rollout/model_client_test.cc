@@ -81,6 +81,15 @@ TEST_F(ModelClientTest, ADeletionNamesTheWorkersThatWereNotReached) {
   EXPECT_THAT(loop.await(client.remove(model, 1min)).value(), ::testing::ElementsAre("about w-a"));
 }
 
+TEST_F(ModelClientTest, ASlowDeletionSaysOnceForWhichWorkersItWaits) {
+  patch({{"metadata", {{"finalizers", json::array{"example.com/unload"}}}},
+         {"status", kube::to_json(ready_model().status)}});
+  const auto note = [this](const std::string& text) { reports.push_back(text); };
+  EXPECT_EQ(loop.await(client.remove(model, 1min, note)).error().kind, Error::Kind::kTimeout);
+  EXPECT_THAT(reports,
+              ::testing::ElementsAre("dynamomodel/support is still being unloaded from w-0"));
+}
+
 TEST_F(ModelClientTest, ADeletionNeedsNoEvents) {
   EXPECT_THAT(loop.await(client.remove(model, 1min)).value(), ::testing::IsEmpty());
 }

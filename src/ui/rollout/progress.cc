@@ -25,13 +25,17 @@ Progress failed_progress(const kinds::Assessment& found) {
 }
 
 Progress unready_progress(const kinds::DynamoModel& model, const kinds::Assessment& found) {
-  if (kinds::ends_wait(found.reason)) return failed_progress(found);
+  // The condition Degraded stays until the load that may end an outage has succeeded.
+  const bool may_recover = found.is_retried && kinds::is_outage(found.reason);
+  if (kinds::ends_wait(found.reason) && !may_recover) return failed_progress(found);
   const kinds::DynamoModelStatus& status = model.status;
   if (status.total_endpoints == 0) return {Stage::kWaiting, text_of(*found.ready)};
   std::string text = fmt::format("{} of {} workers serve the current source",
                                  status.ready_endpoints, status.total_endpoints);
   if (status.outdated_endpoints > 0)
     text += fmt::format(", and {} the previous one", status.outdated_endpoints);
+  if (!found.pod.empty() && found.outlook() != kinds::Outlook::kProgress)
+    text += "; " + failed_progress(found).text;
   return {Stage::kWaiting, std::move(text)};
 }
 
@@ -84,7 +88,8 @@ Progress source_progress(const kinds::DynamoModel& model) {
   const kinds::Assessment found = kinds::assess(model);
   if (found.ready == nullptr) return {Stage::kWaiting, "the status has no Ready condition"};
   if (reports_zero_replicas(model)) return {Stage::kDone, found.ready->message};
-  if (!found.is_ready()) return unready_progress(model, found);
+  if (!found.is_ready() && !kinds::lacks_only_failing_workers(model, found))
+    return unready_progress(model, found);
   if (found.reason == kinds::Reason::kUpdateFailed) return failed_progress(found);
   // Gateways switch to a new source some time after the first worker has loaded it.
   if (kinds::is_update_pending(model))
@@ -98,8 +103,10 @@ Progress source_progress(const kinds::DynamoModel& model) {
     return {Stage::kDone, source + " is served on demand" +
                               (digest.empty() ? "; its weights are not checked yet" : "")};
   }
-  return {Stage::kDone, fmt::format("{} is served by {} of {} workers", source,
-                                    model.status.ready_endpoints, model.status.total_endpoints)};
+  std::string text = fmt::format("{} is served by {} of {} workers", source,
+                                 model.status.ready_endpoints, model.status.total_endpoints);
+  if (!found.is_ready()) text += fmt::format(", and a container of {} fails", found.pod);
+  return {Stage::kDone, std::move(text)};
 }
 
 Progress reread_progress(const kinds::DynamoModel& model) {

@@ -69,6 +69,43 @@ TEST(SourceProgress, IsDoneOnlyWhenTheCurrentSpecIsServed) {
        {[](auto& m) { m.metadata.deletion_timestamp = WallTime(); }, kFailed, "deleted"}});
 }
 
+TEST(SourceProgress, DoesNotWaitForAWorkerWhoseContainerFails) {
+  using enum Stage;
+  kinds::DynamoModel model = ready_model();
+  set_condition(model, "Ready", false, "NotReady");
+  model.status.endpoints.push_back(
+      {.pod_name = "w-1", .reason = "PodNotReady", .cause = "ContainerFails"});
+  model.status.total_endpoints = 2;
+  check_progress(
+      model, source_progress,
+      {{[](auto&) {}, kDone, "served by 1 of 2 workers, and a container of w-1 fails"},
+       {[](auto& m) { m.status.endpoints[1].reason = "WorkerStarting"; }, kDone, "1 of 2"},
+       {[](auto& m) { m.status.endpoints[1].cause = ""; }, kWaiting, "w-1: PodNotReady"},
+       {[](auto& m) { set_condition(m, "CanaryReady", false, "Loading"); }, kWaiting, "1 of 2"},
+       {[](auto& m) { m.status.outdated_endpoints = 1; }, kWaiting, "1 the previous one"},
+       {[](auto& m) { m.status.accepted->source_hash = "old"; }, kWaiting, "1 of 2"},
+       {[](auto& m) { m.status.endpoints.push_back({.pod_name = "w-2", .reason = "Loading"}); },
+        kWaiting, "1 of 2"},
+       {[](auto& m) {
+          m.status.endpoints.erase(m.status.endpoints.begin());
+          m.status.ready_endpoints = 0;
+        },
+        kWaiting, "w-1: PodNotReady"}});
+}
+
+TEST(SourceProgress, WaitsForTheLoadThatMayEndAnOutage) {
+  using enum Stage;
+  kinds::DynamoModel model = ready_model();
+  make_unready(model, "Loading");
+  set_condition(model, "Degraded", true, "LoadsFailing");
+  check_progress(
+      model, source_progress,
+      {{[](auto&) {}, kWaiting, "0 of 1 workers"},
+       {[](auto& m) { make_unready(m, "SourceChanged"); }, kFailed, "w-0: SourceChanged"},
+       {[](auto& m) { set_condition(m, "Degraded", true, "UpdateFailed"); }, kFailed,
+        "UpdateFailed"}});
+}
+
 TEST(RereadProgress, WaitsForTheOutcomeOfAProposal) {
   using enum Stage;
   kinds::DynamoModel proposed = ready_model();

@@ -51,6 +51,7 @@ void describe_health(const kinds::DynamoModel& model, WallTime now, Model& row) 
   const kinds::Assessment found = kinds::assess(model);
   row.health = found.health;
   row.serves = found.serves;
+  row.lacks_only_failing_workers = row.is_lora && kinds::lacks_only_failing_workers(model, found);
   if (found.is_ready()) row.ready_since = found.ready->last_transition_time;
   row.reason = message_text(found.reason);
   row.summary = summary_of(model, found);

@@ -69,6 +69,7 @@ struct WorkerView : WorkerIdentity, WorkerContact {
   Text container_id;  // Identifies the container that serves adapters; "" while it does not run.
   bool is_in_service = false;  // an EndpointSlice of its base model names it, and it stays
   bool pod_ready = false;
+  bool has_failing_container = false;  // That keeps the pod from being ready.
   bool has_agent_container = false;
   // An agent has served it, and the pod has not ended. Its copies outlive the agent's container.
   bool has_started_agent = false;

@@ -22,8 +22,8 @@ constexpr std::string_view kOnlySparesServe = "only copies that may be evicted s
 std::string_view cure_for(EndpointReason reason) {
   switch (reason) {
     case EndpointReason::kSourceChanged:
-      return "restore the files, or accept the new ones: give the annotation dynamod.dev/reconcile "
-             "a new value";
+      return "restore the files, or release the new ones with `kubectl dynamo set`, or with a new "
+             "value of the annotation dynamod.dev/reconcile";
     case EndpointReason::kSourceNotFound:
     case EndpointReason::kDigestMismatch:
       return "restore the files, or change spec.source";
@@ -45,7 +45,10 @@ std::string_view cure_for(EndpointReason reason) {
   }
 }
 
-Obstacle explain(std::string_view reason, const Failure& failure, std::string_view cure) {
+Obstacle explain(std::string_view reason, Failure failure, std::string_view cure) {
+  // The agent's own text ends with advice, which the cure would repeat.
+  if (failure.reason == EndpointReason::kSourceChanged)
+    failure.message = kinds::find_reason(to_string(failure.reason)).cause;
   return {std::string(reason),
           fmt::format("{}: {}; {}", to_string(failure.reason), message_with_pod(failure), cure)};
 }

@@ -8,6 +8,7 @@
 #include "controllers/model/planning/copy_rules.h"
 #include "controllers/model/state/witness.h"
 #include "controllers/model/status/status_parts.h"
+#include "protocol/lora/load_failure.h"
 #include "protocol/lora/source_uri.h"
 #include "protocol/lora/worker_text.h"
 #include "protocol/worker/prefix_cache.h"
@@ -242,7 +243,9 @@ Text source_text(const ModelWorld& world, const EndpointPlan& one, const Text& w
 kinds::ModelEndpoint report_endpoint(const ModelWorld& world, const ModelPlan& plan,
                                      const EndpointPlan& one, const Text& source, WallTime now) {
   const kinds::ModelEndpoint* seen = find_seen(world.status(), one.worker);
-  const Explanation text = explain(world, plan, one, seen);
+  Explanation text = explain(world, plan, one, seen);
+  if (one.worker.has_failing_container && !lora::is_load_failure(to_string(text.reason)))
+    text.cause = lora::Cause::kContainerFails;
   kinds::ModelEndpoint endpoint{
       .address = one.worker.origin,
       .pod_name = one.worker.pod_name,

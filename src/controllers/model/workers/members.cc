@@ -173,6 +173,7 @@ WorkerView describe_worker(const kube::Pod& pod, PortOverride fixed) {
   worker.has_agent_container = has_agent_container(pod);
   worker.shares_files = serving != nullptr && has_peer_token(*serving);
   worker.arrival = arrival_of(pod);
+  worker.has_failing_container = !worker.pod_ready && worker.arrival == Arrival::kNotExpected;
   worker.pod_message = unready_message(pod);
   worker.is_prefill = kinds::has_prefill_role(pod);
   worker.prefill_group = prefill_group(pod);

@@ -39,6 +39,7 @@ def fleet(tmp_path):
         yield started
 
 
+@pytest.mark.costly
 def test_set_waits_until_a_lost_model_serves_again(fleet):
     models = {f"{cure}-{policy.lower()}": policy for cure in ("restored", "new") for policy in ("All", "OnDemand")}
     for name, policy in models.items():

@@ -87,6 +87,16 @@ http::Response adapter_not_applied(const inference::Route& route) {
        .param = "model"});
 }
 
+http::Response engine_key_required(const inference::Route& route) {
+  http::Response response = inference::error_response(
+      route.api,
+      {401, "invalid_api_key",
+       "The engine's API key is missing or wrong. Send it as `Authorization: Bearer KEY` "
+       "or `x-api-key`."});
+  response.headers.add("WWW-Authenticate", "Bearer");
+  return response;
+}
+
 http::Response method_not_allowed(const inference::Route& route) {
   http::Response response =
       inference::error_response(route.api, {.status = 405,
@@ -261,6 +271,10 @@ std::optional<http::Response> Carrier::refuse_before_lease(
 Async<http::Response> Carrier::carry(const inference::Route& route, http::Request request) {
   if (request.method != route.method) co_return method_not_allowed(route);
   const bool is_direct = !is_from_gateway(request.headers);
+  const bool adds_key =
+      !is_direct && options_.direct_calls == DirectCalls::kServed && options_.api_key;
+  std::string key = adds_key ? options_.api_key() : "";
+  const bool lacks_key = !key.empty() && !may_use_engine_key(request.headers, key);
   http::BodyReader& reader = is_direct ? direct_bodies_ : gateway_bodies_;
   const std::string_view owner =
       request.headers.find(placement::kTenantHeader)
@@ -272,6 +286,8 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
   auto body =
       co_await reader.read(std::move(request.body), http::content_length(request.headers), owner);
   if (!body) co_return body_refused(route.api, body.error());
+  // An answer during the upload could look like a broken connection to the gateway.
+  if (lacks_key) co_return engine_key_required(route);
   auto facts = inference::scan_request(route, request.headers, body->bytes);
   if (!facts) co_return inference::error_response(route.api, facts.error());
   auto wanted = read_wanted(request.headers, facts->model);
@@ -289,8 +305,6 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
                              engines::omissions_on(engine, route.path));
   untag_previous_response(*facts, body->bytes);
   const bool is_unbatchable = engines::is_unbatchable(options_.kind, body->bytes);
-  const bool adds_key =
-      !is_direct && options_.direct_calls == DirectCalls::kServed && options_.api_key;
   WorkTracker* const work = services_.leases.work();
   WaitingRequest waiting(work != nullptr ? &work->waiting() : nullptr, services_.clock,
                          request.headers.get(placement::kRecallHeader));
@@ -303,7 +317,7 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
             .prompt = std::move(prompt),
             .target = target_for_engine(route, request),
             .headers = headers_for_engine(request.headers),
-            .added_key = adds_key ? options_.api_key() : "",
+            .added_key = std::move(key),
             .response_tag = is_direct ? "" : request.headers.get(placement::kResponseTagHeader),
             .move_id = request.headers.get(placement::kMoveHeader),
             .has_moved = !is_direct && request.headers.find(placement::kQueuedHeader),

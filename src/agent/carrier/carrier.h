@@ -44,9 +44,10 @@ struct CarrierOptions {
   Url engine = {};
   engines::EngineKind kind = engines::EngineKind::kVllm;
   DirectCalls direct_calls = DirectCalls::kLeftToNext;
-  // The engine's API key, or "". It is added to a gateway's requests only: direct callers bring
-  // their own, as they would without an agent. With kLeftToNext it is never added, because anyone
-  // can send a gateway's headers, and such an agent was not set up for a gateway.
+  // The engine's API key, or "". It is added to a gateway's requests only, and those get 401 unless
+  // may_use_engine_key() holds. Direct callers bring their own, as they would without an agent.
+  // With kLeftToNext it is never added, because anyone can send a gateway's headers, and such an
+  // agent was not set up for a gateway.
   std::function<std::string()> api_key = {};
   // Returns the engine's version, if it is known.
   std::function<std::optional<engines::EngineVersion>()> version = {};

@@ -288,6 +288,21 @@ TEST_F(CarrierTest, ABrokenStreamBreaksForAGatewayAndEndsWithAnEventForOthers) {
   EXPECT_THAT(direct, EndsWith("}\n\n"));
 }
 
+TEST_F(CarrierTest, ClientsOfAGatewayWithoutKeysNeedTheEnginesKey) {
+  const auto status_with = [this](std::string client_keys) {
+    http::Headers headers = gateway_headers();
+    headers.add(std::string(placement::kClientKeysHeader), std::move(client_keys));
+    return post(kPirate, std::move(headers)).status;
+  };
+  EXPECT_EQ(status_with("-"), 401);
+  EXPECT_EQ(status_with(sha256_hex("other")), 401);
+  EXPECT_EQ(sent_body, "");
+  answer(200, "{}");
+  EXPECT_EQ(status_with(sha256_hex("other") + "," + sha256_hex("engine-key")), 200);
+  EXPECT_THAT(sent.headers.fields(),
+              ::testing::ElementsAre(::testing::Pair("Authorization", "Bearer engine-key")));
+}
+
 TEST_F(CarrierTest, DirectCallersBringTheirOwnKey) {
   answer(401, "{}");
   EXPECT_EQ(post(kPirate, {}).status, 401);

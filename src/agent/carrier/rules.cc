@@ -10,6 +10,7 @@
 
 #include "base/document/json.h"
 #include "base/text/ascii.h"
+#include "base/text/hash.h"
 #include "protocol/engines/route_rules.h"
 #include "protocol/inference/response_id.h"
 #include "protocol/lora/load_failure.h"
@@ -61,6 +62,12 @@ std::set<std::string_view> names_to_forward(const http::Headers& headers) {
 
 bool applies_adapters(engines::EngineKind kind, const inference::Route& route) {
   return !inference::runs_model(route.operation) || engines::applies_adapters(kind, route.path);
+}
+
+// Only digests are compared, so the timing reveals nothing about the key.
+bool may_use_engine_key(const http::Headers& headers, std::string_view key) {
+  const auto client_keys = headers.find(placement::kClientKeysHeader);
+  return !client_keys || client_keys->contains(sha256_hex(key));
 }
 
 std::string model_for_engine(engines::EngineKind kind, std::string_view engine_name) {

@@ -39,6 +39,10 @@ void untag_previous_response(inference::RequestFacts& facts, std::string& body);
 [[nodiscard]] bool reports_unknown_adapter(std::string_view engine_name, int status,
                                            std::string_view body);
 
+// Returns whether a gateway's request may be sent with the engine's key. It may if the gateway has
+// checked a key of its own, or if the client has sent the engine's.
+[[nodiscard]] bool may_use_engine_key(const http::Headers& headers, std::string_view key);
+
 // Returns the request headers that engines read, and those that placement::kForwardHeader names.
 // Headers that select weights or change how a body is read never pass.
 [[nodiscard]] http::Headers headers_for_engine(const http::Headers& headers);

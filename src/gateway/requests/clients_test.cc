@@ -108,6 +108,25 @@ TEST_F(EngineClientsTest, AListedOriginNeedsNoKeyForItsPreflightAndCanReadErrors
   }
 }
 
+TEST_F(EngineClientsTest, OnlyAGatewayWithoutKeysLeavesTheClientsKeysToTheAgent) {
+  start();
+  const auto passed_on = [this](http::Headers headers) {
+    first_.seen.clear();
+    second_.seen.clear();
+    http::Request request = chat("base");
+    request.headers = std::move(headers);
+    EXPECT_EQ(send(std::move(request)).status, 200);
+    return (first_.seen.empty() ? second_ : first_)
+        .seen.back()
+        .headers.get(placement::kClientKeysHeader);
+  };
+  EXPECT_EQ(passed_on({{"x-dynamod-client-keys", "forged"}}), "-");
+  EXPECT_EQ(passed_on({{"Authorization", "Bearer a"}, {"x-api-key", "b"}}),
+            sha256_hex("a") + "," + sha256_hex("b"));
+  ASSERT_TRUE(gateway_->shared().keys.replace("key"));
+  EXPECT_EQ(passed_on({{"x-api-key", "key"}}), "");
+}
+
 TEST_F(EngineClientsTest, FlagsSetTheHeadersAndTheLimits) {
   options_.forward_headers = {"x-team", "x-trace"};
   options_.answer_limit = seconds(20);

@@ -54,16 +54,21 @@ std::optional<TenantPtr> ClientKeys::find(const std::string& name) const {
 std::optional<TenantPtr> ClientKeys::identify(const http::Headers& headers) const {
   const std::shared_ptr<const Tenants> tenants = current();
   if (!tenants) return TenantPtr();
+  for (const std::string& digest : presented_keys(headers)) {
+    const auto found = tenants->by_digest.find(digest);
+    if (found != tenants->by_digest.end()) return found->second;
+  }
+  return std::nullopt;
+}
 
+std::vector<std::string> presented_keys(const http::Headers& headers) {
   constexpr std::string_view kScheme = "bearer ";
-  auto found = tenants->by_digest.end();
+  std::vector<std::string> digests;
   const std::string_view authorization = headers.find("authorization").value_or("");
   if (lower(authorization.substr(0, kScheme.size())) == kScheme)
-    found = tenants->by_digest.find(sha256(trimmed(authorization.substr(kScheme.size()))));
-  if (const auto key = found == tenants->by_digest.end() ? headers.find("x-api-key") : std::nullopt)
-    found = tenants->by_digest.find(sha256(*key));
-  if (found == tenants->by_digest.end()) return std::nullopt;
-  return found->second;
+    digests.push_back(sha256(trimmed(authorization.substr(kScheme.size()))));
+  if (const auto key = headers.find("x-api-key")) digests.push_back(sha256(*key));
+  return digests;
 }
 
 }  // namespace dynamod::gateway

@@ -31,6 +31,9 @@ struct Tenant {
 
 using TenantPtr = std::shared_ptr<const Tenant>;
 
+// Returns the SHA-256 of the key in `Authorization: Bearer`, and then that of `x-api-key`.
+[[nodiscard]] std::vector<std::string> presented_keys(const http::Headers& headers);
+
 class ClientKeys {
  public:
   // Replaces all keys with those of the keys file `text`, and returns their number. With none,

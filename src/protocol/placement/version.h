@@ -60,6 +60,9 @@ inline constexpr std::string_view kResponseTagHeader = "x-dynamod-response-tag";
 // model, with weight 1.
 inline constexpr std::string_view kTenantHeader = "x-dynamod-tenant";
 inline constexpr std::string_view kWeightHeader = "x-dynamod-weight";
+// A gateway without keys sends this, so that an engine's own key still applies. It has the SHA-256
+// of each key that the client has sent, in hexadecimal and joined by commas, or else "-".
+inline constexpr std::string_view kClientKeysHeader = "x-dynamod-client-keys";
 // The gateway's inference::identify_client() in decimal, because an agent cannot see the client's
 // address.
 inline constexpr std::string_view kClientHeader = "x-dynamod-client";

@@ -401,11 +401,13 @@ TEST_F(GatewayTest, ClientKeysAreRequiredAndReloaded) {
   add_worker();
   start();
   client::MapFiles files;
-  ReloadedFiles reloaded(context(), files, loop, {"keys"},
-                         [this](const auto& contents) -> Result<> {
-                           CHECK_OK(gateway_->shared().keys.replace(contents[0]));
-                           return {};
-                         });
+  ReloadedFiles reloaded(
+      context(), files, loop, {"keys"},
+      [this](const auto& contents) -> Result<> {
+        CHECK_OK(gateway_->shared().keys.replace(contents[0]));
+        return {};
+      },
+      [this] { gateway_->shared().keys.keep_those_in(""); });
   EXPECT_THAT(reloaded.load().error().message, HasSubstr("keys: no such file"));
   files.contents["keys"] = "one\n";
   ASSERT_TRUE(reloaded.load());
@@ -418,7 +420,7 @@ TEST_F(GatewayTest, ClientKeysAreRequiredAndReloaded) {
   EXPECT_EQ(send({.target = "/health"}).status, 200);
   EXPECT_EQ(status_with("one"), 200);
 
-  files.contents["keys"] = "secret with spaces\n";
+  files.contents["keys"] = "secret with spaces\none\n";
   loop.run_for(3 * ReloadedFiles::kInterval);
   EXPECT_EQ(status_with("one"), 200);
   EXPECT_EQ(lines_with("keys: line 1"), 1);
@@ -428,6 +430,13 @@ TEST_F(GatewayTest, ClientKeysAreRequiredAndReloaded) {
   files.contents["keys"] = "two\n";
   loop.run_for(2 * ReloadedFiles::kInterval);
   EXPECT_EQ(status_with("one"), 401);
+  EXPECT_EQ(status_with("two"), 200);
+
+  files.contents.erase("keys");
+  loop.run_for(2 * ReloadedFiles::kInterval);
+  EXPECT_EQ(status_with("two"), 401);
+  files.contents["keys"] = "two\n";
+  loop.run_for(2 * ReloadedFiles::kInterval);
   EXPECT_EQ(status_with("two"), 200);
   loop.await(tasks.stop());
 }

@@ -15,13 +15,13 @@ class ReloadedFiles {
  public:
   static constexpr Duration kInterval = std::chrono::seconds(2);
 
-  // Takes the contents in the order of the paths. On an error it must keep the previous ones.
+  // Takes the contents in the order of the paths. On an error it must stay usable.
   // After the first time, it runs on another thread.
   using Apply = std::function<Result<>(const std::vector<std::string>& contents)>;
 
-  // `files` and `pool` outlive it.
+  // `files` and `pool` outlive it. `on_unreadable` is called like `apply`, in its place.
   ReloadedFiles(Context context, const Files& files, Offload& pool, std::vector<std::string> paths,
-                Apply apply);
+                Apply apply, std::function<void()> on_unreadable = {});
 
   // Reads the files, and applies them if they have changed. The error names the files.
   [[nodiscard]] Result<> load();
@@ -35,6 +35,8 @@ class ReloadedFiles {
   Offload& pool_;
   std::vector<std::string> paths_;
   Apply apply_;
+  std::function<void()> on_unreadable_;
+  bool is_first_ = true;
   std::vector<std::string> contents_;  // Holds what was last read.
   Result<> outcome_;                   // Holds the result of applying contents_.
 };

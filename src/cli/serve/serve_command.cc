@@ -150,9 +150,10 @@ Result<> check_keys_file(const ServeOptions& options, const Files& files) {
       return {};
     return fail(
         Error::Kind::kInvalid,
-        fmt::format("--trainer-tenant: {} needs the tenant {}, with a `publish` entry whose "
-                    "`from` is under --publish-from",
-                    path, name));
+        fmt::format(
+            "--trainer-tenant: {} needs the tenant {}, with a key and a `publish` entry whose "
+            "`from` is under --publish-from",
+            path, name));
   }
   if (*count > 0) return {};
   return fail(Error::Kind::kInvalid,

@@ -232,9 +232,10 @@ class GatewayProcess {
 
   Result<> load_secrets() {
     if (!flags_.api_keys_file.empty()) {
-      secrets_.emplace_back(doors_.context(), *doors_.files, *reloads_,
-                            std::vector{flags_.api_keys_file},
-                            [this](const auto& contents) { return apply_keys(contents[0]); });
+      secrets_.emplace_back(
+          doors_.context(), *doors_.files, *reloads_, std::vector{flags_.api_keys_file},
+          [this](const auto& contents) { return apply_keys(contents[0]); },
+          [this] { gateway_.shared().keys.keep_those_in(""); });
     }
     if (!flags_.agent_token_file.empty()) {
       secrets_.emplace_back(

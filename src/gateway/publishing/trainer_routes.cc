@@ -73,10 +73,10 @@ std::expected<TenantPtr, ApiError> identify_caller(const SharedState& shared, Po
         ApiError{403, "origin_not_allowed", "A web page cannot use the trainers' port."});
   const std::string& name = shared.options.publish.trainer_tenant;
   if (std::optional<TenantPtr> tenant = shared.keys.find(name)) return *std::move(tenant);
-  return std::unexpected(
-      ApiError{403, "unknown_tenant",
-               fmt::format("This port stands for the tenant {}. Add it to the keys file.",
-                           in_quotes(name))});
+  return std::unexpected(ApiError{403, "unknown_tenant",
+                                  fmt::format("This port stands for the tenant {}, and is closed "
+                                              "until that has a key in the keys file.",
+                                              in_quotes(name))});
 }
 
 Task<http::Response> answer_trainer(const Context* context, SharedState* shared,

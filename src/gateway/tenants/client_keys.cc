@@ -9,14 +9,21 @@
 
 namespace dynamod::gateway {
 
+void ClientKeys::Tenants::add(const std::string& digest, const TenantPtr& tenant) {
+  by_digest.emplace(digest, tenant);
+  if (tenant->is_named) by_name.emplace(tenant->name, tenant);
+}
+
 Result<std::size_t> ClientKeys::replace(std::string_view text, std::vector<std::string>* warnings) {
-  TRY(KeysFile file, parse_keys_file(text));
+  Result<KeysFile> parsed = parse_keys_file(text);
+  if (!parsed) keep_those_in(text);
+  TRY(KeysFile file, std::move(parsed));
   if (warnings != nullptr) *warnings = std::move(file.warnings);
   auto tenants = std::make_shared<Tenants>();
   for (const KeyEntry& key : file.unnamed) {
     Tenant tenant{.name = "key:" + key_id(key.digest)};
     tenant.account = accounts_.of_tenant(tenant.name);
-    tenants->by_digest.emplace(key.digest, std::make_shared<const Tenant>(std::move(tenant)));
+    tenants->add(key.digest, std::make_shared<const Tenant>(std::move(tenant)));
   }
   for (TenantEntry& entry : file.tenants) {
     const auto tenant =
@@ -29,14 +36,31 @@ Result<std::size_t> ClientKeys::replace(std::string_view text, std::vector<std::
                                               .default_salt = tenant_salt(entry.name, ""),
                                               .allows_shared_cache = entry.allows_shared_cache,
                                               .publish = std::move(entry.publish)});
-    tenants->by_name.emplace(entry.name, tenant);
-    for (const KeyEntry& key : entry.keys) tenants->by_digest.emplace(key.digest, tenant);
+    for (const KeyEntry& key : entry.keys) tenants->add(key.digest, tenant);
   }
   const std::size_t count = tenants->by_digest.size();
   std::shared_ptr<const Tenants> replaced = std::move(tenants);  // freed after the lock
   const MutexLock lock(mutex_);
-  tenants_.swap(replaced);
+  tenants_ = replaced;
+  last_valid_.swap(replaced);
   return count;
+}
+
+void ClientKeys::keep_those_in(std::string_view text) {
+  std::shared_ptr<const Tenants> valid;
+  {
+    const MutexLock lock(mutex_);
+    valid = last_valid_;
+  }
+  if (!valid) return;
+  const auto is_known = [&](const std::string& digest) {
+    return valid->by_digest.contains(digest);
+  };
+  auto kept = std::make_shared<Tenants>();
+  for (const std::string& digest : keys_standing_in(text, is_known))
+    kept->add(digest, valid->by_digest.at(digest));
+  const MutexLock lock(mutex_);
+  tenants_ = std::move(kept);
 }
 
 std::shared_ptr<const ClientKeys::Tenants> ClientKeys::current() const {

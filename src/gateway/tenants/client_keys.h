@@ -37,18 +37,23 @@ using TenantPtr = std::shared_ptr<const Tenant>;
 class ClientKeys {
  public:
   // Replaces all keys with those of the keys file `text`, and returns their number. With none,
-  // every request is refused. If the file is invalid, the previous keys stay. A tenant keeps its
+  // every request is refused. If the file is invalid, it calls keep_those_in(). A tenant keeps its
   // account, and running requests keep the Tenant with which they began. `warnings` gets those of
   // the file, unless it is null.
   [[nodiscard]] Result<std::size_t> replace(std::string_view text,
                                             std::vector<std::string>* warnings = nullptr);
+
+  // Of the last valid file's keys, admits only those that stand in `text`. So a typo causes no
+  // outage, and does not keep a removed key working. Before a valid file, it does nothing.
+  void keep_those_in(std::string_view text);
 
   // Returns the tenant of the key in `Authorization: Bearer` or else in `x-api-key`, or nothing if
   // the request must be refused. Before the first replace() no key is needed, and the tenant is
   // null. Only SHA-256 digests are compared, so the timing reveals nothing about a key.
   [[nodiscard]] std::optional<TenantPtr> identify(const http::Headers& headers) const;
 
-  // Works like identify(), for a port that stands for a named tenant. That tenant needs no key.
+  // Works like identify(), for a port that stands for a named tenant. That port is closed while the
+  // tenant has no key.
   [[nodiscard]] std::optional<TenantPtr> find(const std::string& name) const;
 
   // Returns the tenants' accounts. Without keys, each model has an account instead.
@@ -58,6 +63,8 @@ class ClientKeys {
   struct Tenants {
     std::unordered_map<std::string, TenantPtr> by_digest;
     std::unordered_map<std::string, TenantPtr> by_name;
+
+    void add(const std::string& digest, const TenantPtr& tenant);
   };
 
   [[nodiscard]] std::shared_ptr<const Tenants> current() const;
@@ -65,6 +72,7 @@ class ClientKeys {
   Accounts accounts_;
   mutable Mutex mutex_;
   std::shared_ptr<const Tenants> tenants_ DYN_GUARDED_BY(mutex_);
+  std::shared_ptr<const Tenants> last_valid_ DYN_GUARDED_BY(mutex_);
 };
 
 }  // namespace dynamod::gateway

@@ -3,6 +3,8 @@
 
 #include <gmock/gmock.h>
 
+#include "base/text/hash.h"
+
 namespace dynamod::gateway {
 namespace {
 
@@ -40,8 +42,42 @@ TEST(ClientKeys, ATenantKeepsItsAccountWhenItsKeyIsReplaced) {
   const AccountPtr account = tenant_of("old")->account;
   EXPECT_EQ(keys.replace("version: 1\ntenants: [{name: a, keys: [new]}]"), 1);
   EXPECT_EQ(tenant_of("old"), nullptr);
-  EXPECT_FALSE(keys.replace("version: 2"));
+  EXPECT_FALSE(keys.replace("version: 2\nkeys: [new]"));
   EXPECT_EQ(tenant_of("new")->account, account);
+}
+
+TEST(ClientKeys, AnInvalidFileKeepsOnlyTheKeysThatStandInIt) {
+  ClientKeys keys;
+  ASSERT_TRUE(keys.replace("version: 1\ntenants: [{name: a, keys: [sk-1, 'x,[y]']}]"));
+  const std::string digest = "sha256:" + sha256_hex("sk-1");
+  const std::tuple<std::string, const char*, bool> rows[] = {
+      {"  - sk-1", "sk-1", true},
+      {"keys: [other,sk-1]}", "sk-1", true},
+      {"keys: [\"sk-1\", other] # a comment\r", "sk-1", true},
+      {"  - " + digest, "sk-1", true},
+      {"keys: ['x,[y]']", "x,[y]", true},
+      {"  - x,[y]", "x,[y]", true},
+      {"", "sk-1", false},
+      {"  - sk-12", "sk-1", false},
+      {"  - old-sk-1", "sk-1", false},
+      {"  # - sk-1", "sk-1", false},
+      {"  - #" + digest, "sk-1", false},
+      {"keys: [other] #, sk-1", "sk-1", false},
+      {"  // - sk-1", "sk-1", false},
+      {"  - sk-2", "sk-2", false},
+      {"sk-1", "sk-1", true}};
+  for (const auto& [line, key, works] : rows) {
+    ASSERT_FALSE(keys.replace("version: 1\ntypo: 1\n" + line)) << line;
+    EXPECT_EQ(keys.identify({{"x-api-key", key}}).has_value(), works) << line;
+    EXPECT_EQ(keys.find("a").has_value(), works) << line;
+  }
+}
+
+TEST(ClientKeys, ATenantsPortClosesWithItsLastKey) {
+  ClientKeys keys;
+  ASSERT_TRUE(keys.replace("version: 1\ntenants: [{name: a, keys: [k]}, {name: b}]"));
+  EXPECT_TRUE(keys.find("a"));
+  EXPECT_FALSE(keys.find("b"));
 }
 
 }  // namespace

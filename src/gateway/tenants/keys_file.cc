@@ -8,10 +8,13 @@
 #include <initializer_list>
 #include <iterator>
 #include <map>
+#include <ranges>
 #include <unordered_map>
 #include <utility>
 
 #include <boost/algorithm/hex.hpp>
+#include <boost/algorithm/string/classification.hpp>
+#include <boost/algorithm/string/split.hpp>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -35,6 +38,7 @@ constexpr std::size_t kKeysFileDepthMax = 8;
 // Together they bound the mappings that one tenant can make the reader visit.
 constexpr std::size_t kMergedMax = 4;
 constexpr std::size_t kMergeDepthMax = 3;
+constexpr std::string_view kYamlPunctuation = "[]{},\"'";
 
 std::unexpected<Error> bad_line(int line, std::string_view problem) {
   return fail(Error::Kind::kInvalid, fmt::format("line {}: {}", line, problem));
@@ -42,6 +46,21 @@ std::unexpected<Error> bad_line(int line, std::string_view problem) {
 
 bool is_key_text(std::string_view text) {
   return !text.empty() && std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; });
+}
+
+// Returns the digest that the text states in place of a key, if it is well-formed.
+std::optional<std::string> stored_digest(std::string_view text) {
+  if (!text.starts_with(kKeyDigestPrefix)) return std::nullopt;
+  text.remove_prefix(kKeyDigestPrefix.size());
+  if (text.size() != 64 || text.find_first_not_of("0123456789abcdefABCDEF") != std::string::npos)
+    return std::nullopt;
+  return boost::algorithm::unhex(std::string(text));
+}
+
+std::vector<std::string_view> pieces_of(std::string_view text, std::string_view separators) {
+  std::vector<std::string_view> pieces;
+  return boost::algorithm::split(pieces, text, boost::algorithm::is_any_of(separators),
+                                 boost::algorithm::token_compress_on);
 }
 
 // What is left of the YAML form if it is cut short or written as compact JSON.
@@ -203,17 +222,15 @@ class KeysReader {
   }
 
   static Result<std::string> digest_of(const YamlNode& node) {
-    TRY(std::string_view text, text_of(node, "a key", kKeyBytesMax));
+    TRY(const std::string_view text, text_of(node, "a key", kKeyBytesMax));
     if (!is_key_text(text))
       return bad_line(node.line, "a key must be printable ASCII, without spaces");
     if (!text.starts_with(kKeyDigestPrefix)) return sha256(text);
-    text.remove_prefix(kKeyDigestPrefix.size());
-    if (text.size() != 64 || text.find_first_not_of("0123456789abcdefABCDEF") != std::string::npos)
-      return bad_line(node.line, "`sha256:` must be followed by 64 hexadecimal digits");
-    std::string digest = boost::algorithm::unhex(std::string(text));
+    std::optional<std::string> digest = stored_digest(text);
+    if (!digest) return bad_line(node.line, "`sha256:` must be followed by 64 hexadecimal digits");
     if (digest == sha256(""))
       return bad_line(node.line, "this is the SHA-256 of an empty key; hash the key itself");
-    return digest;
+    return *std::move(digest);
   }
 
   Result<std::vector<KeyEntry>> read_keys(const Fields& fields) {
@@ -379,6 +396,29 @@ Result<KeysFile> parse_keys_file(std::string_view bytes) {
   }
   if (root == nullptr) return bad_line(lines.first_other, "begin the file with `version: 1`");
   return KeysReader().read(*root);
+}
+
+std::set<std::string> keys_standing_in(
+    std::string_view bytes, const std::function<bool(const std::string& digest)>& is_wanted) {
+  std::set<std::string> digests;
+  const auto note = [&](std::string_view word) {
+    if (word.empty()) return;
+    std::string digest = stored_digest(word).value_or(sha256(word));
+    if (is_wanted(digest)) digests.insert(std::move(digest));
+  };
+  const std::string text = decode_text_file(bytes);
+  for (const auto line : std::views::split(text, '\n')) {
+    for (const std::string_view word : pieces_of(std::string_view(line), " \t\r")) {
+      // Whoever writes another language's comment means the key to be gone too.
+      if (word.starts_with('#') || word.starts_with("//") || word.starts_with(';')) break;
+      note(word);
+      if (word.find_first_of(kYamlPunctuation) == std::string_view::npos) continue;
+      // A key may have such characters itself, if it is in quotes or alone on its line.
+      std::ranges::for_each(pieces_of(word, kYamlPunctuation), note);
+      std::ranges::for_each(pieces_of(word, "\"'"), note);
+    }
+  }
+  return digests;
 }
 
 bool is_tenant_name(std::string_view text) {

@@ -4,7 +4,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -61,6 +63,11 @@ struct KeysFile {
 // Accepts the encodings and line endings of decode_text_file(). Error kInvalid names the line, and
 // never quotes a value. Only the YAML form refuses a repeated key.
 [[nodiscard]] Result<KeysFile> parse_keys_file(std::string_view bytes);
+
+// Returns those of the key digests for which `is_wanted` holds that stand in the text outside a
+// comment, as a key or as its digest. The text may be invalid.
+[[nodiscard]] std::set<std::string> keys_standing_in(
+    std::string_view bytes, const std::function<bool(const std::string& digest)>& is_wanted);
 
 // Returns whether `text` has 1 to 63 letters, digits and ".-_@", and starts with a letter or a
 // digit.

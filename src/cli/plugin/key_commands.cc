@@ -193,7 +193,8 @@ std::vector<Argument> create_arguments() {
        .help = "whose key it is; an existing tenant gets a further key, with the same settings",
        .required = true},
       {.name = "--model",
-       .help = "a model that it may use, or a pattern with *; may be repeated; default: all",
+       .help = "a model that it may use, or a pattern with *; may be repeated; default: all, "
+               "unless another tenant is restricted",
        .repeats = cli::Repeats::kEachFlag},
       {.name = "--selector", .help = "a label selector of DynamoModels that it may use"},
       count_argument("--weight", "its share of busy workers, relative to others; default: 1",

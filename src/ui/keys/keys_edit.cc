@@ -79,6 +79,15 @@ std::unexpected<Error> add_by_hand(std::string_view where, const std::string& li
 
 Result<EditedKeys> add_tenant(std::string_view text, KeysFile file, const NewKey& key,
                               const TenantEntry& tenant) {
+  const auto restricted = std::ranges::find_if(file.tenants, [](const TenantEntry& other) {
+    return std::ranges::count(other.access.patterns, "*") == 0;
+  });
+  if (key.models.empty() && !key.selector && restricted != file.tenants.end()) {
+    return fail(Error::Kind::kInvalid,
+                fmt::format("the tenant {} has its own models, which this key could use too. Name "
+                            "its models with --model, or allow all with --model '*'",
+                            restricted->name));
+  }
   EditedKeys edited{.summary = fmt::format("Created the tenant {} ({}). Its key has the ID {}.",
                                            key.tenant, settings_text(tenant),
                                            gateway::key_id(key.digest))};

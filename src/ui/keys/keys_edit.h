@@ -17,7 +17,8 @@ struct EditedKeys {
 };
 
 // Adds the tenant, or a further key for it. A file with one key on each line becomes YAML.
-// Error kInvalid: the file is invalid; a given setting differs from the existing tenant's; or the
+// Error kInvalid: the file is invalid; a new tenant names no models although another is
+// restricted; a given setting differs from the existing tenant's; or the
 // layout cannot be edited, and then the message has the lines to add.
 [[nodiscard]] Result<EditedKeys> add_key(std::string_view text, const NewKey& key);
 

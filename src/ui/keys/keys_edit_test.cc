@@ -31,6 +31,21 @@ Revocation by_key(std::string_view key) {
   return {.key_id = gateway::key_id(sha256(key))};
 }
 
+TEST(AddKey, ANewTenantNeedsItsModelsOnceAnotherIsRestricted) {
+  const auto beside = [](const std::string& settings, const NewKey& key) {
+    return add_key("version: 1\ntenants:\n  - name: old\n" + settings, key);
+  };
+  NewKey all = key_for("a");
+  all.models = {"*"};
+  for (const char* restriction : {"    models: [old/*]\n", "    selector: team=old\n"}) {
+    EXPECT_THAT(outcome(beside(restriction, key_for("a"))), HasSubstr("--model '*'"));
+    EXPECT_TRUE(beside(restriction, all));
+    EXPECT_TRUE(beside(restriction, key_for("old")));
+  }
+  EXPECT_TRUE(beside("", key_for("a")));
+  EXPECT_TRUE(beside("    models: ['*']\n", key_for("a")));
+}
+
 TEST(AddKey, WritesEverySetting) {
   const NewKey key{"null", sha256("new"), {"a/b", "*-x", "1e3"}, "t in (a)", 2, {3, 4, 5}};
   const EditedKeys edited = add_key("", key).value();

@@ -8,7 +8,7 @@ dynamod_layer(gateway
     workers/assignment.cc workers/base_workers.cc workers/followers.cc workers/sick_report.cc
     workers/worker_engines.cc workers/worker_pod.cc
     requests/adapter_usage.cc requests/answer_body.cc requests/cors.cc requests/errors.cc
-    requests/headers.cc requests/keep_alive.cc requests/model_list.cc requests/request_handler.cc requests/request_record.cc
+    requests/headers.cc requests/keep_alive.cc requests/local_callers.cc requests/model_list.cc requests/request_handler.cc requests/request_record.cc
     requests/required_digest.cc requests/stored_responses.cc requests/targets.cc requests/version_usage.cc
     publishing/agent_questions.cc publishing/cache_check.cc publishing/call.cc publishing/expiry.cc publishing/failures.cc publishing/keepers.cc
     publishing/engine_load.cc publishing/publication.cc publishing/publisher.cc publishing/sources.cc publishing/trainer_routes.cc

@@ -29,6 +29,13 @@ inline constexpr std::size_t kBodyMemoryDefault = std::size_t{256} << 20;
 // The --router-mode of Dynamo's frontend, which decides whether a request can be pinned.
 enum class RouterMode : std::uint8_t { kOther, kRoundRobin, kKv };
 
+// A gateway on a user's machine that has no keys refuses web pages; see requests/local_callers.h.
+enum class OpenTo : std::uint8_t {
+  kAnyCaller,
+  kPrograms,       // Other machines may call it, under names that it cannot know.
+  kLocalPrograms,  // It listens only on loopback.
+};
+
 struct GatewayOptions {
   std::string name_space = {};
   std::vector<std::string> base_models = {};  // empty: all of the namespace
@@ -47,6 +54,7 @@ struct GatewayOptions {
   // Limits how long a client's connection may be idle.
   Duration idle_limit = std::chrono::minutes(2);
   std::size_t body_bytes_max = inference::kRequestBytesMax;
+  OpenTo open_to = OpenTo::kAnyCaller;
   std::vector<std::string> cors_origins = {};     // Each comes from parse_origin().
   std::vector<std::string> forward_headers = {};  // Each comes from parse_forward_header().
   bool keeps_stream_options = false;              // no engine is asked for a stream's usage

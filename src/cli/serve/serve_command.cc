@@ -56,6 +56,8 @@ void add_serve_flags(Command& command, ServeOptions& options) {
       .show_default("8000");
   add_flag(command, "api-keys-file", options.api_keys_file,
            "file of the API keys that clients must send: one on each line, or YAML with tenants");
+  add_option(command, "--allow-anonymous", options.allows_anonymous,
+             "serve other machines although there are no API keys");
   add_option(command, "--watch", options.watch,
              "serve checkpoints as they are saved into the directories")
       .excludes("--dry-run");
@@ -93,6 +95,14 @@ void add_serve_flags(Command& command, ServeOptions& options) {
   add_log_level_flag(command, options.up.log_level);
 }
 
+// Returns null if the engine gets no key.
+const char* engine_key_variable(const Env& env) {
+  for (const char* variable : {"VLLM_API_KEY", "SGLANG_API_KEY"}) {
+    if (!env.get(variable).empty()) return variable;
+  }
+  return nullptr;
+}
+
 // Completes the options, and returns what the plan takes from them. An error is wrong usage.
 Result<serve::ServePlan> read_options(ServeOptions& options, const Env& env) {
   const auto refuse = [](const char* text) { return fail(Error::Kind::kInvalid, text); };
@@ -117,6 +127,11 @@ Result<serve::ServePlan> read_options(ServeOptions& options, const Env& env) {
   CHECK_OK(check_publish_flags(options.publish, !options.api_keys_file.empty()));
   plan.publish_flags = publish_arguments(options.publish);
   if (options.host == "localhost") options.host = "127.0.0.1";
+  const bool has_keys = !options.api_keys_file.empty() || engine_key_variable(env) != nullptr;
+  if (!has_keys && !options.allows_anonymous && !options.dry_run && !is_loopback_host(options.host))
+    return refuse(
+        "with this --host, everyone on the network could use the models: require a key with "
+        "--api-keys-file, or add --allow-anonymous");
   if (options.port == 0) {
     options.port = kUsualServePort;
     if (has_engine) {
@@ -165,20 +180,19 @@ Result<> check_address(const ProcessDoors& doors, const ServeOptions& options) {
       !listener)
     return fail(listener.error().kind,
                 listener.error().message + "; choose another --host or --port");
+  const std::string trainer_host = trainer_host_beside(options.publish, options.host);
   if (const std::uint16_t port = options.publish.trainer_port;
       port != 0 &&
-      (port == options.port || !http::make_tcp_listener(doors.executor, options.host, port)))
+      (port == options.port || !http::make_tcp_listener(doors.executor, trainer_host, port)))
     return fail(Error::Kind::kUnavailable,
-                fmt::format("port {} is taken: choose another --trainer-port", port));
+                fmt::format("{} is taken, or is not this machine's: choose another --trainer-port",
+                            join_host_port(trainer_host, port)));
   CHECK_OK(check_pod_ports(doors, serve::kPodPorts));
   if (const std::string& address = options.up.metrics_bind_address;
       address != "0" && !may_show_request_metrics(address, !options.api_keys_file.empty()))
     print_warning(
         "--metrics-bind-address asks for no key, so it has the metrics of requests only on a "
         "loopback address");
-  if (options.api_keys_file.empty() && !is_loopback_host(options.host))
-    print_warning("every client that reaches " + options.host +
-                  " may use the models; --api-keys-file requires a key");
   return {};
 }
 
@@ -245,15 +259,15 @@ Result<> run_dry(ServeOptions& options, const Env& env, ServeSetup& setup) {
   return fail(Error::Kind::kInvalid, "some adapters were refused, and are left out");
 }
 
-// The agents send the engine's key themselves, so the gateway must ask clients for it.
+// With the engine's key as its own, the gateway also guards its list of models and the trainers'
+// routes.
 Result<> require_engine_key(ServeOptions& options, const Env& env, const std::string& path,
                             serve::ServePlan& plan) {
-  for (const char* variable : {"VLLM_API_KEY", "SGLANG_API_KEY"}) {
-    if (!options.api_keys_file.empty() || env.get(variable).empty()) continue;
-    CHECK_OK(make_real_files()->write(path, env.get(variable) + "\n", 0600));
-    options.api_keys_file = plan.api_keys_file = path;
-    print_line(fmt::format("Clients must send the key in {}.", variable));
-  }
+  const char* variable = engine_key_variable(env);
+  if (!options.api_keys_file.empty() || variable == nullptr) return {};
+  CHECK_OK(make_real_files()->write(path, env.get(variable) + "\n", 0600));
+  options.api_keys_file = plan.api_keys_file = path;
+  print_line(fmt::format("Clients must send the key in {}.", variable));
   return {};
 }
 

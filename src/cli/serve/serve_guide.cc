@@ -13,6 +13,7 @@
 #include "cli/serve/answer_warnings.h"
 #include "cli/serve/running_engine.h"
 #include "cli/serve/served_models.h"
+#include "cli/services/publish_flags.h"
 #include "install/install_names.h"
 #include "kinds/model/assessment.h"
 #include "kinds/model/folder_model.h"
@@ -131,7 +132,9 @@ Async<> ServeGuide::report_serving() {
     screen_.say(ui::terminal_line("  Trainers may publish from " +
                                   (source.path.empty() ? source.prefix : source.path)));
   if (const std::uint16_t port = options_.publish.trainer_port; port != 0)
-    screen_.say(fmt::format("  They need no key on port {}.", port));
+    screen_.say(
+        fmt::format("  They need no key at {}.",
+                    join_host_port(trainer_host_beside(options_.publish, options_.host), port)));
   screen_.say(
       "For kubectl:\n  export KUBECONFIG=" + ui::shell_quote(machine_.plane().kubeconfig()) + "\n");
   if (follower_) screen_.spawn("follow checkpoints", follower_->run(machine_, screen_));

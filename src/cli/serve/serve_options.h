@@ -23,6 +23,7 @@ struct ServeOptions {
   std::string host = "127.0.0.1";
   std::uint16_t port = 0;  // 0 until one is chosen
   std::string api_keys_file;
+  bool allows_anonymous = false;
   gateway::PublishOptions publish;
   std::vector<kinds::Folder> folders;
   std::string idle_after;

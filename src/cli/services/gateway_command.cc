@@ -11,6 +11,7 @@
 #include "base/log_writer.h"
 #include "base/system/cores.h"
 #include "base/system/loop_thread.h"
+#include "base/text/host_names.h"
 #include "cli/framework/trace_export.h"
 #include "cli/services/cluster_session.h"
 #include "cli/services/publish_flags.h"
@@ -189,8 +190,12 @@ class GatewayProcess {
       DYN_ASSERT(started);
     }
     const auto [extra_host, extra_port] = flags_.extra_address.value_or(std::pair(flags_.host, 0));
-    if (const std::uint16_t port = flags_.options.publish.trainer_port; port != 0)
-      co_await listen_when_free(executors, gateway::Port::kTrainer, extra_host, port);
+    if (const gateway::PublishOptions& publish = flags_.options.publish;
+        publish.trainer_port != 0) {
+      const std::string host = flags_.extra_address ? trainer_host_beside(publish, extra_host)
+                                                    : publish.trainer_host.value_or(flags_.host);
+      co_await listen_when_free(executors, gateway::Port::kTrainer, host, publish.trainer_port);
+    }
     if (flags_.extra_address)
       co_await listen_when_free(executors, gateway::Port::kClients, extra_host, extra_port);
     co_await doors_.stop->wait();
@@ -314,6 +319,12 @@ Async<> serve_gateway(ProcessDoors* doors, const LogWriter* log_writer, const En
   if (name_space.empty()) name_space = session.access().default_namespace;
   flags.options.process = {cgroup_memory(*doors->files).value_or(0), doors->open_files.limit()};
   if (!flags.tls_cert_file.empty()) flags.options.request_bytes = http::kTlsRequestBytes;
+  // Only the gateways of `serve`, `demo` and `up` have an extra address.
+  if (flags.extra_address && flags.api_keys_file.empty()) {
+    flags.options.open_to = is_loopback_host(flags.extra_address->first)
+                                ? gateway::OpenTo::kLocalPrograms
+                                : gateway::OpenTo::kPrograms;
+  }
   flags.options.traces = trace_settings_or_warn(*env, doors->log, "dynamod-gateway");
   GatewayProcess process(*doors, *log_writer, flags, session.client());
   co_return co_await process.run();

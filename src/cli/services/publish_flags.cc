@@ -9,6 +9,8 @@
 
 #include <fmt/format.h>
 
+#include "base/text/host_names.h"
+#include "base/text/url.h"
 #include "cli/framework/flags.h"
 #include "gateway/tenants/keys_file.h"
 
@@ -45,8 +47,19 @@ void add_publish_flags(Command& command, gateway::PublishOptions& options) {
   add_delay_flag(command, "publish-expiry", options.expiry,
                  "delete a published model that was not used for this long; 0 for never")
       .needs("--publish-from");
-  add_flag(command, "trainer-port", options.trainer_port,
-           "a further port on which a trainer needs no API key; 0 for none")
+  const auto set_trainer_port = [&options](const std::string& text) -> Result<> {
+    options.trainer_port = 0;
+    options.trainer_host.reset();
+    if (text == "0") return {};
+    TRY(auto address, split_host_port(text.contains(':') ? text : ":" + text));
+    if (text.contains(':'))
+      options.trainer_host = address.first == "localhost" ? "127.0.0.1" : address.first;
+    options.trainer_port = address.second;
+    return {};
+  };
+  add_flag(command, "trainer-port", set_trainer_port,
+           "[HOST:]PORT on which a trainer needs no API key, 0 for none; on one machine, the "
+           "default HOST is loopback")
       .needs("--publish-from");
   add_flag(command, "trainer-tenant", options.trainer_tenant,
            "the tenant of the keys file that --trainer-port stands for")
@@ -64,6 +77,10 @@ Result<> check_publish_flags(const gateway::PublishOptions& options, bool has_ke
   return {};
 }
 
+std::string trainer_host_beside(const gateway::PublishOptions& options, const std::string& host) {
+  return options.trainer_host.value_or(is_loopback_host(host) ? host : "127.0.0.1");
+}
+
 std::vector<std::string> publish_arguments(const gateway::PublishOptions& options) {
   std::vector<std::string> words;
   words.reserve(options.sources.size());
@@ -73,8 +90,12 @@ std::vector<std::string> publish_arguments(const gateway::PublishOptions& option
     words.push_back(fmt::format("--publish-limit={}", options.models_max));
   if (options.expiry != Duration::zero())
     words.push_back(fmt::format("--publish-expiry={}s", options.expiry / std::chrono::seconds(1)));
-  if (options.trainer_port != 0)
+  if (options.trainer_host) {
+    words.push_back("--trainer-port=" +
+                    join_host_port(*options.trainer_host, options.trainer_port));
+  } else if (options.trainer_port != 0) {
     words.push_back(fmt::format("--trainer-port={}", options.trainer_port));
+  }
   if (!options.trainer_tenant.empty())
     words.push_back("--trainer-tenant=" + options.trainer_tenant);
   return words;

@@ -20,4 +20,9 @@ void add_publish_flags(Command& command, gateway::PublishOptions& options);
 // The same options for another gateway.
 [[nodiscard]] std::vector<std::string> publish_arguments(const gateway::PublishOptions& options);
 
+// Returns where the trainer's port listens on one machine, whose clients call `host`. That port
+// needs no key, so it is on loopback unless the user has named its address.
+[[nodiscard]] std::string trainer_host_beside(const gateway::PublishOptions& options,
+                                              const std::string& host);
+
 }  // namespace dynamod::cli

@@ -32,10 +32,11 @@ inline constexpr Duration kPublishExpiryMin = std::chrono::seconds(10);
 struct PublishOptions {
   std::vector<PublishSource> sources = {};  // If it is empty, the trainers' routes are closed.
   std::uint32_t models_max = kUsualPublishLimit;  // The limit applies to each publisher.
-  Duration expiry = {};                 // Zero means that unused models are never deleted.
-  std::uint16_t trainer_port = 0;       // 0 means that there is no such port.
-  std::string trainer_tenant = {};      // With API keys, that port acts as this tenant.
-  bool requires_lasting_cache = false;  // See cache_check.h.
+  Duration expiry = {};                          // Zero means that unused models are never deleted.
+  std::uint16_t trainer_port = 0;                // 0 means that there is no such port.
+  std::optional<std::string> trainer_host = {};  // It is absent unless the user has named it.
+  std::string trainer_tenant = {};               // With API keys, that port acts as this tenant.
+  bool requires_lasting_cache = false;           // See cache_check.h.
 };
 
 // Parses "/PATH", "URI" or "/PATH=URI". Fails with kInvalid.

@@ -90,6 +90,38 @@ TEST_F(EngineClientsTest, NoOriginIsAllowedByDefault) {
   EXPECT_FALSE(call.headers.find("access-control-allow-origin"));
 }
 
+TEST_F(EngineClientsTest, AGatewayOnAUsersMachineRefusesWebPagesButNoLocalTool) {
+  options_.open_to = OpenTo::kLocalPrograms;
+  options_.cors_origins = {"https://chat.example"};
+  start();
+  const auto code_for = [this](const char* header, const char* value) {
+    http::Request request = chat("base");
+    request.headers = {{header, value}};
+    const ClientCall& call = send(std::move(request));
+    return call.status == 200 ? "" : call.error("code");
+  };
+  for (const char* origin : {"https://page.example", "null", "http://localhost.example", "",
+                             "http://127.0.0.1.example:8000", "http://192.0.2.1"})
+    EXPECT_EQ(code_for("Origin", origin), "origin_not_allowed") << origin;
+  for (const char* origin :
+       {"http://localhost:3000", "http://127.0.0.1", "http://[::1]:8", "https://tauri.localhost",
+        "file://", "vscode-webview://1", "chrome-extension://a", "https://chat.example"})
+    EXPECT_EQ(code_for("Origin", origin), "") << origin;
+  for (const char* host : {"page.example:8000", "localhost.example", "page.example.", "a b"})
+    EXPECT_EQ(code_for("Host", host), "host_not_allowed") << host;
+  for (const char* host :
+       {"localhost:8000", "LOCALHOST.", "127.0.0.1:8000", "[::1]:8000", "10.0.2.2",
+        "host.docker.internal:8000", "laptop", "fleet-gateway.team.svc"})
+    EXPECT_EQ(code_for("Host", host), "") << host;
+}
+
+TEST_F(EngineClientsTest, AGatewayForOtherMachinesAcceptsAnyHostName) {
+  options_.open_to = OpenTo::kPrograms;
+  start();
+  EXPECT_EQ(send({.target = "/v1/models", .headers = {{"Host", "gpu.example"}}}).status, 200);
+  EXPECT_EQ(preflight("https://page.example").status, 403);
+}
+
 TEST_F(EngineClientsTest, AListedOriginNeedsNoKeyForItsPreflightAndCanReadErrors) {
   options_.cors_origins = {"https://chat.example"};
   start();

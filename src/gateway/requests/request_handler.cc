@@ -11,6 +11,7 @@
 #include "gateway/requests/answer_body.h"
 #include "gateway/requests/cors.h"
 #include "gateway/requests/headers.h"
+#include "gateway/requests/local_callers.h"
 #include "gateway/requests/model_list.h"
 #include "gateway/requests/required_digest.h"
 #include "gateway/requests/stored_responses.h"
@@ -118,6 +119,8 @@ RequestHandler::RequestHandler(const Context& context, SharedState& shared,
 
 Async<http::Response> RequestHandler::handle_on(Port port, http::Request request) {
   if (is_health_path(request.path()) && !is_preflight(request)) co_return health(shared_, request);
+  if (const std::optional<ApiError> refusal = refuse_web_page(shared_.options, request.headers))
+    co_return respond(Api::kOpenAi, *refusal);
   if (!shared_.is_synced && catching_up_ < kHeldRequestsMax) co_await await_sync();
   if (const TrainerRoute* route = find_trainer_route(request.path()))
     co_return co_await answer_trainer(&services_, &shared_, route, port, std::move(request));

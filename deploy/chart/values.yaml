@@ -98,6 +98,7 @@ gateway:
     limits: {memory: 1Gi}
   tlsSecret: ""  # Has tls.crt and tls.key.
   apiKeysSecret: ""  # Has `keys`: one key on each line, or tenants (docs/tenants.md).
+  allowAnonymous: false  # Without keys, an HTTPRoute, a LoadBalancer or a NodePort needs this.
   drainSeconds: 1800  # How long requests may go on when a pod stops. An idle pod does not wait.
   extraArgs: []  # Further flags of `dynamod gateway`, such as --adapters-from. Ports, the grace period and its Role follow them.
   env: []  # Its variables, such as OTEL_EXPORTER_OTLP_ENDPOINT for traces (docs/monitoring.md).

@@ -17,6 +17,11 @@
 {{- $hasDefaultLimit := and (not (hasKey $flags "--drain-limit")) (eq $drainLimit "1800") }}
 {{- $shortGrace := add $drainDelay 60 10 }}
 {{- $env := $gateway.env | default list }}
+{{- $isExposed := or ($gateway.httpRoute).enabled (has $gateway.service.type (list "LoadBalancer" "NodePort")) }}
+{{- $hasKeys := or $gateway.apiKeysSecret (hasKey $flags "--api-keys-file") (contains "DYNAMOD_API_KEYS_FILE" (toJson $env)) }}
+{{- if and $isExposed (not $hasKeys) (not $gateway.allowAnonymous) }}
+{{- fail "the gateway would be open beyond the cluster: require keys with gateway.apiKeysSecret, or set gateway.allowAnonymous=true" }}
+{{- end }}
 {{- if hasKey $flags "--publish-from" }}
 {{- /* A gateway that already publishes without the variable, as in release 0.5.0, may go on so. */}}
 {{- $variable := "DYNAMOD_REQUIRE_LASTING_CACHE" }}

@@ -365,7 +365,10 @@ def test_network_policies_connect_the_pods_of_a_group_without_clients():
         ({"networkPolicy": {"namespaces": ["team"], "systemPorts": {"last": 80}}}, "systemPorts.first"),
         ({"namespaced": True, "networkPolicy": {"namespaces": ["team"]}}, "remove team"),
         ({"namespaced": True, "tokenReview": {"namespaces": [NAMESPACE]}}, "ClusterRole"),
-        ({"gateway": {"enabled": True, "httpRoute": {"enabled": True}}}, "parentRefs is empty"),
+        ({"gateway": {"enabled": True, "apiKeysSecret": "k", "httpRoute": {"enabled": True}}}, "parentRefs is empty"),
+        ({"gateway": {"enabled": True, "httpRoute": {"enabled": True}}}, "allowAnonymous"),
+        ({"gateway": {"enabled": True, "service": {"type": "LoadBalancer"}}}, "allowAnonymous"),
+        ({"gateway": {"enabled": True, "service": {"type": "NodePort"}}}, "allowAnonymous"),
         ({"gateway": {"httpRoute": {"enabled": True}}}, "gateway.enabled=true"),
         ({"namespaced": True, "gateway": {"enabled": True, "namespace": "team"}}, "gateway.namespace"),
     ],
@@ -384,7 +387,13 @@ def test_the_chart_has_no_links_and_fails_without_its_definitions(tmp_path):
 
 def test_an_http_route_leads_to_the_gateway():
     route = {"enabled": True, "parentRefs": [{"name": "edge"}], "hostnames": ["llm.example"]}
-    gateway = {"enabled": True, "namespace": "team", "service": {"port": 80}, "httpRoute": route}
+    gateway = {
+        "enabled": True,
+        "namespace": "team",
+        "service": {"port": 80},
+        "httpRoute": route,
+        "allowAnonymous": True,
+    }
     objects = render({"crds": {"install": False}, "gateway": gateway})
     rendered = objects["HTTPRoute", "dynamod-gateway"]
     assert rendered["metadata"]["namespace"] == "team"

@@ -169,6 +169,13 @@ Result<SourceSecret> read_source_secret(const std::string& name, const json::val
 }
 
 Result<> SourceSecret::check_covers(std::string_view uri) const {
+  // Other credentials are bound to their service, but these go to whichever server the URI names.
+  if (prefixes.empty() && lower(uri.substr(0, 4)) == "http" && !authorization().empty()) {
+    return unusable_secret(name, fmt::format("has a token or a password, and does not say which "
+                                             "servers may get it: its owner must list their URL "
+                                             "prefixes in the annotation {}",
+                                             kSecretPrefixesAnnotation));
+  }
   if (prefixes.empty() || lora::is_under_any_prefix(uri, prefixes)) return {};
   return unusable_secret(name, fmt::format("may not be used for this source: its annotation {} "
                                            "does not cover it; name another Secret, or ask its "

@@ -21,14 +21,14 @@ struct SourceSecret {
   std::string name = {};
   Env env = {};                // the supported keys, except for the CA bundle
   std::string ca_bundle = {};  // PEM; "" for the agent's
-  // Only URIs under these may use it; if it is empty, any may.
+  // Only URIs under these may use it; if it is empty, any may that needs no authorization().
   std::vector<std::string> prefixes = {};
   // Identifies the object and its endpoints, and survives a rotation of the credentials. Cached
   // content is shared only within one scope, because an endpoint can claim to have any content.
   std::string scope = {};
   std::string version = {};  // a hash of the values and prefixes; never stored or shown
 
-  // Fails with kForbidden if the Secret has prefixes and none of them covers the URI.
+  // Fails with kForbidden unless `prefixes` allows the URI.
   [[nodiscard]] Result<> check_covers(std::string_view uri) const;
   // Replaces each value in `message` by "<KEY>". Values that `uri` contains are left, or its author
   // could test guesses.

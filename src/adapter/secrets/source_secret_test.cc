@@ -64,6 +64,19 @@ TEST(SourceSecret, CoversOnlyItsPrefixesAndFailsClosedOnABadList) {
   }
 }
 
+TEST(SourceSecret, ATokenOrAPasswordGoesOnlyToTheServersThatItNames) {
+  for (const char* key : {"bearerToken", "username", "password"}) {
+    json::object object = secret_object("s", {{key, "v"}, {"HF_TOKEN", "t"}});
+    const SourceSecret unbound = read_source_secret("s", object).value();
+    for (const char* uri : {"http://a.test/x", "https://a.test/x", "HTTPS://a.test/x"})
+      EXPECT_THAT(unbound.check_covers(uri).error().message, HasSubstr("allowed-sources")) << uri;
+    EXPECT_TRUE(unbound.check_covers("hf://org/a"));
+    restrict_secret(object, "https://a.test/");
+    EXPECT_TRUE(read_source_secret("s", object)->check_covers("https://a.test/x"));
+  }
+  EXPECT_TRUE(secret_with({{"HF_TOKEN", "t"}}).check_covers("https://a.test/x"));
+}
+
 TEST(SourceSecret, ItsScopeSurvivesARotationButNotAnotherEndpointOrObject) {
   const SourceSecret first = secret_with({{"HF_TOKEN", "1"}});
   EXPECT_EQ(secret_with({{"HF_TOKEN", "2"}}).scope, first.scope);

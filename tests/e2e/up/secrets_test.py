@@ -114,6 +114,9 @@ def test_a_model_reads_its_source_with_its_own_secret(machine, source):
     endpoint_with(machine, "kept", "lacks the label")
     assert source.seen == []
     machine.kubectl("label", "secret", "team", "dynamod.dev/source-credentials=true")
+    endpoint_with(machine, "kept", "which servers may get it")
+    assert source.seen == []
+    machine.kubectl("annotate", "secret", "team", f"dynamod.dev/allowed-sources={source.uri.rpartition('/')[0]}/")
     endpoint_with(machine, "kept", "Loaded: ")
 
     declare(machine, "without", {"uri": source.uri})

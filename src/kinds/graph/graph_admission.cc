@@ -2,12 +2,14 @@
 #include "kinds/graph/graph_admission.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include <fmt/format.h>
 
 #include "base/document/json_fields.h"
 #include "kinds/conversion/conversion.h"
 #include "kinds/graph/graph_leftovers.h"
+#include "kinds/settings/ignored_settings.h"
 #include "kube/decode.h"
 
 namespace dynamod::kinds {
@@ -103,9 +105,11 @@ Verdict check_object(const json::value& object, const json::value& old_object,
   const T now = read<T>(object, problems);
   if (!problems.empty() && !now.metadata.deleting())
     return {.problems = std::move(problems), .warnings = {}};
-  if (old_object.is_null()) return check_create(now);
   std::vector<kube::Problem> ignored;
-  return check_update(read<T>(old_object, ignored), now);
+  const T before = old_object.is_null() ? T() : read<T>(old_object, ignored);
+  Verdict verdict = old_object.is_null() ? check_create(now) : check_update(before, now);
+  std::ranges::move(added_unknown_settings(before, now), std::back_inserter(verdict.problems));
+  return verdict;
 }
 
 }  // namespace

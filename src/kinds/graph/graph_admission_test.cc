@@ -39,6 +39,29 @@ std::vector<std::string> fields_of(const kube::AdmissionResponse& response) {
   return fields;
 }
 
+TEST(GraphAdmission, RefusesAnUnknownAnnotationOnlyWhenItIsAdded) {
+  const auto graph_with = [](const char* key, const char* on_pods = "a") {
+    json::value graph = alpha(fmt::format(
+        "{{services: {{W: {{componentType: worker, annotations: {{{}: v}}, extraPodSpec: "
+        "{{mainContainer: {{image: i}}}}}}}}}}",
+        on_pods));
+    make_object(graph.as_object(), "metadata")["annotations"] = json::object{{key, "v"}};
+    return graph;
+  };
+  const char* misspelt = "dynamod.dev/gateway-api-key-secret";
+  kube::AdmissionRequest request = create(graph_with(misspelt));
+  EXPECT_THAT(string_at(admit_graph_deployment(request).status, "message"),
+              HasSubstr("did you mean dynamod.dev/gateway-api-keys-secret?"));
+  EXPECT_FALSE(admit_graph_deployment(create(graph_with("a", misspelt))).allowed);
+  request.operation = kube::Operation::kUpdate;
+  request.old_object = graph_with("a");
+  EXPECT_FALSE(admit_graph_deployment(request).allowed);
+  request.old_object = request.object;
+  EXPECT_TRUE(admit_graph_deployment(request).allowed);
+  for (const char* key : {"dynamo.dev/gateway", "dynamod.dev/expected-digest", "dynamod.dev/probe"})
+    EXPECT_TRUE(admit_graph_deployment(create(graph_with(key))).allowed) << key;
+}
+
 TEST(GraphAdmission, AcceptsTheManifestsOfTheReferences) {
   for (const std::string file : {"page", "v1alpha1", "v1beta1"}) {
     const auto objects = decode_yaml_stream(
@@ -69,12 +92,12 @@ TEST(GraphAdmission, NamesTheFieldsOfTheVersionThatWasWritten) {
       resources: {limits: {gpu: one}}, extraPodSpec: {mainContainer: {image: "x:1.0.0"}}}}}
 )")));
   EXPECT_FALSE(response.allowed);
-  EXPECT_THAT(fields_of(response),
-              ElementsAre("spec.services[A].extraPodSpec.mainContainer",
-                          "spec.services[B].gpuMemoryService",
-                          "spec.services[B].multinode.nodeCount",
-                          "spec.services[B].resources.limits[nvidia.com/gpu]",
-                          "spec.services[B].sharedMemory.size", "spec.services[B].ingress.host"));
+  EXPECT_THAT(
+      fields_of(response),
+      ElementsAre("spec.services[A].extraPodSpec.mainContainer",
+                  "spec.services[B].gpuMemoryService", "spec.services[B].multinode.nodeCount",
+                  "spec.services[B].resources.limits[nvidia.com/gpu]",
+                  "spec.services[B].sharedMemory.size", "spec.services[B].ingress.host"));
   EXPECT_THAT(fields_of(admit_graph_deployment(create(alpha("{}")))), ElementsAre("spec.services"));
 }
 
@@ -101,8 +124,7 @@ TEST(GraphAdmission, SaysWhichFieldsAreUnsupported) {
                               "extraPodSpecMergeStrategy: strategic, failover: {enabled: true}",
                               "scheduling: {}, ")),
               ElementsAre("spec.scheduling", "spec.services[A].componentType",
-                          "spec.services[A].lpx",
-                          "spec.services[A].extraPodSpecMergeStrategy",
+                          "spec.services[A].lpx", "spec.services[A].extraPodSpecMergeStrategy",
                           "spec.services[A].failover", "spec.services[A].roles"));
   const auto off = admit("extraPodSpecMergeStrategy: override, failover: {enabled: false}");
   EXPECT_TRUE(off.allowed);

@@ -18,19 +18,23 @@ void check_policy(const SourcePolicy& policy, const kube::AdmissionRequest& requ
   std::vector<kube::Problem> ignored;  // the validation reports those that matter
   const auto model = kube::from_json<DynamoModel>(request.object, ignored);
   const auto old_model = kube::from_json<DynamoModel>(request.old_object, ignored);
+  verdict.problems = added_unknown_settings(old_model, model);
+  if (!verdict.ok()) return;
   const std::vector<std::string> known = ignored_model_settings(old_model.metadata);
   for (std::string& warning : ignored_model_settings(model.metadata)) {
     if (std::ranges::count(known, warning) == 0) verdict.warnings.push_back(std::move(warning));
   }
   if (may_lack_lora_type(model) && model.spec != old_model.spec) {
-    verdict.warnings.push_back("spec.modelType is base, so spec.source is not loaded as an adapter. " +
-                               std::string(kLoraTypeAdvice));
+    verdict.warnings.push_back(
+        "spec.modelType is base, so spec.source is not loaded as an adapter. " +
+        std::string(kLoraTypeAdvice));
   }
   const auto& source = model.spec.source;
   // A base model's source is not read unless a workload names it.
   if (model.spec.model_type == ModelType::kBase && source && source != old_model.spec.source) {
     if (const auto terms = source_terms(policy, request.ns, *source); !terms)
-      verdict.warnings.push_back("no workload can get weights from spec.source: " + terms.error().message);
+      verdict.warnings.push_back("no workload can get weights from spec.source: " +
+                                 terms.error().message);
   }
   if (model.spec.model_type != ModelType::kLora || !source) return;
   if (old_model.metadata.deleting()) return;

@@ -26,6 +26,17 @@ TEST(AdmitDynamoModel, LetsAValidObjectPass) {
   EXPECT_TRUE(admit_dynamo_model(request).allowed);
 }
 
+TEST(AdmitDynamoModel, RefusesAnUnknownAnnotationOnlyWhenItIsAdded) {
+  kube::AdmissionRequest request;
+  request.object = model("s3://b/x");
+  request.object.at("metadata").as_object()["annotations"] =
+      json::object{{"dynamod.dev/prob", "x"}};
+  EXPECT_THAT(string_at(admit_dynamo_model(request).status, "message"),
+              HasSubstr("did you mean dynamod.dev/probe?"));
+  request.old_object = request.object;
+  EXPECT_TRUE(admit_dynamo_model(request).allowed);
+}
+
 TEST(AdmitDynamoModel, RefusesWithTheFieldTheReasonAndNoSecret) {
   kube::AdmissionRequest request;
   request.name = "m";

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 #include <utility>
 
 #include <fmt/format.h>
@@ -24,6 +25,9 @@ using KeyPlace = SettingKey::Place;
 constexpr std::size_t kIgnoredSettingsMax = 16;
 constexpr std::size_t kKeyNameBytesMax = 63;  // This is Kubernetes' limit.
 
+// Manifests for release 0.5.0 may have it.
+constexpr std::string_view kFormerAnnotation = "dynamod.dev/expected-digest";
+
 // Other projects have similar prefixes, so those count only with a name of ours.
 bool is_meant_for_dynamod(std::string_view key) {
   const std::string_view prefix = key.substr(0, key.find('/') + 1);
@@ -40,6 +44,10 @@ std::string_view nearest_setting(std::string_view key) {
                       edit_distance(name, known.name));
   };
   return std::ranges::min(all_setting_keys(), {}, distance).name;
+}
+
+std::string unknown_text(std::string_view key) {
+  return fmt::format("is unknown: did you mean {}{}?", kKeyPrefix, nearest_setting(key));
 }
 
 std::string_view place_text(KeyPlace place) {
@@ -78,18 +86,24 @@ class SettingsCheck {
   }
 
   std::vector<std::string> found;
+  // The key is an unknown annotation, and the value says where it is.
+  std::map<std::string, std::string> unknown;
 
  private:
   void check(std::string_view kind, const std::string& key, const std::string& value,
              std::initializer_list<KeyPlace> places, const std::string& where) {
-    if (found.size() >= kIgnoredSettingsMax || !is_meant_for_dynamod(key)) return;
+    if (!is_meant_for_dynamod(key)) return;
     const SettingKey* known = find_setting_key(key);
+    if (known == nullptr && kind == "annotation" && key.starts_with(kKeyPrefix) &&
+        key != kFormerAnnotation)
+      unknown.emplace(key, where);
+    if (found.size() >= kIgnoredSettingsMax) return;
     if (known != nullptr && known->place == KeyPlace::kState) return;
     const auto report = [&](const std::string& problem) {
       found.push_back(fmt::format("the {} {}{} {}", kind, kube::quote(key), where, problem));
     };
     if (known == nullptr) {
-      report(fmt::format("is unknown: did you mean {}{}?", kKeyPrefix, nearest_setting(key)));
+      report(unknown_text(key));
     } else if (std::ranges::count(places, known->place) == 0) {
       const bool needs_kind = kind == "label" && known->place != KeyPlace::kSecret;
       report(fmt::format("has no effect: it belongs on {}{}", place_text(known->place),
@@ -112,9 +126,7 @@ kube::ObjectMeta alpha_pod_metadata(const json::object& service) {
   return pod;
 }
 
-}  // namespace
-
-std::vector<std::string> ignored_settings(const DynamoGraphDeployment& graph) {
+SettingsCheck check_settings(const DynamoGraphDeployment& graph) {
   SettingsCheck check;
   // An explicit "false" may switch the gateway off for a while.
   const bool names_gateway = graph.metadata.annotations.contains(kGatewayAnnotation);
@@ -129,10 +141,10 @@ std::vector<std::string> ignored_settings(const DynamoGraphDeployment& graph) {
       alpha.is_object() ? object_in(alpha.get_object(), "services") : none;
   for (const Component& component : graph.spec.components)
     check.add_pods(component, alpha_pod_metadata(object_in(services, component.name)));
-  return std::move(check.found);
+  return check;
 }
 
-std::vector<std::string> ignored_settings(const DynamoComponentDeployment& component) {
+SettingsCheck check_settings(const DynamoComponentDeployment& component) {
   if (!component.metadata.label(kGraphDeploymentLabel).empty()) return {};  // Its graph is checked.
   kube::ObjectMeta own = component.metadata;
   for (const std::string_view key : {weights::kAnnotation, weights::kSizeAnnotation})
@@ -140,13 +152,54 @@ std::vector<std::string> ignored_settings(const DynamoComponentDeployment& compo
   SettingsCheck check;
   check.add(own, {});
   check.add_pods(component.spec, {});
-  return std::move(check.found);
+  return check;
+}
+
+SettingsCheck check_model_settings(const kube::ObjectMeta& model) {
+  SettingsCheck check;
+  check.add(model, {KeyPlace::kModel});
+  return check;
+}
+
+std::vector<kube::Problem> added_unknown(const SettingsCheck& before, const SettingsCheck& now) {
+  std::vector<kube::Problem> problems;
+  for (const auto& [key, where] : now.unknown) {
+    if (before.unknown.contains(key) || problems.size() == kIgnoredSettingsMax) continue;
+    problems.push_back({.path = where.empty() ? "metadata.annotations" : "spec",
+                        .kind = kube::Problem::Kind::kForbidden,
+                        .detail = fmt::format("the annotation {}{} {}", kube::quote(key), where,
+                                              unknown_text(key))});
+  }
+  return problems;
+}
+
+}  // namespace
+
+std::vector<std::string> ignored_settings(const DynamoGraphDeployment& graph) {
+  return check_settings(graph).found;
+}
+
+std::vector<std::string> ignored_settings(const DynamoComponentDeployment& component) {
+  return check_settings(component).found;
 }
 
 std::vector<std::string> ignored_model_settings(const kube::ObjectMeta& model) {
-  SettingsCheck check;
-  check.add(model, {KeyPlace::kModel});
-  return std::move(check.found);
+  return check_model_settings(model).found;
+}
+
+std::vector<kube::Problem> added_unknown_settings(const DynamoGraphDeployment& before,
+                                                  const DynamoGraphDeployment& now) {
+  return added_unknown(check_settings(before), check_settings(now));
+}
+
+std::vector<kube::Problem> added_unknown_settings(const DynamoComponentDeployment& before,
+                                                  const DynamoComponentDeployment& now) {
+  return added_unknown(check_settings(before), check_settings(now));
+}
+
+std::vector<kube::Problem> added_unknown_settings(const DynamoModel& before,
+                                                  const DynamoModel& now) {
+  return added_unknown(check_model_settings(before.metadata), check_model_settings(now.metadata));
 }
 
 std::vector<std::string> ignored_worker_settings(const kube::ObjectMeta& pod) {

@@ -56,6 +56,9 @@ class StoreSecretsTest : public ::testing::Test, public TermsWorld {
 TEST_F(StoreSecretsTest, EachSourceGetsTheSecretsCredentialsAndNeverTheAgents) {
   secrets.put(loop, "all", keys("AKIDREADER2", {{"HF_TOKEN", "hf_team"}, {"bearerToken", "web"}}));
   secrets.put(loop, "basic", {{"username", "u"}, {"password", "p"}});
+  for (const char* name : {"all", "basic"})
+    restrict_secret(secrets.objects[name],
+                    fmt::format("{}, hf://org, https://w.test/", kPrivateUri));
   const std::array<std::string, 3> cases[] = {{"all", kPrivateUri, "Credential=AKIDREADER2/"},
                                               {"all", "hf://org/a", "Bearer hf_team"},
                                               {"all", "https://w.test/a", "Bearer web"},

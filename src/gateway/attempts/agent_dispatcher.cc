@@ -275,7 +275,8 @@ void AgentDispatcher::on_stage(placement::Stage stage) {
 http::Request AgentDispatcher::prepare(const Worker& worker, Duration hold) const {
   http::Request request = upstream_request();
   add_carry_headers(request.headers, exchange_.target, Fetch::kAllowed, hold);
-  add_tenant_headers(request.headers, exchange_.tenant.get(), exchange_.request.headers);
+  add_tenant_headers(request.headers, exchange_.tenant.get());
+  if (!exchange_.tenant) add_client_keys(request.headers, exchange_.request.headers);
   if (worker.sheds_load)
     request.headers.add(std::string(placement::kClientHeader), std::to_string(client()));
   request.headers.add(std::string(placement::kReportStagesHeader),

@@ -96,15 +96,15 @@ void add_carry_headers(http::Headers& headers, const Target& target, Fetch fetch
               std::to_string(std::chrono::ceil<std::chrono::milliseconds>(hold).count()));
 }
 
-void add_tenant_headers(http::Headers& headers, const Tenant* tenant,
-                        const http::Headers& from_client) {
-  if (tenant == nullptr) {
-    std::string keys;
-    for (const std::string& digest : presented_keys(from_client))
-      keys += (keys.empty() ? "" : ",") + to_hex(digest);
-    headers.add(std::string(placement::kClientKeysHeader), keys.empty() ? "-" : std::move(keys));
-    return;
-  }
+void add_client_keys(http::Headers& headers, const http::Headers& from_client) {
+  std::string keys;
+  for (const std::string& digest : presented_keys(from_client))
+    keys += (keys.empty() ? "" : ",") + to_hex(digest);
+  headers.add(std::string(placement::kClientKeysHeader), keys.empty() ? "-" : std::move(keys));
+}
+
+void add_tenant_headers(http::Headers& headers, const Tenant* tenant) {
+  if (tenant == nullptr) return;
   headers.add(std::string(placement::kTenantHeader), tenant->name);
   if (tenant->weight != 1)
     headers.add(std::string(placement::kWeightHeader), std::to_string(tenant->weight));

@@ -18,9 +18,9 @@ enum class Fetch : std::uint8_t { kAllowed, kNever };
 // load. protocol/placement/version.h defines the headers.
 void add_carry_headers(http::Headers& headers, const Target& target, Fetch fetch, Duration hold);
 // Adds the tenant's name and weight for the agent's fair queue. Does nothing if `tenant` is null.
-// Without a tenant, the agent gets what it needs to require the engine's key.
-void add_tenant_headers(http::Headers& headers, const Tenant* tenant,
-                        const http::Headers& from_client);
+void add_tenant_headers(http::Headers& headers, const Tenant* tenant);
+// Lets an agent require the engine's key of a client that the gateway has not identified.
+void add_client_keys(http::Headers& headers, const http::Headers& from_client);
 // Tells `loader` which other workers have the adapter's files, so that it can copy them instead of
 // reading the source. protocol/placement/peers.h defines the headers.
 void add_load_hints(http::Headers& headers, const Target& target, const Worker& loader);

@@ -2,11 +2,12 @@
 
 import json
 import shutil
+import subprocess
 
 import pytest
 
 from cache_test import dynamod
-from harness.paths import REPOSITORY
+from harness.paths import DYNAMOD, REPOSITORY
 
 BASE_MODEL = REPOSITORY / "examples/mock/base-model"
 ADAPTER = REPOSITORY / "examples/adapters/pirate"
@@ -49,3 +50,9 @@ def test_other_errors_do_not_speak_of_a_base_model(tmp_path, name):
         (tmp_path / file).write_text("damaged")
     ran = dynamod(tmp_path, "check", f"file://{tmp_path}/{name}")
     assert (ran.returncode, "base model" in ran.stderr) == (1, False), ran.stderr
+
+
+def test_the_default_cache_is_its_users_alone(tmp_path):
+    variables = {"HOME": str(tmp_path), "AWS_EC2_METADATA_DISABLED": "true"}
+    subprocess.run([DYNAMOD, "check", ADAPTER], env=variables, check=True)
+    assert (tmp_path / ".cache/dynamod/adapters").stat().st_mode & 0o777 == 0o700

@@ -110,7 +110,7 @@ def test_settings_without_an_effect_are_named(user):
     user.serve()
     manifest = MANIFEST.format(uri=PIRATE).replace("modelType: lora, ", "")
     (user.home / "support.yaml").write_text(
-        manifest.replace("support}", "support, annotations: {dynamod.dev/prob: x}}")
+        manifest.replace("support}", "support, annotations: {dynamo.dev/probe: x}}")
     )
     for command in ("apply -f support.yaml", "status"):
         printed = user.run(f"dynamod {command}")

@@ -355,6 +355,7 @@ def test_the_manifests_of_a_dry_run_are_admitted(served):
         ([EXAMPLES / "adapters/hello"], 1, "which this machine lacks. Name the base model first"),
         (["o/m"], 1, "name a mirror in HF_ENDPOINT"),
         (["o/m", "--engine=mock", "acme/support"], 1, "hf://ORG/NAME"),
+        (["o/m", "--engine=mock", "--host=0.0.0.0"], 2, "--allow-anonymous"),
         (["o/m", "--engine=mock", "--api-keys-file=/dev/null"], 1, "--api-keys-file"),
         (["o/m", "--engine=mock", f"--data-dir={EXAMPLES}"], 1, "holds other files"),
     ],
@@ -376,6 +377,34 @@ def test_the_engines_key_is_required_of_clients(served, monkeypatch):
     served.serve("org/base", EXAMPLES / "adapters/robot", "--engine=mock")
     assert served.ask("robot") == "401"
     assert "adapter robot" in served.ask("robot", "sesame")
+
+
+def test_without_keys_it_refuses_web_pages_and_keeps_the_trainers_port_on_loopback(served):
+    def status(**headers):
+        try:
+            return urllib.request.urlopen(urllib.request.Request(url, headers=headers), timeout=START_SECONDS).status
+        except urllib.error.HTTPError as error:
+            return error.code
+
+    def listens(host):
+        with socket.socket() as probe:
+            return probe.connect_ex((host, trainer_port)) == 0
+
+    url, trainer_port = f"http://127.0.0.1:{served.port}/v1/models", free_port()
+    for host, trainer_host, foreign_host_status in (("127.0.0.1", "0.0.0.0:", 403), ("0.0.0.0", "", 200)):
+        flags = (
+            f"--host={host}",
+            "--allow-anonymous",
+            "--publish-from=.",
+            f"--trainer-port={trainer_host}{trainer_port}",
+        )
+        served.serve("org/base", "--engine=mock", *flags)
+        assert status(Origin="http://localhost:3000", Host="host.docker.internal") == 200
+        assert status(Origin="https://page.example") == 403
+        assert status(Host="page.example") == foreign_host_status
+        assert listens("127.0.0.1")
+        assert listens("127.0.0.2") == bool(trainer_host)
+        served.stop()
 
 
 def test_a_dry_run_takes_the_rank_from_an_archive_and_from_the_config(served):

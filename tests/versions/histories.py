@@ -43,6 +43,7 @@ class History:
 # Random steps seldom or never combine like this. The source has lost both the serving and the previous version.
 _ONLY_COPIES = "create m1 added OnDemand bucket good; overwrite m1 good; set m1; hush m1; overwrite m1 good; wait 25"
 _GONE = "create m1 interval OnDemand bucket good; remove m1; wait 130"
+_LOST_CANARY = "overwrite m1 good; canary m1 same; overwrite m1 good; stop; wait 130; restart; wait 130"
 FIXED = [
     History.parse(f"{seed} simulation {caches} ample awake unwatched; {steps}")
     for seed, (caches, steps) in enumerate(
@@ -55,6 +56,8 @@ FIXED = [
             ("shared", f"{_ONLY_COPIES}; create m2 added All bucket good; miss m2; wait 130; call m1; undo m1"),
             ("shared", f"{_GONE}; set m1; overwrite m1 good; set m1; remove m1; wait 130; move m1 nan; move m1 good"),
             ("shared", "create m1 manifest OnDemand bucket cut; move m1 nan; move m1 good"),
+            ("own", f"create m1 added All bucket good; {_LOST_CANARY}"),
+            ("own", f"create m1 manifest OnDemand bucket good; {_LOST_CANARY}"),
         ],
         start=1001,
     )

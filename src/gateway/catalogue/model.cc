@@ -32,9 +32,14 @@ std::string_view failure_in(const json::object& status) {
   const auto has_failed = [](const json::value& endpoint) {
     return endpoint.is_object() && prevents_loading(text_in(endpoint.get_object(), "reason"));
   };
-  if (!endpoints.empty() && std::ranges::all_of(endpoints, has_failed)) {
-    return text_in(endpoints.front().get_object(), "reason");
-  }
+  // No request waits for a worker whose container fails.
+  const auto is_hopeless = [&](const json::value& endpoint) {
+    return has_failed(endpoint) ||
+           lora::parse_cause(string_at(endpoint, "cause")) == lora::Cause::kContainerFails;
+  };
+  const auto* const failed = std::ranges::find_if(endpoints, has_failed);
+  if (failed != endpoints.end() && std::ranges::all_of(endpoints, is_hopeless))
+    return text_in(failed->get_object(), "reason");
   for (const json::value& item : array_in(status, "conditions")) {
     const json::object* condition = item.if_object();
     if (condition == nullptr) continue;

@@ -198,16 +198,21 @@ Assessment assess(const DynamoModel& model, const DynamoModelStatus& status) {
   return found;
 }
 
-bool lacks_only_failing_workers(const DynamoModel& model, const Assessment& found) {
+bool has_failing_container(const ModelEndpoint& endpoint) {
+  return lora::parse_cause(endpoint.cause.view()) == lora::Cause::kContainerFails;
+}
+
+std::optional<Assessment> without_failing_workers(const DynamoModel& model, Assessment found) {
   const DynamoModelStatus& status = model.status;
   const auto is_settled = [](const ModelEndpoint& one) {
-    return one.ready || one.lora_fallback_covered ||
-           lora::parse_cause(one.cause.view()) == lora::Cause::kContainerFails;
+    return one.ready || one.lora_fallback_covered || has_failing_container(one);
   };
-  Assessment without_them = found;
-  return !found.pod.empty() && found.serves && status.ready_endpoints > 0 &&
-         status.outdated_endpoints == 0 && std::ranges::all_of(status.endpoints, is_settled) &&
-         !is_update_pending(model) && assess_ready(model, status, without_them) == Health::kReady;
+  if (found.pod.empty() || !found.serves || status.ready_endpoints == 0 ||
+      status.outdated_endpoints > 0 || !std::ranges::all_of(status.endpoints, is_settled) ||
+      is_update_pending(model))
+    return std::nullopt;
+  found.health = assess_ready(model, status, found);
+  return found;
 }
 
 bool has_unseen_change(const DynamoModel& model, const DynamoModelStatus& status) {

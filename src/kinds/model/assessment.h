@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string_view>
 
 #include "kinds/model/dynamo_model.h"
@@ -48,9 +49,13 @@ struct Assessment {
   return assess(model, model.status);
 }
 
-// Returns whether the model would be ready without the workers that have a failing container. No
-// command waits for those, and they load the accepted version if they recover.
-[[nodiscard]] bool lacks_only_failing_workers(const DynamoModel& model, const Assessment& found);
+// Returns whether the worker lacks the model because one of its containers fails. No command waits
+// for such a worker, which loads the accepted version if it recovers.
+[[nodiscard]] bool has_failing_container(const ModelEndpoint& endpoint);
+
+// If only such workers keep Ready false, returns what the assessment would be without them.
+[[nodiscard]] std::optional<Assessment> without_failing_workers(const DynamoModel& model,
+                                                                Assessment found);
 
 // Whether the status describes an earlier spec. False for a model without a status.
 [[nodiscard]] bool has_unseen_change(const DynamoModel& model, const DynamoModelStatus& status);

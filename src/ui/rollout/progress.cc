@@ -1,6 +1,9 @@
 // Reads conditions only after the operator has observed the current generation.
 #include "ui/rollout/progress.h"
 
+#include <algorithm>
+#include <utility>
+
 #include <fmt/format.h>
 
 #include "kinds/model/assessment.h"
@@ -34,8 +37,14 @@ Progress unready_progress(const kinds::DynamoModel& model, const kinds::Assessme
                                  status.ready_endpoints, status.total_endpoints);
   if (status.outdated_endpoints > 0)
     text += fmt::format(", and {} the previous one", status.outdated_endpoints);
-  if (!found.pod.empty() && found.outlook() != kinds::Outlook::kProgress)
-    text += "; " + failed_progress(found).text;
+  // A worker whose container fails is the cause only if no other is awaited.
+  const auto awaited = std::ranges::min_element(status.endpoints, {}, [](const auto& one) {
+    return std::pair(one.ready || one.lora_fallback_covered, kinds::has_failing_container(one));
+  });
+  if (!found.pod.empty() && found.outlook() != kinds::Outlook::kProgress) {
+    text += fmt::format("; {}: {}: {}", awaited->pod_name.view(), awaited->reason.view(),
+                        lora::plain_message(awaited->message.view()));
+  }
   return {Stage::kWaiting, std::move(text)};
 }
 
@@ -88,9 +97,9 @@ Progress source_progress(const kinds::DynamoModel& model) {
   const kinds::Assessment found = kinds::assess(model);
   if (found.ready == nullptr) return {Stage::kWaiting, "the status has no Ready condition"};
   if (reports_zero_replicas(model)) return {Stage::kDone, found.ready->message};
-  if (!found.is_ready() && !kinds::lacks_only_failing_workers(model, found))
-    return unready_progress(model, found);
-  if (found.reason == kinds::Reason::kUpdateFailed) return failed_progress(found);
+  const auto served = found.is_ready() ? found : kinds::without_failing_workers(model, found);
+  if (!served) return unready_progress(model, found);
+  if (served->reason == kinds::Reason::kUpdateFailed) return failed_progress(*served);
   // Gateways switch to a new source some time after the first worker has loaded it.
   if (kinds::is_update_pending(model))
     return {Stage::kWaiting, "gateways still serve the previous version"};

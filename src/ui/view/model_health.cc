@@ -51,7 +51,8 @@ void describe_health(const kinds::DynamoModel& model, WallTime now, Model& row) 
   const kinds::Assessment found = kinds::assess(model);
   row.health = found.health;
   row.serves = found.serves;
-  row.lacks_only_failing_workers = row.is_lora && kinds::lacks_only_failing_workers(model, found);
+  const std::optional<kinds::Assessment> rest = kinds::without_failing_workers(model, found);
+  row.lacks_only_failing_workers = row.is_lora && rest && rest->health == Health::kReady;
   if (found.is_ready()) row.ready_since = found.ready->last_transition_time;
   row.reason = message_text(found.reason);
   row.summary = summary_of(model, found);

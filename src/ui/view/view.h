@@ -101,7 +101,7 @@ struct Model {
   bool is_from_folder = false;               // A gateway has created it for --adapters-from.
   bool is_kept = false;                      // `serve` has parked it, so it is not served.
   bool has_pending_request = false;          // See kinds::has_pending_request().
-  bool lacks_only_failing_workers = false;   // See kinds::lacks_only_failing_workers().
+  bool lacks_only_failing_workers = false;   // See kinds::without_failing_workers().
 
   // Several objects may hold one base model, and clients call none of them.
   [[nodiscard]] const std::string& shown_name() const {

@@ -65,11 +65,21 @@ CanaryResult serving_result(const ModelWorld& world, const ModelPlan& plan,
   return {.state = CanaryState::kServing, .status = std::move(status)};
 }
 
+// Returns the status of an accepted canary that takes no traffic now. Its version stays, so that
+// the same weights serve later, whatever its source has then.
+kinds::CanaryStatus resting_status(const ModelWorld& world) {
+  return {.accepted = world.status().canary->accepted, .digest = world.status().canary->digest};
+}
+
 // A canary that calls workers.
 struct ActiveCanary {
   std::optional<ModelVersion> stored = {};  // the accepted one, if the spec still names it
   ModelVersion tried = {};                  // its revision is "" until the source is resolved
   Resolution resolution = {};
+
+  [[nodiscard]] bool tries_stored() const {
+    return stored && compare(*stored, tried) == Match::kSame;
+  }
 };
 
 CanaryResult active_result(const ModelWorld& world, const ModelPlan& plan,
@@ -85,6 +95,8 @@ CanaryResult active_result(const ModelWorld& world, const ModelPlan& plan,
     // A new revision replaces the accepted one when a worker has loaded it.
     return serving_result(world, plan, serving, std::move(status));
   }
+  if (canary.tries_stored())
+    return {.state = CanaryState::kFailed, .status = resting_status(world)};
   if (tally.asked == 0) return {CanaryState::kWaiting, CanaryCause::kNoWorker};
   if (canary.resolution.failure || tally.none_can_load()) return {CanaryState::kFailed};
   if (tally.unknown > 0 && lora::is_load_failure(stored_reason(world)))
@@ -116,10 +128,7 @@ std::optional<CanaryResult> inactive_result(const ModelWorld& world, const Model
       (kinds::wants_no_copies(spec) && (follows_spec || model.status.ready_endpoints == 0))) {
     CanaryResult result{CanaryState::kWaiting,
                         is_parked ? CanaryCause::kModelIdle : CanaryCause::kScaledToZero};
-    // The accepted revision stays, so that the same weights serve after a scale-up.
-    if (stored)
-      result.status = {.accepted = model.status.canary->accepted,
-                       .digest = model.status.canary->digest};
+    if (stored) result.status = resting_status(world);
     return result;
   }
   if (follows_spec) return std::nullopt;
@@ -182,6 +191,8 @@ CanaryResult plan_canary(const ModelWorld& world, const ModelPlan& plan, SteadyT
   if (auto obstacle =
           obstacle_in_workers(world, !canary.stored || now >= seen_at + kGatewayAbsenceLimit)) {
     round.finish(agenda, nullptr).gateway_seen_at = seen_at;
+    if (canary.stored && obstacle->cause == CanaryCause::kNoGateway)
+      obstacle->status = resting_status(world);
     return *std::move(obstacle);
   }
 
@@ -202,9 +213,11 @@ CanaryResult plan_canary(const ModelWorld& world, const ModelPlan& plan, SteadyT
   result.owes_answer = is_unanswered || (!request.empty() && !resolution.failure &&
                                          tally.loaded == 0 && !tally.none_can_load());
 
-  // The source is resolved again until the canary is accepted, so corrected files are found.
+  // The source is resolved again until the canary is accepted, so corrected files are found. After
+  // that, only a request reads it, also if the accepted files are lost.
+  const bool is_accepted = result.status.accepted.has_value();
   const bool is_retried =
-      (!result.is_ready() || is_unanswered) && !tally.is_running && !resolution.is_running;
+      (!is_accepted || is_unanswered) && !tally.is_running && !resolution.is_running;
   const bool resolves = tally.asked > 0 && (is_fresh || (is_retried && resolution.next_at <= now));
   if (resolves) {
     agenda.resolves.push_back({.track = Track::kCanary,
@@ -217,7 +230,7 @@ CanaryResult plan_canary(const ModelWorld& world, const ModelPlan& plan, SteadyT
     wake_at(agenda.recheck_at, resolution.next_at);
   }
   const bool loads = !resolves && !resolution.is_running && !canary.tried.revision.empty() &&
-                     (!resolution.failure || result.is_ready());
+                     (!resolution.failure || is_accepted);
   const TrialRound::Period period = [](const auto& /*worker*/, const auto& /*copy*/) {
     return kCanaryRoundPeriod;
   };

@@ -169,7 +169,7 @@ TEST(PlanCanary, CallsNoWorkerWhileSomethingForbidsIt) {
        kNone, "none"}});
 }
 
-TEST(PlanCanary, StaysAcceptedUntilItsSourceChangesOrNoWorkerCanLoadIt) {
+TEST(PlanCanary, StaysAcceptedUntilItsSourceChanges) {
   using enum CanaryState;
   using S = CanaryScene;
   check_canary_cases({
@@ -200,7 +200,23 @@ TEST(PlanCanary, StaysAcceptedUntilItsSourceChangesOrNoWorkerCanLoadIt) {
        kServing, "Loaded 10% 0/3 @r1 w-2"},
       {"lost everywhere",
        [](S& s) { s.accept(); for (const auto& one : s.workers) s.answer(one.pod_name.str(), Ensured::kFailed); },
-       kFailed, "RankTooHigh 0% 0/3"},
+       kFailed, "RankTooHigh 0% 0/3 @r1"},
+      {"a lost one is tried again, and its source is not read",
+       [](S& s) {
+         s.accept();
+         for (const auto& one : s.workers) s.answer(one.pod_name.str(), Ensured::kFailed);
+         s.store();
+         s.wait(kCanaryRoundPeriod);
+       },
+       kFailed, "RankTooHigh 0% 0/3 @r1 w-0 w-1 w-2"},
+      {"the gateway has gone",
+       [](S& s) {
+         s.accept();
+         for (auto& one : s.workers) one.traits.has_gateway = false;
+         s.trials[Track::kCanary].gateway_seen_at = kNow;
+         s.wait(kGatewayAbsenceLimit);
+       },
+       kRejected, "GatewayRequired 0% 0/0 @r1"},
       {"new URI", [](S& s) { s.accept(); s.model.spec.canary->source.uri = "s3://b/v3"; s.restart(); },
        kLoading, "Loading 0% 0/2 resolve"},
       {"new signers", [](S& s) { s.accept(); s.policy.cluster.signers = "pem"; s.restart(); },

@@ -290,7 +290,8 @@ Remedy source_unavailable(const Scene& scene, const Problem& problem) {
 }
 
 Remedy source_changed(const Scene& scene, const Problem& problem) {
-  if (kinds::is_folder_model(scene.model.metadata)) {
+  if (kinds::is_folder_model(scene.model.metadata) &&
+      scene.model.status.declined_revision.empty()) {
     return {.advice =
                 "The adapter's files in the folder have changed. They become its new version by "
                 "themselves, so finish any copy that is under way, and send the request again."};

@@ -125,7 +125,7 @@ groups:
     for: 5m
     labels: {severity: warning}
     annotations:
-      summary: A gateway keeps its previous keys or certificate.
+      summary: A gateway cannot reload its keys or certificate.
       description: '{{ $labels.gateway }} in {{ $labels.namespace }} cannot use {{ $labels.file }}, and would not start again.'
       runbook_url: docs/troubleshooting.md#dynamodgatewayfileinvalid
   # The range bridges the moments in which a flapping or restarting worker has another reason, or none.

@@ -54,12 +54,13 @@ std::string_view failure_in(const json::object& status) {
   return {};
 }
 
-// Returns "" unless the condition Degraded is true.
-std::string_view degraded_reason(const json::object& status) {
+// Returns "" unless the condition has that state.
+std::string_view condition_reason(const json::object& status, std::string_view type,
+                                  std::string_view state) {
   for (const json::value& item : array_in(status, "conditions")) {
     const json::object* condition = item.if_object();
-    if (condition != nullptr && text_in(*condition, "type") == kinds::kDegradedCondition &&
-        text_in(*condition, "status") == "True")
+    if (condition != nullptr && text_in(*condition, "type") == type &&
+        text_in(*condition, "status") == state)
       return text_in(*condition, "reason");
   }
   return {};
@@ -207,7 +208,7 @@ std::optional<Model> read_model(const json::object& object, TextPool& texts) {
   model.rendezvous_key = placement::rendezvous_key(model.name);
   model.has_interval = spec.source && !spec.source->interval.empty();
   model.has_ready_endpoint = fields.ready_endpoints > 0;
-  const std::string_view degraded = degraded_reason(status);
+  const std::string_view degraded = condition_reason(status, kinds::kDegradedCondition, "True");
   model.is_degraded = !degraded.empty();
   model.is_down = kinds::is_outage(degraded);
   if (model.is_accepted) take_version(serving.stable, texts, model);
@@ -235,6 +236,10 @@ std::optional<Model> read_model(const json::object& object, TextPool& texts) {
   model.is_from_folder = text_in(object_in(metadata, "labels"), kinds::kFromFolderLabel) == "true";
   if (model.is_from_folder || model.has_interval) read_source_state(object, model);
   model.canary = canary_of(model, serving, texts);
+  // The status also keeps the version of a canary that cannot serve.
+  if (model.canary && model.canary->weight == 0 &&
+      !condition_reason(status, kinds::kCanaryReadyCondition, "False").empty())
+    model.canary = nullptr;
   if (value_in(status, "gone") != nullptr)
     withdraw_version(object_in(status, "gone"), texts, model);
   return model;

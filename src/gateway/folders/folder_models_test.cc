@@ -519,7 +519,10 @@ TEST_F(FolderModelsTest, ADeclaredModelWithAnIntervalWaitsForItsLookAfterAWake) 
 TEST_F(FolderModelsTest, ARequestWaitsOnlyForTheReplacementOfAVersionThatWasNeverLoaded) {
   options_.folders.clear();
   declare("new");
-  declare("degraded", parsed(R"({"status":{"conditions":[{"type":"Degraded","status":"True"}]}})"));
+  declare(
+      "degraded",
+      parsed(
+          R"({"status":{"conditions":[{"type":"Degraded","status":"True","reason":"LoadsFailing"}]}})"));
   const json::object version{{"digest", "sha256:" + std::string(64, '1')}};
   declare("loaded", json::object{{"status", json::object{{"accepted", version}}}});
   start_with_worker();
@@ -544,8 +547,10 @@ TEST_F(FolderModelsTest, AWaitForAFirstVersionEndsWhenThePresentFilesAreRefused)
   const ClientCall& call = begin(chat("new"));
   loop.run_for(seconds(2));
   ASSERT_FALSE(call.is_done) << call.body;
-  api.patch("dynamomodels", "ns", "new",
-            parsed(R"({"status":{"conditions":[{"type":"Degraded","status":"True"}]}})"));
+  api.patch(
+      "dynamomodels", "ns", "new",
+      parsed(
+          R"({"status":{"conditions":[{"type":"Degraded","status":"True","reason":"LoadsFailing"}]}})"));
   loop.run_for(seconds(3));
   ASSERT_TRUE(call.is_done);
   EXPECT_EQ(call.status, 502);

@@ -221,6 +221,16 @@ TEST_F(GatewayCanaryTest, TheTimeLostOnTheCanaryIsNotTheStableVersions) {
   EXPECT_THAT(scrape(), HasSubstr("seconds_sum{model=\"a\",version=\"stable\"} 0.01\n"));
 }
 
+TEST_F(GatewayCanaryTest, ACanaryThatOnlyKeepsItsVersionIsNotFound) {
+  json::value patch = canary_patch(0);
+  patch.at("status").as_object()["conditions"] =
+      parsed(R"([{"type":"CanaryReady","status":"False","reason":"SourceChanged"}])");
+  change(std::move(patch));
+  start();
+  EXPECT_EQ(send(forcing("canary")).error("code"), "canary_not_found");
+  EXPECT_EQ(send(chat("a")).status, 200);
+}
+
 TEST_F(GatewayCanaryTest, ForcedRequestsAndTheEnginesErrorsDoNotFallBack) {
   start();
   worker_.replies = {

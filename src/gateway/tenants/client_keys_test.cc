@@ -63,6 +63,8 @@ TEST(ClientKeys, AnInvalidFileKeepsOnlyTheKeysThatStandInIt) {
       {"  # - sk-1", "sk-1", false},
       {"  - #" + digest, "sk-1", false},
       {"keys: [other] #, sk-1", "sk-1", false},
+      {"keys: [#'sk-1']", "sk-1", false},
+      {"keys: [other,# sk-1]", "sk-1", false},
       {"  // - sk-1", "sk-1", false},
       {"  - sk-2", "sk-2", false},
       {"sk-1", "sk-1", true}};

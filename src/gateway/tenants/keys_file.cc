@@ -413,6 +413,8 @@ std::set<std::string> keys_standing_in(
       if (word.starts_with('#') || word.starts_with("//") || word.starts_with(';')) break;
       note(word);
       if (word.find_first_of(kYamlPunctuation) == std::string_view::npos) continue;
+      // YAML needs a space before a comment, but its author may not know that.
+      if (word.contains("[#") || word.contains(",#") || word.contains("{#")) break;
       // A key may have such characters itself, if it is in quotes or alone on its line.
       std::ranges::for_each(pieces_of(word, kYamlPunctuation), note);
       std::ranges::for_each(pieces_of(word, "\"'"), note);

@@ -2,6 +2,7 @@
 #include "ui/rollout/progress.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include <fmt/format.h>
@@ -38,8 +39,9 @@ Progress unready_progress(const kinds::DynamoModel& model, const kinds::Assessme
   if (status.outdated_endpoints > 0)
     text += fmt::format(", and {} the previous one", status.outdated_endpoints);
   // A worker whose container fails is the cause only if no other is awaited.
-  const auto awaited = std::ranges::min_element(status.endpoints, {}, [](const auto& one) {
-    return std::pair(one.ready || one.lora_fallback_covered, kinds::has_failing_container(one));
+  const auto awaited = std::ranges::min_element(status.endpoints, {}, [&](const auto& one) {
+    return std::tuple(one.ready || one.lora_fallback_covered, kinds::has_failing_container(one),
+                      one.pod_name.view() != found.pod);
   });
   if (!found.pod.empty() && found.outlook() != kinds::Outlook::kProgress) {
     text += fmt::format("; {}: {}: {}", awaited->pod_name.view(), awaited->reason.view(),

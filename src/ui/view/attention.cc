@@ -144,17 +144,18 @@ std::optional<Attention> gateway_item(const Gateway& gateway, const Readings& re
   if (reading == readings.end() || reading->second.samples.empty() ||
       !reading->second.samples.back().has_invalid_file)
     return std::nullopt;
-  return Attention{.severity = Severity::kWarning,
-                   .subject = Subject::kGateway,
-                   .ns = gateway.ns,
-                   .name = gateway.name,
-                   .summary = "Its keys file or its certificate is invalid.",
-                   .message =
-                       "The previous one stays in use, with any keys that were removed since. The "
-                       "log has the cause.",
-                   .command = fmt::format("kubectl logs {} -n {}{} | grep 'Cannot reload'",
-                                          gateway.name, gateway.ns, style.cluster_flags),
-                   .reason = kSickGateway};
+  return Attention{
+      .severity = Severity::kWarning,
+      .subject = Subject::kGateway,
+      .ns = gateway.ns,
+      .name = gateway.name,
+      .summary = "Its keys file or its certificate is invalid.",
+      .message =
+          "The previous certificate stays in use, and so do the keys that still stand in "
+          "the file. The log has the cause.",
+      .command = fmt::format("kubectl logs {} -n {}{} | grep 'Cannot reload'", gateway.name,
+                             gateway.ns, style.cluster_flags),
+      .reason = kSickGateway};
 }
 
 std::string sickness_summary(const Worker& worker, const Reading& reading) {

@@ -65,10 +65,16 @@ CanaryResult serving_result(const ModelWorld& world, const ModelPlan& plan,
   return {.state = CanaryState::kServing, .status = std::move(status)};
 }
 
-// Returns the status of an accepted canary that takes no traffic now. Its version stays, so that
-// the same weights serve later, whatever its source has then.
-kinds::CanaryStatus resting_status(const ModelWorld& world) {
-  return {.accepted = world.status().canary->accepted, .digest = world.status().canary->digest};
+// Returns the accepted canary if the spec still names its files, perhaps under other terms.
+const kinds::AcceptedVersion* chosen_files(const kinds::DynamoModel& model) {
+  const auto& status = model.status.canary;
+  if (!model.spec.canary || !status || !status->accepted || model.metadata.deleting())
+    return nullptr;
+  const kinds::ModelSource& source = model.spec.canary->source;
+  const bool is_named = status->accepted->source_hash == source_hash(source.uri) &&
+                        !status->accepted->revision.empty() &&
+                        (source.digest.empty() || source.digest == status->accepted->digest);
+  return is_named ? &*status->accepted : nullptr;
 }
 
 // A canary that calls workers.
@@ -76,10 +82,6 @@ struct ActiveCanary {
   std::optional<ModelVersion> stored = {};  // the accepted one, if the spec still names it
   ModelVersion tried = {};                  // its revision is "" until the source is resolved
   Resolution resolution = {};
-
-  [[nodiscard]] bool tries_stored() const {
-    return stored && compare(*stored, tried) == Match::kSame;
-  }
 };
 
 CanaryResult active_result(const ModelWorld& world, const ModelPlan& plan,
@@ -95,8 +97,6 @@ CanaryResult active_result(const ModelWorld& world, const ModelPlan& plan,
     // A new revision replaces the accepted one when a worker has loaded it.
     return serving_result(world, plan, serving, std::move(status));
   }
-  if (canary.tries_stored())
-    return {.state = CanaryState::kFailed, .status = resting_status(world)};
   if (tally.asked == 0) return {CanaryState::kWaiting, CanaryCause::kNoWorker};
   if (canary.resolution.failure || tally.none_can_load()) return {CanaryState::kFailed};
   if (tally.unknown > 0 && lora::is_load_failure(stored_reason(world)))
@@ -126,10 +126,8 @@ std::optional<CanaryResult> inactive_result(const ModelWorld& world, const Model
   const bool is_parked = plan.goal.mode == Mode::kParked;
   if (is_parked ||
       (kinds::wants_no_copies(spec) && (follows_spec || model.status.ready_endpoints == 0))) {
-    CanaryResult result{CanaryState::kWaiting,
-                        is_parked ? CanaryCause::kModelIdle : CanaryCause::kScaledToZero};
-    if (stored) result.status = resting_status(world);
-    return result;
+    return {
+        {CanaryState::kWaiting, is_parked ? CanaryCause::kModelIdle : CanaryCause::kScaledToZero}};
   }
   if (follows_spec) return std::nullopt;
   if (stored) return serving_result(world, plan, *stored, *model.status.canary);
@@ -151,8 +149,14 @@ bool starts_afresh(const ModelWorld& world, const Goal& goal, bool is_accepted) 
 
 // Returns the version to load. The accepted canary stays as it is while its content does.
 ModelVersion version_to_try(const ModelWorld& world, const ActiveCanary& canary) {
-  if (canary.resolution.revision.empty()) return canary.stored.value_or(world.canary.version);
   ModelVersion found = world.canary.version;
+  if (canary.resolution.revision.empty()) {
+    if (const kinds::AcceptedVersion* chosen = chosen_files(*world.model)) {
+      found.revision = chosen->revision;
+      found.digest = chosen->digest;
+    }
+    return canary.stored.value_or(found);
+  }
   found.revision = canary.resolution.revision;
   found.digest = canary.resolution.digest;
   return canary.stored && compare(*canary.stored, found) == Match::kSame ? *canary.stored : found;
@@ -165,14 +169,12 @@ bool has_stable_files(const ModelVersion& canary, const kinds::AcceptedVersion& 
                                                          : canary.digest == stable.digest);
 }
 
-}  // namespace
-
-CanaryResult plan_canary(const ModelWorld& world, const ModelPlan& plan, SteadyTime now,
-                         Agenda& agenda) {
-  if (auto inactive = inactive_result(world, plan)) return *std::move(inactive);
+CanaryResult plan_active_canary(const ModelWorld& world, const ModelPlan& plan, SteadyTime now,
+                                Agenda& agenda) {
+  const bool is_chosen = chosen_files(*world.model) != nullptr;
   ActiveCanary canary{.stored = as_accepted_canary(*world.model, world.canary.version)};
   const std::string& request = world.canary.request;
-  const bool is_fresh = starts_afresh(world, plan.goal, canary.stored.has_value());
+  const bool is_fresh = starts_afresh(world, plan.goal, is_chosen);
   if (!is_fresh) canary.resolution = world.canary.resolution;
   const Resolution& resolution = canary.resolution;
   const bool is_unanswered = !request.empty() && resolution.answered_request != request;
@@ -191,8 +193,6 @@ CanaryResult plan_canary(const ModelWorld& world, const ModelPlan& plan, SteadyT
   if (auto obstacle =
           obstacle_in_workers(world, !canary.stored || now >= seen_at + kGatewayAbsenceLimit)) {
     round.finish(agenda, nullptr).gateway_seen_at = seen_at;
-    if (canary.stored && obstacle->cause == CanaryCause::kNoGateway)
-      obstacle->status = resting_status(world);
     return *std::move(obstacle);
   }
 
@@ -215,7 +215,7 @@ CanaryResult plan_canary(const ModelWorld& world, const ModelPlan& plan, SteadyT
 
   // The source is resolved again until the canary is accepted, so corrected files are found. After
   // that, only a request reads it, also if the accepted files are lost.
-  const bool is_accepted = result.status.accepted.has_value();
+  const bool is_accepted = is_chosen || result.is_ready();
   const bool is_retried =
       (!is_accepted || is_unanswered) && !tally.is_running && !resolution.is_running;
   const bool resolves = tally.asked > 0 && (is_fresh || (is_retried && resolution.next_at <= now));
@@ -235,6 +235,24 @@ CanaryResult plan_canary(const ModelWorld& world, const ModelPlan& plan, SteadyT
     return kCanaryRoundPeriod;
   };
   round.finish(agenda, loads ? period : nullptr).gateway_seen_at = seen_at;
+  return result;
+}
+
+}  // namespace
+
+CanaryResult plan_canary(const ModelWorld& world, const ModelPlan& plan, SteadyTime now,
+                         Agenda& agenda) {
+  std::optional<CanaryResult> inactive = inactive_result(world, plan);
+  CanaryResult result =
+      inactive ? *std::move(inactive) : plan_active_canary(world, plan, now, agenda);
+  // A canary that takes no traffic keeps its version, so that the same weights serve later,
+  // whatever its source has then.
+  const kinds::AcceptedVersion* chosen = chosen_files(*world.model);
+  if (chosen != nullptr && !result.status.accepted && result.cause != CanaryCause::kSameFiles) {
+    result.status.accepted = *chosen;
+    result.status.accepted->loads_denied = world.canary.rejection.has_value();
+    result.status.digest = world.status().canary->digest;
+  }
   return result;
 }
 

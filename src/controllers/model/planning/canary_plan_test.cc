@@ -131,9 +131,9 @@ TEST(PlanCanary, CallsNoWorkerWhileSomethingForbidsIt) {
       {"stable source", [](S& s) { s.model.spec.canary->source.uri = "s3://b/x"; },
        kRejected, "SameSource 0% 0/0"},
       {"prefix withdrawn", [](S& s) { s.accept(); s.policy.cluster.allow = {{"s3://b/x"}}; },
-       kRejected, "SourceDenied 0% 0/0"},
+       kRejected, "SourceDenied 0% 0/0 @r1"},
       {"signature required", [](S& s) { s.accept(); s.policy.cluster.require_signature = true; },
-       kRejected, "SourceDenied 0% 0/0"},
+       kRejected, "SourceDenied 0% 0/0 @r1"},
       {"scaled to zero",
        [](S& s) { s.accept(); s.model.spec.placement = {.policy = kinds::PlacementPolicy::kReplicas, .replicas = 0}; },
        kWaiting, "Waiting 0% 0/0 @r1"},
@@ -163,7 +163,7 @@ TEST(PlanCanary, CallsNoWorkerWhileSomethingForbidsIt) {
        },
        kRejected, "GatewayRequired 0% 0/0"},
       {"suspended", [](S& s) { s.model.spec.suspend = true; }, kWaiting, "Suspended 0% 0/0"},
-      {"no stable version", [](S& s) { s.accept(); s.model.status.accepted.reset(); s.model.spec.source->digest = "sha256:1"; }, kWaiting, "Waiting 0% 0/0"},
+      {"no stable version", [](S& s) { s.accept(); s.model.status.accepted.reset(); s.model.spec.source->digest = "sha256:1"; }, kWaiting, "Waiting 0% 0/0 @r1"},
       {"no worker", [](S& s) { s.workers.clear(); }, kWaiting, "NoReadyEndpoints 0% 0/0"},
       {"deleted", [](S& s) { s.accept(); s.model.metadata.deletion_timestamp = kWall; },
        kNone, "none"}});
@@ -220,7 +220,21 @@ TEST(PlanCanary, StaysAcceptedUntilItsSourceChanges) {
       {"new URI", [](S& s) { s.accept(); s.model.spec.canary->source.uri = "s3://b/v3"; s.restart(); },
        kLoading, "Loading 0% 0/2 resolve"},
       {"new signers", [](S& s) { s.accept(); s.policy.cluster.signers = "pem"; s.restart(); },
+       kLoading, "Loading 0% 0/2 @r1 w-0 w-1"},
+      {"new Secret", [](S& s) { s.accept(); s.model.spec.canary->source.secret_ref = {{"s"}}; s.restart(); },
+       kLoading, "Loading 0% 0/2 @r1 w-0 w-1"},
+      {"new pin", [](S& s) { s.accept(); s.model.spec.canary->source.digest = "sha256:" + std::string(64, '1'); s.restart(); },
        kLoading, "Loading 0% 0/2 resolve"},
+      {"a worker holds one version", [](S& s) { s.accept(); s.workers[0].traits.holds_versions = false; },
+       kRejected, "CanaryUnsupported 0% 0/0 @r1"},
+      {"its successor fails, and the source is not read again",
+       [](S& s) {
+         s.accept();
+         s.resolve("r2");
+         for (const auto& one : s.workers) s.answer(one.pod_name.str(), Ensured::kFailed);
+         s.wait(kCanaryRoundPeriod);
+       },
+       kFailed, "RankTooHigh 0% 0/3 @r1 w-0 w-1 w-2"},
       {"aborted", [](S& s) { s.accept(); s.model.spec.canary.reset(); }, kNone, "none"}});
 }
 

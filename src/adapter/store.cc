@@ -74,7 +74,8 @@ struct Store::Call {
   Executor home;
   std::optional<Result<T>> result;
   Notifier came;
-  std::shared_ptr<Interruption> interruption = std::make_shared<Interruption>();  // of the store's loop
+  std::shared_ptr<Interruption> interruption =
+      std::make_shared<Interruption>();  // of the store's loop
 };
 
 struct Store::Flight {
@@ -120,7 +121,8 @@ bool breaks_integrity(const std::vector<Problem>& problems) {
 Store::Store(Services services, Sources sources, StoreOptions options)
     : services_(std::move(services)),
       options_(std::move(options)),
-      access_(services_, std::move(sources), {options_.pool, options_.cache.root, options_.other_cache}),
+      access_(services_, std::move(sources),
+              {options_.pool, options_.cache.root, options_.other_cache}),
       cache_(options_.cache),
       tasks_(services_.executor) {}
 
@@ -235,6 +237,9 @@ Async<Fetched> Store::fetch_here(Candidate candidate, Pin pin, std::shared_ptr<W
   auto work = pin.revision.empty() ? fetch_current(job, std::move(candidate.snapshot), watch)
                                    : fetch_pinned(job, pin, watch);
   Result<Fetched> fetched = co_await std::move(work);
+  // The files are not lost if a peer has them, whatever the source says.
+  if (!fetched && found.no_room && fetched.error().kind != Error::Kind::kCancelled)
+    co_return std::unexpected(*std::move(found.no_room));
   if (!fetched) co_return job.explain(std::move(fetched).error());
   inspector_.compare_template(fetched->report);
   co_return fetched;
@@ -313,8 +318,9 @@ Async<Fetched> Store::fetch_listed(Job job, Snapshot snapshot, std::shared_ptr<W
   CO_TRY(Fetched fetched, *flight->result);
   take_template(chat_template, fetched.report);
   fetched.adapter.revision = revision;  // others know this content under theirs
-  if (auto problem = check_integrity(job.terms, fetched.adapter.files,
-                                     flight->signature.value_or(signature), services_.clock.wall())) {
+  if (auto problem =
+          check_integrity(job.terms, fetched.adapter.files, flight->signature.value_or(signature),
+                          services_.clock.wall())) {
     fetched.report.problems.insert(fetched.report.problems.begin(), *std::move(problem));
     co_return fetched;
   }
@@ -331,7 +337,8 @@ Async<Fetched> Store::fetch_listed(Job job, Snapshot snapshot, std::shared_ptr<W
 Result<Store::FlightPtr> Store::join_flight(const Job& job, Snapshot snapshot) {
   TRY(const std::uint64_t size_bytes, adapter_size(snapshot));
   const std::string fingerprint = job.scoped(fingerprint_of(job.parsed, snapshot));
-  const bool unpacks_signature = !job.terms.trust.empty() && snapshot.form != Snapshot::Form::kFiles;
+  const bool unpacks_signature =
+      !job.terms.trust.empty() && snapshot.form != Snapshot::Form::kFiles;
   const std::string key = fmt::format("{} {} {}", fingerprint, job.set->id, unpacks_signature);
   if (const Error* refused = refused_.find(key)) return std::unexpected(*refused);
   FlightPtr& slot = flights_[key];
@@ -422,10 +429,12 @@ Async<Fetched> Store::fetch_snapshot(FlightPtr flight) {
 Async<Fetched> Store::fetch_into(FlightPtr flight, std::shared_ptr<Partial> partial) {
   const std::vector<SourceFile>& files = flight->snapshot.files;
   // A released peer has room for few streams, and is known by its lack of ranges.
-  const bool has_ranges = std::ranges::count(files, SourceFile::Ranges::kNo, &SourceFile::ranges) == 0;
+  const bool has_ranges =
+      std::ranges::count(files, SourceFile::Ranges::kNo, &SourceFile::ranges) == 0;
   Arrival arrival;
   auto fetch = [&](std::size_t i) { return fetch_file(flight, partial, i, &arrival); };
-  Result<> arrived = co_await for_each_index(files.size(), has_ranges ? options_.download.files : 1, std::move(fetch));
+  Result<> arrived = co_await for_each_index(files.size(), has_ranges ? options_.download.files : 1,
+                                             std::move(fetch));
   if (!arrived) co_return co_await give_up(std::move(partial), std::move(arrived).error());
   auto job = [this, flight, partial = std::move(partial), arrival = std::move(arrival)] mutable {
     // The job closes what is gone then, which costs more than a moment.
@@ -440,15 +449,16 @@ Async<Fetched> Store::fetch_into(FlightPtr flight, std::shared_ptr<Partial> part
 Async<> Store::fetch_file(FlightPtr flight, std::shared_ptr<Partial> partial, std::size_t index,
                           Arrival* arrival) {
   const SourceFile& file = flight->snapshot.files[index];
-  RemoteFile remote{flight->job.source(), services_.clock, services_.rng, flight->job.parsed, file, flight->progress};
+  RemoteFile remote{flight->job.source(), services_.clock, services_.rng, flight->job.parsed, file,
+                    flight->progress};
   if (file.size <= std::min(arrival->memory_left, options_.download.part_bytes)) {
     arrival->memory_left -= file.size;
     CO_TRY(SmallFile small, co_await download_small(std::move(remote)));
     arrival->in_memory.push_back(std::move(small));
   } else {
     const DownloadServices services{services_.offload, *flight->streams, downloads_};
-    CO_TRY(std::string sha256,
-           co_await download(services, std::move(remote), partial->file(file.name), options_.download));
+    CO_TRY(std::string sha256, co_await download(services, std::move(remote),
+                                                 partial->file(file.name), options_.download));
     arrival->on_disk.push_back({file.name, file.size, std::move(sha256)});
   }
   co_return Result<>();
@@ -495,7 +505,9 @@ Result<Fetched> Store::publish(Flight& flight, const Partial& partial, Arrival a
 }
 
 Async<Fetched> Store::inspect(CachedAdapter adapter) {
-  auto job = [this, adapter] { return inspector_.inspect(adapter.folder, weights_sha256(adapter)); };
+  auto job = [this, adapter] {
+    return inspector_.inspect(adapter.folder, weights_sha256(adapter));
+  };
   CO_TRY(AdapterReport report, co_await offload(services_.offload, std::move(job)));
   co_return Fetched{std::move(adapter), std::move(report), true};
 }

@@ -99,7 +99,8 @@ class Store {
   // their SHA-256 and the source does not state it. From another loop, cancelling leaves such a
   // download running, for the next call. Otherwise as fetch().
   [[nodiscard]] Async<Resolved> resolve(std::string uri, lora::SourceTerms terms = {});
-  // As above, with the terms of `pin`. Its owner and hints apply as in fetch(); its revision does not.
+  // As above, with the terms of `pin`. Its owner and hints apply as in fetch(); its revision does
+  // not.
   [[nodiscard]] Async<Resolved> resolve_for(std::string uri, Pin pin);
   // What this cache may give to a peer, from any loop. Errors: kNotFound, and those of the agent's
   // own allow-list.
@@ -143,6 +144,7 @@ class Store {
   struct CopyResult {
     std::optional<Fetched> copy;       // it has the revision of its record
     std::optional<Snapshot> snapshot;  // if the source was asked and has answered
+    std::optional<Error> no_room;      // It is set if a peer's files did not fit into the cache.
   };
 
   enum class OnCancel : std::uint8_t { kEnd, kContinue };
@@ -153,7 +155,8 @@ class Store {
   Async<Fetched> fetch_here(Candidate candidate, Pin pin, std::shared_ptr<Watch> watch);
   Async<std::vector<std::string>> sample_here(std::string uri);
   Async<Resolved> resolve_here(std::string uri, Pin pin);
-  Async<Fetched> fetch_current(Job job, std::optional<Snapshot> known, std::shared_ptr<Watch> watch);
+  Async<Fetched> fetch_current(Job job, std::optional<Snapshot> known,
+                               std::shared_ptr<Watch> watch);
   Async<Fetched> fetch_listed(Job job, Snapshot snapshot, std::shared_ptr<Watch> watch);
   [[nodiscard]] Result<FlightPtr> join_flight(const Job& job, Snapshot snapshot);
   Async<std::optional<Fetched>> find_cached(std::string fingerprint);
@@ -173,16 +176,16 @@ class Store {
   Task<ContentRead> with_current_template(Job job, ContentRead read,
                                           std::optional<Snapshot> snapshot);
   Task<std::optional<Fetched>> take_copy(ContentRead read);
-  Task<std::optional<Fetched>> copy_from_peers(Job job, ContentRead like,
-                                               std::vector<std::string> peers,
-                                               std::shared_ptr<Watch> watch);
+  Async<Fetched> copy_from_peers(Job job, ContentRead like, std::vector<std::string> peers,
+                                 std::shared_ptr<Watch> watch);
   Async<Fetched> copy_from(Job job, std::shared_ptr<PeerSource> peer, std::shared_ptr<Watch> watch);
   Async<FileOffer> offer_here(FileQuery query);
 
   Async<> fly(FlightPtr flight);
   Async<Fetched> fetch_snapshot(FlightPtr flight);
   Async<Fetched> fetch_into(FlightPtr flight, std::shared_ptr<Partial> partial);
-  Async<> fetch_file(FlightPtr flight, std::shared_ptr<Partial> partial, std::size_t index, Arrival* arrival);
+  Async<> fetch_file(FlightPtr flight, std::shared_ptr<Partial> partial, std::size_t index,
+                     Arrival* arrival);
   Async<Fetched> give_up(std::shared_ptr<Partial> partial, Error error);
   Result<Fetched> publish(Flight& flight, const Partial& partial, Arrival arrival);
   Async<Fetched> inspect(CachedAdapter adapter);

@@ -1,6 +1,6 @@
 // Content that a model gets without downloading it from its source: from this cache, or from a
 // peer's. The holder's record must say that it was read for the model's UID and URI. Whatever fails
-// here is left to the ordinary fetch, which then reports the source's own error.
+// here is left to the ordinary fetch, which then reports the source's own error or a lack of room.
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -78,7 +78,12 @@ Task<Store::CopyResult> Store::fetch_copy(Job job, Pin pin, std::shared_ptr<Watc
     if (!seen) facts.state = state_after(seen.error());
     if (!job.permitted_reads(*permitted, facts)) co_return result;
   }
-  result.copy = co_await copy_from_peers(job, *permitted, pin.peers, std::move(watch));
+  Result<Fetched> copied = co_await copy_from_peers(job, *permitted, pin.peers, std::move(watch));
+  if (copied) {
+    result.copy = *std::move(copied);
+  } else if (copied.error().kind == Error::Kind::kTooLarge) {
+    result.no_room = std::move(copied).error();
+  }
   co_return result;
 }
 
@@ -145,11 +150,11 @@ Task<std::optional<Fetched>> Store::take_copy(ContentRead read) {
   co_return *std::move(fetched);
 }
 
-Task<std::optional<Fetched>> Store::copy_from_peers(Job job, ContentRead like,
-                                                    std::vector<std::string> peers,
-                                                    std::shared_ptr<Watch> watch) {
+Async<Fetched> Store::copy_from_peers(Job job, ContentRead like, std::vector<std::string> peers,
+                                      std::shared_ptr<Watch> watch) {
   const std::string token = co_await offload(services_.offload, options_.peers.read_token);
-  if (token.empty()) co_return std::nullopt;
+  Error failure{Error::Kind::kUnavailable, "no peer has given the files"};
+  if (token.empty()) co_return std::unexpected(failure);
   // Only a job with a Secret has marked the cache as private.
   like.had_secret = like.had_secret && job.set->secret != nullptr;
   const FileQuery query{job.owner, job.uri, std::move(like)};
@@ -161,9 +166,10 @@ Task<std::optional<Fetched>> Store::copy_from_peers(Job job, ContentRead like,
     if (options_.peers.report) {
       options_.peers.report(peer, fetched ? Result<>() : std::unexpected(fetched.error()));
     }
-    if (fetched) co_return *std::move(fetched);
+    if (fetched) co_return fetched;
+    if (fetched.error().kind == Error::Kind::kTooLarge) failure = std::move(fetched).error();
   }
-  co_return std::nullopt;
+  co_return std::unexpected(std::move(failure));
 }
 
 Async<Fetched> Store::copy(std::string uri, std::shared_ptr<PeerSource> peer) {

@@ -224,6 +224,9 @@ class Player:
             """Rule 3 stops a version whose followed source has been deleted, also after an undo."""
             if not target or not target.can_load(self.world):
                 return False
+            # A full cache refuses a peer's copy, as it does any other files.
+            if self.world.lacks_room and not all(target.version in disk for disk in self.fleet.disks().values()):
+                return False
             return bool(target.source.version) or not model.is_overdue(state.accept(target), self.world)
 
         def is_possible(state: State) -> bool:

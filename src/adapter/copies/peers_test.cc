@@ -173,6 +173,17 @@ TEST_F(PeersTest, AfterAnOverwriteOnlyAPinGetsThePeersContent) {
   EXPECT_EQ(outcome(pin), pin.known_digest);
 }
 
+TEST_F(PeersTest, ALackOfRoomForAPeersFilesIsNotBlamedOnTheSource) {
+  Pin pin = held({.owner = "uid"});
+  pin.terms.digest = pin.known_digest;
+  cache_bytes = 1000;
+  restart_agent();
+  status = 404;
+  EXPECT_EQ(outcome(pin), "CapacityExceeded");
+  pin.peers = {"http://gone"};
+  EXPECT_EQ(outcome(pin), "SourceNotFound");
+}
+
 TEST_F(PeersTest, AFailingPeerGivesWayToTheNextAndThenToTheStore) {
   Pin pin = held({.owner = "uid"});
   const std::pair<std::string, std::string> faults[] = {

@@ -106,12 +106,12 @@ struct TermsWorld : SourceWorld {
       return build_sources({own_aws, loop, resolving, resolving, make_transport}, restrictions,
                            terms, std::move(secret));
     };
-    store = std::make_unique<Store>(Store::Services{loop.executor(), loop, loop.rng(), loop},
-                                    build({}, nullptr),
-                                    StoreOptions{.cache = {folder.path() + "/cache", 0, "agent"},
-                                                 .download = options,
-                                                 .pool = {restrictions, build, &secrets},
-                                                 .peers = peers});
+    store = std::make_unique<Store>(
+        Store::Services{loop.executor(), loop, loop.rng(), loop}, build({}, nullptr),
+        StoreOptions{.cache = {folder.path() + "/cache", cache_bytes, "agent"},
+                     .download = options,
+                     .pool = {restrictions, build, &secrets},
+                     .peers = peers});
     ASSERT_TRUE(store->open());
   }
 
@@ -133,6 +133,7 @@ struct TermsWorld : SourceWorld {
 
   ScriptedSecrets secrets{loop};
   SourceRestrictions restrictions;
+  std::uint64_t cache_bytes = 0;
   PeerOptions peers;
   std::vector<std::string> ca_bundles;
   ResolvingWeb resolving{web};

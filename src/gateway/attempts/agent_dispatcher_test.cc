@@ -41,12 +41,14 @@ TEST_F(AgentDispatchTest, SendsARequestToAHolderWithItsVersion) {
                              Pair("x-dynamod-worker", "w0"), Pair("x-dynamod-version", "stable"),
                              ::testing::Key("x-request-id"), ::testing::Key("Server-Timing")));
   const placement::Version version = copy_of("a").version;
-  EXPECT_THAT(first_.seen.at(0).headers.fields(),
-              ::testing::ElementsAre(
-                  Pair("x-dynamod-model", "a"), Pair("x-dynamod-uid", version.uid),
-                  Pair("x-dynamod-source", version.source), Pair("x-dynamod-revision", "r1"),
-                  Pair("x-dynamod-uri", percent_encode(uri_of("a"))),
-                  Pair("x-dynamod-hold-ms", "30000"), Pair("x-dynamod-report-stages", "body")));
+  EXPECT_THAT(
+      first_.seen.at(0).headers.fields(),
+      ::testing::ElementsAre(
+          Pair("x-dynamod-model", "a"), Pair("x-dynamod-uid", version.uid),
+          Pair("x-dynamod-source", version.source), Pair("x-dynamod-revision", "r1"),
+          Pair("x-dynamod-uri", percent_encode(uri_of("a"))), Pair("x-dynamod-hold-ms", "30000"),
+          Pair("x-dynamod-client-keys", sha256_hex("key")),
+          Pair("x-dynamod-report-stages", "body")));
   EXPECT_EQ(first_.seen.at(0).body, R"({"messages":["a prompt"],"model":"a"})");
 }
 

@@ -137,8 +137,10 @@ SettingsCheck check_settings(const DynamoGraphDeployment& graph) {
   const json::value alpha =
       decode_json(graph.metadata.annotation(kGraphSpecAnnotation)).value_or(nullptr);
   const json::object none;
+  const json::object& payload = alpha.is_object() ? alpha.get_object() : none;
+  // Only an old form of the annotation is the spec itself.
   const json::object& services =
-      alpha.is_object() ? object_in(alpha.get_object(), "services") : none;
+      object_in(payload.contains("spec") ? object_in(payload, "spec") : payload, "services");
   for (const Component& component : graph.spec.components)
     check.add_pods(component, alpha_pod_metadata(object_in(services, component.name)));
   return check;

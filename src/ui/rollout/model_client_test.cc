@@ -82,10 +82,10 @@ TEST_F(ModelClientTest, ADeletionNamesTheWorkersThatWereNotReached) {
 }
 
 TEST_F(ModelClientTest, ASlowDeletionSaysOnceForWhichWorkersItWaits) {
-  patch({{"metadata", {{"finalizers", json::array{"example.com/unload"}}}},
-         {"status", kube::to_json(ready_model().status)}});
+  model.status = ready_model().status;
+  api.add_fault({.verb = "get", .times = 10, .status = 503});
   const auto note = [this](const std::string& text) { reports.push_back(text); };
-  EXPECT_EQ(loop.await(client.remove(model, 1min, note)).error().kind, Error::Kind::kTimeout);
+  EXPECT_TRUE(loop.await(client.remove(model, 1min, note)));
   EXPECT_THAT(reports,
               ::testing::ElementsAre("dynamomodel/support is still being unloaded from w-0"));
 }

@@ -87,7 +87,11 @@ http::Response adapter_not_applied(const inference::Route& route) {
        .param = "model"});
 }
 
-http::Response engine_key_required(const inference::Route& route) {
+std::string key_for_gateways(const CarrierOptions& options) {
+  return options.direct_calls == DirectCalls::kServed && options.api_key ? options.api_key() : "";
+}
+
+http::Response key_required(const inference::Route& route) {
   http::Response response = inference::error_response(
       route.api,
       {401, "invalid_api_key",
@@ -271,10 +275,6 @@ std::optional<http::Response> Carrier::refuse_before_lease(
 Async<http::Response> Carrier::carry(const inference::Route& route, http::Request request) {
   if (request.method != route.method) co_return method_not_allowed(route);
   const bool is_direct = !is_from_gateway(request.headers);
-  const bool adds_key =
-      !is_direct && options_.direct_calls == DirectCalls::kServed && options_.api_key;
-  std::string key = adds_key ? options_.api_key() : "";
-  const bool lacks_key = !key.empty() && !may_use_engine_key(request.headers, key);
   http::BodyReader& reader = is_direct ? direct_bodies_ : gateway_bodies_;
   const std::string_view owner =
       request.headers.find(placement::kTenantHeader)
@@ -287,7 +287,8 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
       co_await reader.read(std::move(request.body), http::content_length(request.headers), owner);
   if (!body) co_return body_refused(route.api, body.error());
   // An answer during the upload could look like a broken connection to the gateway.
-  if (lacks_key) co_return engine_key_required(route);
+  std::string key = is_direct ? "" : key_for_gateways(options_);
+  if (!key.empty() && !may_use_engine_key(request.headers, key)) co_return key_required(route);
   auto facts = inference::scan_request(route, request.headers, body->bytes);
   if (!facts) co_return inference::error_response(route.api, facts.error());
   auto wanted = read_wanted(request.headers, facts->model);

@@ -51,7 +51,7 @@ void add_publish_flags(Command& command, gateway::PublishOptions& options) {
     options.trainer_port = 0;
     options.trainer_host.reset();
     if (text == "0") return {};
-    TRY(auto address, split_host_port(text.contains(':') ? text : ":" + text));
+    TRY(const auto address, split_host_port(text.contains(':') ? text : ":" + text));
     if (text.contains(':'))
       options.trainer_host = address.first == "localhost" ? "127.0.0.1" : address.first;
     options.trainer_port = address.second;

@@ -409,7 +409,7 @@ std::set<std::string> keys_standing_in(
   const std::string text = decode_text_file(bytes);
   for (const auto line : std::views::split(text, '\n')) {
     for (const std::string_view word : pieces_of(std::string_view(line), " \t\r")) {
-      // Whoever writes another language's comment means the key to be gone too.
+      // A key after a comment marker of another language also counts as removed.
       if (word.starts_with('#') || word.starts_with("//") || word.starts_with(';')) break;
       note(word);
       if (word.find_first_of(kYamlPunctuation) == std::string_view::npos) continue;

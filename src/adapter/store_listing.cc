@@ -8,6 +8,7 @@
 #include "adapter/listing.h"
 #include "adapter/store.h"
 #include "base/with_timeout.h"
+#include "protocol/lora/inner_prefix.h"
 
 namespace dynamod::adapter {
 
@@ -17,7 +18,7 @@ constexpr Duration kDefaultListingLimit = std::chrono::minutes(2);
 
 // Returns the directory whose absence means a lost volume, and not a deleted adapter.
 std::string root_of_listing(const SourceJob& job) {
-  if (job.terms.within.size() == 1) return job.terms.within.front();
+  if (job.terms.within.size() == 1) return lora::prefix_root(job.terms.within.front());
   const std::string_view uri = job.uri;
   return std::string(uri.substr(0, uri.rfind('/', uri.find_last_not_of('/')) + 1));
 }

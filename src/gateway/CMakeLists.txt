@@ -13,7 +13,7 @@ dynamod_layer(gateway
     publishing/agent_questions.cc publishing/cache_check.cc publishing/call.cc publishing/expiry.cc publishing/failures.cc publishing/keepers.cc
     publishing/engine_load.cc publishing/publication.cc publishing/publisher.cc publishing/sources.cc publishing/trainer_routes.cc
     folders/folder_models.cc folders/folder_target.cc folders/lookup_errors.cc folders/lookup_queue.cc
-    folders/source_lookups.cc
+    folders/folder_reach.cc folders/source_lookups.cc
     records/activity_log.cc records/past_totals.cc records/request_summary.cc records/request_trace.cc records/timeline.cc
     attempts/agent_answer.cc attempts/agent_dispatcher.cc attempts/attempts.cc attempts/dispatcher.cc
     attempts/held_requests.cc attempts/move_watch.cc attempts/retry_policy.cc attempts/source_check.cc attempts/upstream_client.cc

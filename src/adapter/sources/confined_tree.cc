@@ -16,6 +16,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 
+#include "protocol/lora/inner_prefix.h"
 #include "protocol/lora/source_prefix.h"
 
 namespace dynamod::adapter {
@@ -102,9 +103,20 @@ ConfinedTree::ConfinedTree(const SourceGuard& guard) {
       return Result<>();
     };
     for (const std::string& prefix : list.prefixes) {
-      if (!prefix.starts_with(kFileScheme) || !lora::check_source_prefix(prefix)) continue;
-      const auto entries = walk_path(prefix.substr(kFileScheme.size()), record);
-      if (entries) bounds.roots.push_back(entries->back().path);
+      if (!prefix.starts_with(kFileScheme) ||
+          !lora::check_source_prefix(lora::plain_prefix(prefix)))
+        continue;
+      const auto entries = walk_path(lora::prefix_root(prefix).substr(kFileScheme.size()), record);
+      if (!entries) continue;
+      // The inner part is not resolved, so a link in it leads out of the bounds.
+      std::string root = entries->back().path;
+      std::vector<std::string> names;
+      push_names(lora::prefix_inner(prefix), names);
+      for (; !names.empty(); names.pop_back()) {
+        root += "/" + names.back();
+        bounds.approaches.insert(root);
+      }
+      bounds.roots.push_back(std::move(root));
     }
     bounds_.push_back(std::move(bounds));
   }

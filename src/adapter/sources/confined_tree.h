@@ -2,7 +2,8 @@
 // after symbolic links. Blocking: used inside Offload jobs only.
 //
 // Hard links are not detected. A prefix that is itself a link is followed, so a model's author must
-// not be able to replace it, or a directory above it.
+// not be able to replace it, or a directory above it. Of an inner prefix (inner_prefix.h), that
+// holds only for the root.
 #pragma once
 
 #include <set>

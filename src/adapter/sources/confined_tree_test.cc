@@ -123,6 +123,36 @@ TEST_F(ConfinedFiles, ALinkThatAppearsAfterTheListingIsRefused) {
   EXPECT_EQ(source_reason(opened.error()), lora::EndpointReason::kSourceDenied);
 }
 
+TEST_F(ConfinedFiles, AnInnerPrefixIsNotFollowedButItsRootIs) {
+  write_adapter(at("ok/sales/v1"));
+  write_adapter(at("ok/sales/mixed"));
+  write_adapter(at("ok/legal/v1"));
+  link("mount", "ok");
+  link("ok/sales/latest", "v1");
+  link("ok/sales/around", "../sales/v1");
+  link("ok/sales/absolute", at("mount/sales/v1"));
+  link("ok/sales/borrowed", "../legal/v1");
+  link("ok/sales/parent", "../legal");
+  link("ok/sales/mixed/adapter_model.safetensors", "../../legal/v1/adapter_model.safetensors");
+  link("ok/alias", "legal");
+  for (const auto& [inner, path, is_read] : {std::tuple("sales", "sales/v1", true),
+                                             {"sales", "sales/latest", true},
+                                             {"sales", "sales/around", true},
+                                             {"sales", "sales/absolute", true},
+                                             {"sales/v1", "sales/v1", true},
+                                             {"sales", "sales/borrowed", false},
+                                             {"sales", "sales/parent/v1", false},
+                                             {"sales", "sales/mixed", false},
+                                             {"sales/latest", "sales/latest", false},
+                                             {"alias", "alias/v1", false},
+                                             {"alias/v1", "alias/v1", false}}) {
+    terms_ = {.within = {"file://" + at("mount/./") + inner}};
+    EXPECT_EQ(read(std::string("mount/") + path), is_read ? "" : refusal()) << inner << " " << path;
+  }
+  terms_ = {.within = {"file://" + at("mount/./new")}};
+  EXPECT_THAT(read("mount/new/v1"), ::testing::HasSubstr("not found"));
+}
+
 TEST_F(ConfinedFiles, BothListsMustHold) {
   link("ok/out", "../ok-private/a");
   agent_.prefixes = terms_.allowed;

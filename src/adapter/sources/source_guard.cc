@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "adapter/sources/web.h"
+#include "protocol/lora/inner_prefix.h"
 #include "protocol/lora/source_prefix.h"
 
 namespace dynamod::adapter {
@@ -20,6 +21,35 @@ constexpr std::string_view kAddressRefusal =
     "sources may not reach loopback, link-local or metadata addresses: use another host, or ask "
     "an administrator to set the agent's --allow-address";
 
+// Only the model's own list may have inner prefixes.
+constexpr std::string_view kWithinRule = "spec.source.within";
+
+bool list_covers(const SourceGuard::AllowList& list, std::string_view uri) {
+  if (list.rule != kWithinRule) return lora::is_under_any_prefix(uri, list.prefixes);
+  return std::ranges::any_of(list.prefixes, [uri](const std::string& prefix) {
+    return lora::is_under_prefix(uri, lora::plain_prefix(prefix));
+  });
+}
+
+// Returns "hf://ORG/NAME" if the request asks the hub to describe that repository, and else "".
+std::string described_repository(std::string_view target) {
+  constexpr std::string_view kModels = "/api/models/";
+  target = target.substr(0, target.find('?'));
+  const std::size_t start = target.find(kModels);
+  if (start == std::string_view::npos) return "";
+  target.remove_prefix(start + kModels.size());
+  return fmt::format("hf://{}", target.substr(0, target.find('/', target.find('/') + 1)));
+}
+
+// The hub redirects the former names of a repository, and other spellings of its name. A list of
+// ordinary prefixes permits that, because its repository has then moved as a whole.
+bool permits_repository(const SourceGuard::AllowList& list, const std::string& repository) {
+  return std::ranges::any_of(list.prefixes, [&repository](const std::string& prefix) {
+    const std::string plain = lora::plain_prefix(prefix);
+    return !lora::is_inner_prefix(prefix) || lora::is_under_prefix(plain, repository);
+  });
+}
+
 }  // namespace
 
 class SourceGuard::GuardedTransport final : public http::Transport {
@@ -31,6 +61,8 @@ class SourceGuard::GuardedTransport final : public http::Transport {
     peer.target = request.target;
     if (is_web()) {
       CO_CHECK(guard_.check(peer.text()));
+    } else if (scheme_ == lora::SourceScheme::kHf) {
+      CO_CHECK(check_repository(described_repository(peer.target)));
     }
     if (is_restricted(peer)) {
       options.permits_address = [allowed = guard_.allowed_addresses_](std::string_view address) {
@@ -49,6 +81,13 @@ class SourceGuard::GuardedTransport final : public http::Transport {
  private:
   [[nodiscard]] bool is_web() const {
     return scheme_ == lora::SourceScheme::kHttp || scheme_ == lora::SourceScheme::kHttps;
+  }
+
+  [[nodiscard]] Result<> check_repository(const std::string& repository) const {
+    for (const AllowList& list : guard_.lists_) {
+      if (!repository.empty() && !permits_repository(list, repository)) return list.refuse();
+    }
+    return {};
   }
 
   [[nodiscard]] bool restricts_every_origin() const {
@@ -93,7 +132,7 @@ SourceGuard::SourceGuard(const SourceRestrictions& agent, const lora::SourceTerm
       allowed_addresses_(agent.allowed_addresses) {
   if (!agent.prefixes.empty()) lists_.push_back({"the agent's --allow-source", agent.prefixes});
   if (!terms.allowed.empty()) lists_.push_back({"the source policy", terms.allowed});
-  if (!terms.within.empty()) lists_.push_back({"spec.source.within", terms.within});
+  if (!terms.within.empty()) lists_.push_back({kWithinRule, terms.within});
   // Terms come with a request, so they cannot lift what the agent's flags restrict.
   for (const std::string& prefix : agent.any() ? agent.prefixes : terms.allowed) {
     named_servers_.push_back(lora::prefix_server(prefix));
@@ -103,7 +142,7 @@ SourceGuard::SourceGuard(const SourceRestrictions& agent, const lora::SourceTerm
 
 Result<> SourceGuard::check(std::string_view uri) const {
   for (const AllowList& list : lists_) {
-    if (!lora::is_under_any_prefix(uri, list.prefixes)) return list.refuse();
+    if (!list_covers(list, uri)) return list.refuse();
   }
   return {};
 }

@@ -77,6 +77,29 @@ TEST_F(GuardedWeb, WithoutRestrictionsEverythingIsReached) {
   EXPECT_EQ(net_.calls(kMetadata), 1);
 }
 
+TEST_F(GuardedWeb, ARedirectMustStayUnderAnInnerPrefix) {
+  guard({}, {.within = {"http://models.test/l/./sales"}});
+  EXPECT_EQ(get("http://models.test/l/sales/latest?to=v1"), "");
+  EXPECT_THAT(get("http://models.test/l/sales/latest?to=../legal/v1"),
+              StartsWith("refused a redirect: spec.source.within allows only"));
+}
+
+TEST_F(GuardedWeb, UnderAnInnerPrefixTheHubMayNotRedirectToAnotherRepository) {
+  for (const auto& [within, target, is_read] :
+       {std::tuple("hf://o/./r", "/api/models/o/r/revision/v1", true),
+        {"hf://o/./r/directory@v1", "/api/models/o/r/revision/v1", true},
+        {"hf://o/./r", "http://cdn.test/blobs/1", true},
+        {"hf://o", "/api/models/new/r/revision/main", true},
+        {"hf://o/./r", "/api/models/o/r2/revision/main", false},
+        {"hf://o/./r", "/api/models/o/R/revision/main", false},
+        {"hf://o/./r", "/api/models/new/r/revision/main", false}}) {
+    guard({}, {.within = {within}}, lora::SourceScheme::kHf);
+    const std::string refusal =
+        get(std::string("http://models.test/api/models/o/r/revision/main?to=") + target);
+    EXPECT_EQ(refusal.empty(), is_read) << within << " " << target << ": " << refusal;
+  }
+}
+
 TEST_F(GuardedWeb, EveryRedirectMustStayUnderAPrefix) {
   guard({}, {.allowed = {"http://models.test/a", "http://cdn.test/a"}});
   EXPECT_EQ(get("http://models.test/a?to=http://cdn.test/a/x"), "");

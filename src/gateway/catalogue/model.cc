@@ -7,6 +7,7 @@
 #include "base/text/hash.h"
 #include "base/text/timestamp.h"
 #include "base/text/url.h"
+#include "gateway/folders/folder_reach.h"
 #include "gateway/folders/lookup_errors.h"
 #include "gateway/tenants/model_access.h"
 #include "kinds/model/assessment.h"
@@ -234,6 +235,10 @@ std::optional<Model> read_model(const json::object& object, TextPool& texts) {
   if (text_in(annotations, kinds::kRestoringAnnotation) == "true")
     model.startup = Startup::kLoading;
   model.is_from_folder = text_in(object_in(metadata, "labels"), kinds::kFromFolderLabel) == "true";
+  if (model.is_from_folder && spec.source) {
+    model.reach =
+        static_cast<std::uint32_t>(reach_of(model.name, spec.source->uri, spec.source->within));
+  }
   if (model.is_from_folder || model.has_interval) read_source_state(object, model);
   model.canary = canary_of(model, serving, texts);
   // The status also keeps the version of a canary that cannot serve.

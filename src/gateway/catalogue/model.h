@@ -45,6 +45,7 @@ struct Model {
   bool is_down = false;            // That condition says that no worker can serve the version.
   Startup startup = Startup::kDone;
   std::uint32_t copies_max = UINT32_MAX;
+  std::uint32_t reach = UINT32_MAX;  // Only a model from a folder has one; see folder_reach.h.
   std::int64_t observed_generation = 0;
   std::uint64_t rendezvous_key = 0;
   placement::Version version = {};

@@ -127,6 +127,13 @@ Task<LookupResult> FolderModels::create(FolderAdapter adapter) {
       adapter.name, "the cluster has refused its DynamoModel. The gateway's log has the cause")};
 }
 
+// If the deletion fails or takes time, the name still exists, and the lookup is repeated.
+Task<LookupResult> FolderModels::replace(ModelPtr model, FolderAdapter adapter) {
+  std::string why = "its links must now stay within " + adapter.within;
+  (void)co_await remove(std::move(model), std::move(why));
+  co_return co_await create(std::move(adapter));
+}
+
 Task<> FolderModels::annotate(ModelPtr model, std::string_view key, std::string value) {
   const kube::ObjectKey object{shared_.options.name_space, model->object.str()};
   json::value change = annotation_patch(key, json::string(value));

@@ -5,9 +5,10 @@
 // in the models, and the API server decides between gateways that race.
 //
 // A model stays however long it is quiet, because it has the last good version and the history. It
-// is deleted when another needs its room, when its source has been gone for a day, or when a
-// declared model has its name. If the flags no longer give its name this URI, it is only parked,
-// because they may be mistyped. A request under the earlier flags brings it back.
+// is deleted when another needs its room, when its source has been gone for a day, when a
+// declared model has its name, or when a tenant needs another reach (folder_reach.h). If the flags
+// no longer give its name this URI, it is only parked, because they may be mistyped. A request
+// under the earlier flags brings it back.
 #pragma once
 
 #include <chrono>
@@ -41,6 +42,8 @@ class FolderModels {
 
   // The result says what the request waits for, or why it cannot be served.
   Task<LookupResult> create(FolderAdapter adapter);
+  // Deletes `model`, whose reach does not fit, and then works like create().
+  Task<LookupResult> replace(ModelPtr model, FolderAdapter adapter);
   // A failure is only logged. `key` must outlive the call.
   Task<> annotate(ModelPtr model, std::string_view key, std::string value);
 

@@ -45,13 +45,19 @@ bool needs_lookup(const GatewayOptions& options, const Target& target) {
          (has_failed && kinds::find_folder(options.folders, target.name()) != nullptr);
 }
 
+bool reaches_too_far(const Tenant* tenant, const Target& target) {
+  return target.model && !may_use(tenant, target) &&
+         tenant->access.allows_adapter(target.model->name, target.model->labels);
+}
+
 std::expected<Target, ApiError> find_or_placeholder(const SharedState& shared, const Tenant* tenant,
                                                     std::string_view name) {
   std::expected<Target, ApiError> known = find_allowed(shared.router, tenant, name);
   const std::optional<FolderAdapter> adapter = known ? std::nullopt : find_adapter(shared, name);
   if (!adapter) return known;
   // The model is forbidden, or has just been created.
-  if (shared.router.find(name)) return find_allowed(shared.router, tenant, name);
+  if (const auto found = shared.router.find(name); found && !reaches_too_far(tenant, *found))
+    return find_allowed(shared.router, tenant, name);
   const auto model = std::make_shared<Model>();
   model->name = name;
   model->labels = labels_text({{std::string(kinds::kFromFolderLabel), "true"}});

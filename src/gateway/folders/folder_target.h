@@ -21,7 +21,7 @@ namespace dynamod::gateway {
 struct FolderAdapter {
   std::string name = {};
   std::string uri = {};
-  std::string within = {};  // the folder's URI
+  std::string within = {};  // It is the folder's URI, until a lookup narrows it.
   BasePtr base = nullptr;
 
   // Returns the name of its DynamoModel, which all gateways with the same flag agree on.
@@ -40,8 +40,12 @@ struct FolderAdapter {
 // gone, because files may have been completed, corrected or restored since.
 [[nodiscard]] bool needs_lookup(const GatewayOptions& options, const Target& target);
 
-// Works like find_allowed(), but returns a placeholder for an unknown name under a folder, if the
-// tenant may use the model that would be created. It reads nothing.
+// Returns true if the tenant may use the name, but the model's links may lead to adapters that it
+// may not use. See folder_reach.h.
+[[nodiscard]] bool reaches_too_far(const Tenant* tenant, const Target& target);
+
+// Works like find_allowed(), but returns a placeholder for a name under a folder that is unknown or
+// reaches too far, if the tenant may use the model that would be created. It reads nothing.
 [[nodiscard]] std::expected<Target, inference::ApiError> find_or_placeholder(
     const SharedState& shared, const Tenant* tenant, std::string_view name);
 

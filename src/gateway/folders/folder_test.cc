@@ -7,6 +7,7 @@
 
 #include <gmock/gmock.h>
 
+#include "gateway/folders/folder_reach.h"
 #include "gateway/folders/folder_target.h"
 #include "gateway/folders/lookup_errors.h"
 #include "gateway/folders/lookup_queue.h"
@@ -33,6 +34,68 @@ TEST(BaseOfFolder, IsTheOnlyOneOrTheOneThatThePrefixNames) {
     const BasePtr base = base_of_folder({one.prefix, "s3://b"}, bases);
     EXPECT_EQ(base ? base->name() : "", one.chosen) << one.prefix;
   }
+}
+
+TEST(FolderReach, ALookupTriesTheNarrowestPrefixFirstAndNoneThatItsTenantLacks) {
+  const struct {
+    const char* uri;
+    const char* asking;  // It is null on a gateway without keys.
+    std::vector<const char*> others;
+    std::vector<std::string> prefixes;
+  } cases[] = {
+      {"file:///l", nullptr, {}, {"file:///l"}},
+      {"file:///l", "a/*", {"b/*", "a/t/*", "a/s/y"}, {"file:///l"}},
+      {"file:///l", "a/s/*", {"*"}, {"file:///l/./s"}},
+      {"file:///l", "a/s/x", {"a/s/*"}, {"file:///l/./s/x"}},
+      {"file:///l", "a/*x", {}, {"file:///l/./s/x"}},
+      {"file:///l", "*", {"a/s/*", "a/s/x"}, {"file:///l/./s/x", "file:///l/./s", "file:///l"}},
+      {"https://h/l/", "a/s/*", {}, {"https://h/l/./s"}},
+      {"hf://org@v1", "a/s*", {}, {"hf://org/./s@v1"}},
+      {"hf://org/repository", "a/s/x", {}, {"hf://org/repository"}},
+      {"s3://b/l/", "a/s/x", {}, {"s3://b/l/"}},
+      {"oci://r/l", "a/s/x", {}, {"oci://r/l"}}};
+
+  const auto tenant_with = [](const char* model) {
+    Tenant tenant{.is_named = true, .access = {}};
+    tenant.access.add(model);
+    return std::make_shared<const Tenant>(std::move(tenant));
+  };
+  for (const auto& one : cases) {
+    const kinds::Folder folder{"a/", one.uri};
+    const TenantPtr asking = one.asking != nullptr ? tenant_with(one.asking) : nullptr;
+    std::vector<TenantPtr> tenants;
+    tenants.reserve(one.others.size());
+    for (const char* model : one.others) tenants.push_back(tenant_with(model));
+    std::vector<std::string> prefixes;
+    for (const std::size_t reach : reaches_to_try(folder, "a/s/x", asking.get(), tenants)) {
+      prefixes.push_back(prefix_with_reach(folder, "a/s/x", reach));
+      const std::size_t stored =
+          reach_of("a/s/x", kinds::adapter_uri(folder, "a/s/x").value(), {&prefixes.back(), 1});
+      EXPECT_TRUE(!asking || asking->access.allows_reach("a/s/x", "", stored)) << prefixes.back();
+    }
+    EXPECT_EQ(prefixes, one.prefixes) << one.uri;
+  }
+}
+
+TEST(FolderReach, IsWhatTheModelsPrefixLeavesOpen) {
+  const struct {
+    const char* uri;
+    std::vector<std::string> within;
+    std::string shared;
+  } cases[] = {{"file:///l/s/x", {"file:///l"}, "a-"},
+               {"file:///l/s/x", {"file:///l/./s"}, "a-s/"},
+               {"file:///l/s/x", {"file:///l/./s/x"}, "a-s/x"},
+               {"file:///l/s/x", {"file:///"}, ""},
+               {"file:///l/s/x", {"file:///l/./s", "file:///m"}, ""},
+               {"file:///l/s/x", {}, ""},
+               {"http://h/l/s/x", {"http://h/l/"}, "a-"},
+               {"hf://o/s/x@v", {"hf://o@v"}, "a-"},
+               {"hf://o/s/x@v", {"hf://o/./s@v"}, "a-s/"},
+               {"hf://o/r/s/x", {"hf://o/r"}, "a-s/x"},
+               {"s3://b/s/x", {"s3://b/"}, "a-s/x"}};
+
+  for (const auto& one : cases)
+    EXPECT_EQ(reach_of("a-s/x", one.uri, one.within), one.shared.size()) << one.uri << one.shared;
 }
 
 TEST(UnusableFolder, ShowsTheMessageOnlyIfTheFilesAreAtFault) {

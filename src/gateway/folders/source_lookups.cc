@@ -1,5 +1,6 @@
 #include "gateway/folders/source_lookups.h"
 
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -10,6 +11,7 @@
 #include "base/text/timestamp.h"
 #include "base/text/url.h"
 #include "base/with_timeout.h"
+#include "gateway/folders/folder_reach.h"
 #include "gateway/folders/lookup_errors.h"
 #include "gateway/publishing/keepers.h"
 #include "gateway/requests/targets.h"
@@ -62,6 +64,14 @@ http::Request listing_request(const std::string& uri, const json::value& terms) 
 
 json::value folder_terms(const FolderAdapter& adapter) {
   return lora::encode_source_terms({.within = {adapter.within}});
+}
+
+// A model that serves nothing has no version to lose, so it may also get a wider reach.
+bool needs_other_reach(const GatewayOptions& options, const Tenant* tenant, const Target& known,
+                       const FolderAdapter& listed) {
+  return reaches_too_far(tenant, known) ||
+         (needs_lookup(options, known) &&
+          known.model->reach > reach_of(listed.name, listed.uri, std::span(&listed.within, 1)));
 }
 
 // The listing is of the present files, so the accepted digest must not bind it.
@@ -133,7 +143,7 @@ Async<> SourceLookups::start_lookups() {
 
 Async<> SourceLookups::run_lookup(Lookup lookup) {
   const bool is_overdue = lookup.purpose == Lookup::Purpose::kOverdue;
-  auto looking = is_overdue ? compare_files(lookup.name) : find_files(lookup.name);
+  auto looking = is_overdue ? compare_files(lookup.name) : find_files(lookup.name, lookup.tenant);
   LookupResult result = co_await std::move(looking);
   const bool has_news = is_overdue || result.error;
   {
@@ -172,11 +182,25 @@ Task<SourceLookups::Listed> SourceLookups::list(Listable source) {
   co_return std::unexpected(std::move(failure));
 }
 
-Task<LookupResult> SourceLookups::find_files(std::string name) {
-  const std::optional<FolderAdapter> adapter = find_adapter(shared_, name);
+Task<SourceLookups::Listed> SourceLookups::list_confined(FolderAdapter* adapter, TenantPtr tenant) {
+  const kinds::Folder folder = *kinds::find_folder(shared_.options.folders, adapter->name);
+  const std::vector<std::size_t> reaches =
+      reaches_to_try(folder, adapter->name, tenant.get(), shared_.keys.named());
+  Listed listed;
+  for (const std::size_t reach : reaches) {
+    adapter->within = prefix_with_reach(folder, adapter->name, reach);
+    Listable source{adapter->name, adapter->uri, folder_terms(*adapter), adapter->base};
+    listed = co_await list(std::move(source));
+    if (listed || listed.error().reason != kinds::Reason::kSourceDenied) break;
+  }
+  co_return listed;
+}
+
+Task<LookupResult> SourceLookups::find_files(std::string name, std::string tenant_name) {
+  std::optional<FolderAdapter> adapter = find_adapter(shared_, name);
   if (!adapter || !adapter->base) co_return LookupResult();
-  Listable source{name, adapter->uri, folder_terms(*adapter), adapter->base};
-  const Listed listed = co_await list(std::move(source));
+  const TenantPtr tenant = shared_.keys.find(tenant_name).value_or(nullptr);
+  const Listed listed = co_await list_confined(&*adapter, tenant);
   const bool is_missing = !listed && listed.error().reason == kinds::Reason::kSourceNotFound;
   const char* outcome = listed ? "found" : "failed";
   context_.metrics
@@ -187,6 +211,8 @@ Task<LookupResult> SourceLookups::find_files(std::string name) {
   const std::optional<Target> known = shared_.router.find(name);
   if (listed && !known) co_return co_await models_.create(*adapter);
   if (listed && !known->model) co_return LookupResult();
+  if (listed && needs_other_reach(shared_.options, tenant.get(), *known, *adapter))
+    co_return co_await models_.replace(known->model, *adapter);
   if (listed) co_return co_await request_update(known->model, *listed);
   const ListingFailure& failure = listed.error();
   // Some stores refuse to list what does not exist.

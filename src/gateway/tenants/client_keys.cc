@@ -75,6 +75,14 @@ std::optional<TenantPtr> ClientKeys::find(const std::string& name) const {
   return found == tenants->by_name.end() ? std::nullopt : std::optional(found->second);
 }
 
+std::vector<TenantPtr> ClientKeys::named() const {
+  std::vector<TenantPtr> all;
+  if (const std::shared_ptr<const Tenants> tenants = current()) {
+    for (const auto& [name, tenant] : tenants->by_name) all.push_back(tenant);
+  }
+  return all;
+}
+
 std::optional<TenantPtr> ClientKeys::identify(const http::Headers& headers) const {
   const std::shared_ptr<const Tenants> tenants = current();
   if (!tenants) return TenantPtr();

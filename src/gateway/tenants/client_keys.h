@@ -56,6 +56,9 @@ class ClientKeys {
   // tenant has no key.
   [[nodiscard]] std::optional<TenantPtr> find(const std::string& name) const;
 
+  // Returns the named tenants that have a key.
+  [[nodiscard]] std::vector<TenantPtr> named() const;
+
   // Returns the tenants' accounts. Without keys, each model has an account instead.
   [[nodiscard]] Accounts& accounts() { return accounts_; }
 

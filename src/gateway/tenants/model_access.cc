@@ -45,7 +45,16 @@ bool ModelAccess::allows_base(std::string_view name) const {
 }
 
 bool ModelAccess::allows_adapter(std::string_view name, std::string_view labels) const {
-  if (allows_base(name)) return true;
+  return allows_reach(name, labels, name.size());
+}
+
+bool ModelAccess::allows_reach(std::string_view name, std::string_view labels,
+                               std::size_t reach) const {
+  const auto covers_start = [start = name.substr(0, reach)](const std::string& pattern) {
+    return pattern.ends_with('*') && matches_pattern(pattern, start);
+  };
+  if (reach < name.size() ? std::ranges::any_of(patterns, covers_start) : allows_base(name))
+    return true;
   if (!selector) return false;
   kube::Labels parsed;
   while (!labels.empty()) {

@@ -1,6 +1,7 @@
 // Decides which models a tenant may use, by their names and labels. Pure.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <set>
@@ -28,6 +29,10 @@ struct ModelAccess {
   [[nodiscard]] bool allows_base(std::string_view name) const;
   // Checks the names, the patterns and the selector. `labels` must come from labels_text().
   [[nodiscard]] bool allows_adapter(std::string_view name, std::string_view labels) const;
+  // Works like allows_adapter(), for an adapter that may stand for any other whose name starts with
+  // the same `reach` bytes. If that is the whole name, it stands only for itself.
+  [[nodiscard]] bool allows_reach(std::string_view name, std::string_view labels,
+                                  std::size_t reach) const;
 
   friend bool operator==(const ModelAccess&, const ModelAccess&) = default;
 };

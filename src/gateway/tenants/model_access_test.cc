@@ -21,6 +21,25 @@ TEST(ModelAccess, APatternMatchesTheWholeName) {
   }
 }
 
+TEST(ModelAccess, AReachNeedsAPatternForEveryNameInIt) {
+  for (const auto& [model, start, is_allowed] : {std::tuple("*", "", true),
+                                                 {"a/*", "a/", true},
+                                                 {"a/s*", "a/s/", true},
+                                                 {"*/s/*", "a/s/", true},
+                                                 {"a/s/x", "a/s/x", true},
+                                                 {"a/*x", "a/s/x", true},
+                                                 {"a/s/*", "a/", false},
+                                                 {"a/s/x", "a/s/", false},
+                                                 {"a/s/x*", "a/s/", false},
+                                                 {"a/*/", "a/s/", false},
+                                                 {"a/*x", "a/s/", false}}) {
+    ModelAccess access;
+    access.add(model);
+    EXPECT_EQ(access.allows_reach("a/s/x", "", std::string_view(start).size()), is_allowed)
+        << model << " " << start;
+  }
+}
+
 TEST(ModelAccess, ASelectorAllowsAdaptersOnly) {
   const ModelAccess access{.names = {"one"},
                            .selector = kube::parse_label_selector("team!=b,!old").value()};

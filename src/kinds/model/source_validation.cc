@@ -10,6 +10,7 @@
 
 #include "base/text/duration.h"
 #include "kube/selector.h"
+#include "protocol/lora/inner_prefix.h"
 #include "protocol/lora/source_prefix.h"
 #include "protocol/lora/source_terms.h"
 #include "protocol/lora/trust_bundle.h"
@@ -103,11 +104,13 @@ void check_within(const ModelSource& source, kube::Verdict& verdict) {
   };
   if (source.within.size() > lora::kPrefixesMax)
     return refuse(fmt::format("must have at most {} prefixes", lora::kPrefixesMax));
+  std::vector<std::string> plain;
   for (const std::string& prefix : source.within) {
-    if (const Result<> valid = lora::check_source_prefix(prefix); !valid)
+    plain.push_back(lora::plain_prefix(prefix));
+    if (const Result<> valid = lora::check_source_prefix(plain.back()); !valid)
       return refuse("each prefix " + valid.error().message);
   }
-  if (!source.within.empty() && !lora::is_under_any_prefix(source.uri, source.within))
+  if (!plain.empty() && !lora::is_under_any_prefix(source.uri, plain))
     refuse("must cover spec.source.uri: add its prefix, or remove the field");
 }
 

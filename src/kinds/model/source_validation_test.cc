@@ -47,6 +47,17 @@ TEST(SourceValidation, WarnsThatTheNewSchemesNeedTheAgent) {
   }
 }
 
+TEST(SourceValidation, AnInnerPrefixCoversWhatItsPlainFormDoes) {
+  for (const auto& [prefix, is_valid] : {std::pair("file:///l/./sales", true),
+                                         {"file:///l/./sales/x", true},
+                                         {"file:///l/./legal", false},
+                                         {"file:///l/./../l/sales", false},
+                                         {"file:///./l/./sales", false}}) {
+    const ModelSource source{.uri = "file:///l/sales/x", .within = {prefix}};
+    EXPECT_EQ(validate_spec(spec_from(source)).ok(), is_valid) << prefix;
+  }
+}
+
 TEST(SourceValidation, NamesTheFieldAndQuotesNoKey) {
   const std::pair<ModelSource, std::string> cases[] = {
       {{.digest = std::string(64, 'a')}, "digest"},

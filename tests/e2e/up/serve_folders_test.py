@@ -62,6 +62,23 @@ def test_a_bucket_and_a_directory_are_served_by_name_and_a_restart_keeps_their_v
 
 
 @pytest.mark.usefixtures("vllm_runtime")
+def test_a_link_gives_a_key_only_what_its_models_cover(served):  # noqa: F811
+    own, secret = served.save("own/sales/v1"), served.save("own/legal/secret", seed=2)
+    (served.folder / "own/sales/latest").symlink_to("v1")
+    (served.folder / "own/sales/borrowed").symlink_to("../legal/secret")
+    keys = served.folder / "keys.yaml"
+    keys.write_text("version: 1\nkeys: [all]\n")
+    served.serve("base", "--adapters-from=my/=own", "--api-keys-file=keys.yaml")
+    assert [served.ask(f"my/sales/{name}", "all") for name in ("latest", "borrowed")] == [own, secret]
+
+    with keys.open("a") as file:
+        file.write("tenants: [{name: sales, keys: [sales], models: [my/sales/*]}]\n")
+    eventually(lambda: served.ask("my/none", "sales") == "404", "the new key")
+    assert [served.ask(f"my/sales/{name}", "sales") for name in ("latest", "borrowed")] == [own, "502"]
+    assert served.ask("my/sales/borrowed", "all") == secret
+
+
+@pytest.mark.usefixtures("vllm_runtime")
 def test_the_engine_ends_and_a_name_in_a_folder_wakes_it_unless_serve_ends(served):  # noqa: F811
     served.before_engine("while [ -e slow ]; do touch waiting; sleep 0.1; done")
     answer = served.save("own/legal")

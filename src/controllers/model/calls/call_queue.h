@@ -16,6 +16,7 @@
 
 #include "kinds/model/dynamo_model.h"
 #include "kinds/model/folder_model.h"
+#include "protocol/lora/inner_prefix.h"
 
 namespace dynamod::controllers::model {
 
@@ -34,7 +35,7 @@ struct CallLane {
                                              const std::string& uri) {
   const auto& source = model.spec.source;
   if (kinds::is_folder_model(model.metadata) && source && !source->within.empty())
-    return source->within.front();
+    return lora::prefix_root(source->within.front());
   return uri.substr(0, uri.find('/', uri.find("://") + 4));
 }
 

@@ -10,6 +10,7 @@
 #include "kinds/model/following.h"
 #include "kinds/model/proposal.h"
 #include "kinds/names.h"
+#include "protocol/lora/inner_prefix.h"
 
 namespace dynamod::controllers::model {
 
@@ -361,6 +362,9 @@ Task<Follower::Report> Follower::ask_agent(FollowedPtr followed, Url agent) {
 Async<worker::ResolveOutcome> Follower::list(FollowedPtr followed, Url agent, std::string uri) {
   worker::WorkerAddress address(std::move(agent), followed->model.ns);
   lora::SourceTerms terms = followed->terms;
+  // A neighbour may be in another tenant's part of the folder.
+  if (uri != followed->uri)
+    std::ranges::transform(terms.within, terms.within.begin(), lora::prefix_root);
   worker::ResolveHints hints{.listing_limit = kLookListingLimit, .only_lists = true};
   co_return co_await client_.resolve(std::move(address), std::move(uri), std::move(terms),
                                      std::move(hints));

@@ -17,6 +17,7 @@
 #include "kinds/model/following.h"
 #include "kinds/model/proposal.h"
 #include "kinds/names.h"
+#include "protocol/lora/inner_prefix.h"
 #include "testing/sim_loop.h"
 #include "testing/sim_net.h"
 
@@ -41,6 +42,10 @@ struct ListingAgent : http::Handler {
     CO_TRY(const std::string body, co_await http::read_all(std::move(request.body), SIZE_MAX));
     const std::string uri = string_at(decode_json(body).value(), "source.uri");
     ++listings[uri];
+    const json::value call = decode_json(body).value();
+    for (const json::value& prefix : array_in(object_in(call.get_object(), "terms"), "within")) {
+      if (!uri.starts_with(lora::plain_prefix(prefix.as_string()))) ++listings_outside_terms;
+    }
     Entry entry;
     for (const auto& [prefix, one] : entries) {
       if (uri.starts_with(prefix)) entry = one;
@@ -57,6 +62,7 @@ struct ListingAgent : http::Handler {
   Clock& clock;
   std::map<std::string, Entry> entries;
   std::map<std::string, int> listings;
+  int listings_outside_terms = 0;
 };
 
 class FollowerTest : public ::testing::Test {
@@ -105,6 +111,8 @@ class FollowerTest : public ::testing::Test {
     world.model = std::make_shared<const kinds::DynamoModel>(models_.at(name));
     world.idle = idle_;
     world.source.version = {.source = sha256_hex("s3://b/" + name), .uri = "s3://b/" + name};
+    world.source.version.terms = std::make_shared<const lora::SourceTerms>(
+        lora::SourceTerms{.within = world.model->spec.source->within});
     world.source.interval = seconds(30);
     world.source.request = proposal_;
     return follower_.observe("fleet", world);
@@ -236,6 +244,19 @@ TEST_F(FollowerTest, ARefusalMeansGoneOnlyWhileANeighbourIsReadable) {
   EXPECT_EQ(look("a/kept").state, SourceState::kSame);
   EXPECT_EQ(look("revoked/x").state, SourceState::kUnreachable);
   EXPECT_EQ(look("revoked/y").state, SourceState::kUnreachable);
+}
+
+TEST_F(FollowerTest, ANeighbourMayBeInAnotherTenantsPartOfTheFolder) {
+  for (const std::string name : {"deleted", "kept"}) {
+    add("a/" + name);
+    models_.at("a/" + name).spec.source->within = {"s3://b/a/./" + name};
+    (void)look("a/" + name);
+  }
+  loop_.run_for(seconds(31));
+  agent_.entries["s3://b/a/deleted"] = {.reason = "SourceDenied"};
+  loop_.run_for(minutes(2));
+  EXPECT_EQ(look("a/deleted").state, SourceState::kGone);
+  EXPECT_EQ(agent_.listings_outside_terms, 0);
 }
 
 TEST_F(FollowerTest, OneWorkersFaultIsNoDeletion) {

@@ -101,7 +101,7 @@ std::expected<void, ApiError> isolate_body(const Exchange& exchange, inference::
   const std::string_view salt = std::exchange(facts.prompt.cache_salt, {});
   if (!exchange.needs_salt() && exchange.route->rules.refuses_salt) return {};
   edit.cache_salt =
-      salt.empty() ? exchange.tenant->default_salt : tenant_salt(exchange.tenant->name, salt);
+      salt.empty() ? exchange.tenant->default_salt : tenant_salt(exchange.tenant->identity, salt);
   facts.prompt.cache_salt = edit.cache_salt;
   return {};
 }

@@ -14,7 +14,7 @@ std::expected<std::string_view, ApiError> unseal(const Router& router, const Exc
                                                  std::string_view id) {
   if (!exchange.is_isolated()) return id;
   const WorkerPtr worker = router.find_response_tag(inference::response_tag_of(without_seal(id)));
-  if (worker && has_valid_seal(id, {exchange.tenant->name, worker->pod.uid}))
+  if (worker && has_valid_seal(id, {exchange.tenant->identity, worker->pod.uid}))
     return without_seal(id);
   return std::unexpected(unknown_response(id));
 }
@@ -56,7 +56,7 @@ std::optional<inference::ModelRewriter> make_sealer(const Exchange& exchange, co
   const bool has_response =
       operation == kResponses || operation == kRetrieveResponse || operation == kCancelResponse;
   if (!has_response || !exchange.is_isolated() || worker == nullptr) return std::nullopt;
-  auto seal = [owner = ResponseOwner{exchange.tenant->name, worker->pod.uid}](
+  auto seal = [owner = ResponseOwner{exchange.tenant->identity, worker->pod.uid}](
                   inference::ResponseMember member, std::string_view value) {
     const bool is_id = member != inference::ResponseMember::kModel && !value.empty();
     return is_id ? seal_response_id(value, owner) : std::string(value);

@@ -246,6 +246,35 @@ TEST_F(TenantsTest, AStoredResponseBelongsToItsTenant) {
   EXPECT_EQ(agent.seen.size(), seen);
 }
 
+TEST_F(TenantsTest, ATenantKeepsItsResponsesAndItsSaltWithItsIdAndNotWithItsKeys) {
+  ScriptedAgent& agent = agents_[0];
+  const auto respond_as = [this](const std::string& entry) -> ClientCall& {
+    EXPECT_TRUE(gateway_->shared().keys.replace("version: 1\ntenants: [{name: a, " + entry + "}]"));
+    const char* key = entry.contains("new") ? "new" : "old";
+    return send(as(key, post(R"({"model":"base","cache_salt":"s"})", "/v1/responses")));
+  };
+  const auto salt = [&agent] { return string_at(parsed(agent.seen.back().body), "cache_salt"); };
+  respond_as("keys: [old]");
+  agent.usual.pieces = {R"({"id":"resp_1_w)" + agent.seen[0].headers.get("x-dynamod-response-tag") +
+                        "\"}"};
+  for (const auto& [before, after, is_same] :
+       {std::tuple("keys: [old]", "keys: [new]", true),
+        {"id: x, keys: [old]", "id: x, keys: [old, new]", true},
+        {"id: x, keys: [old]", "id: x, keys: [new], weight: 2", true},
+        {"id: x, keys: [old]", "id: y, keys: [new]", false},
+        {"id: x, keys: [old]", "keys: [new]", false},
+        {"keys: [old]", "id: y, keys: [new]", false}}) {
+    const std::string sealed = string_at(parsed(respond_as(before).body), "id");
+    const std::string first_salt = salt();
+    respond_as(after);
+    EXPECT_EQ(salt() == first_salt, is_same) << before << " " << after;
+    EXPECT_EQ(send(as("new", {.target = "/v1/responses/" + sealed})).status, is_same ? 200 : 404)
+        << before << " " << after;
+    send(as("new", chat("base")));
+    EXPECT_EQ(salt() == tenant_salt("a", ""), !std::string_view(after).contains("id:")) << after;
+  }
+}
+
 TEST_F(TenantsTest, ANamedTenantCannotNameACachedImage) {
   const std::string body =
       R"({"model":"base","messages":[{"content":[{"uuid":"a","image_url":""}]}]})";

@@ -26,14 +26,16 @@ Result<std::size_t> ClientKeys::replace(std::string_view text, std::vector<std::
     tenants->add(key.digest, std::make_shared<const Tenant>(std::move(tenant)));
   }
   for (TenantEntry& entry : file.tenants) {
+    const std::string identity = tenant_identity(entry.name, entry.id);
     const auto tenant =
         std::make_shared<const Tenant>(Tenant{.name = entry.name,
+                                              .identity = identity,
                                               .is_named = true,
                                               .weight = entry.weight,
                                               .access = std::move(entry.access),
                                               .limits = entry.limits,
                                               .account = accounts_.of_tenant(entry.name),
-                                              .default_salt = tenant_salt(entry.name, ""),
+                                              .default_salt = tenant_salt(identity, ""),
                                               .allows_shared_cache = entry.allows_shared_cache,
                                               .publish = std::move(entry.publish)});
     for (const KeyEntry& key : entry.keys) tenants->add(key.digest, tenant);

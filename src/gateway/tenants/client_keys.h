@@ -18,8 +18,9 @@
 namespace dynamod::gateway {
 
 struct Tenant {
-  std::string name = {};  // An unnamed key has "key:" and its key_id().
-  bool is_named = false;  // A named tenant is isolated from the others; see isolation.h.
+  std::string name = {};      // An unnamed key has "key:" and its key_id().
+  std::string identity = {};  // A named tenant has that of tenant_identity().
+  bool is_named = false;      // A named tenant is isolated from the others; see isolation.h.
   std::uint32_t weight = 1;
   ModelAccess access = ModelAccess::everything();
   TenantLimits limits = {};

@@ -46,6 +46,20 @@ TEST(ClientKeys, ATenantKeepsItsAccountWhenItsKeyIsReplaced) {
   EXPECT_EQ(tenant_of("new")->account, account);
 }
 
+TEST(ClientKeys, AnIdHasTheFormOfAName) {
+  for (const auto& [id, is_valid] : {std::pair("3f2a9c1b7d4e", true),
+                                     {"0123", true},
+                                     {"2027-01-09", true},
+                                     {"''", false},
+                                     {"null", false},
+                                     {"a/b", false},
+                                     {R"("a\nb")", false},
+                                     {"[a]", false}}) {
+    const std::string text = std::string("version: 1\ntenants: [{name: a, id: ") + id + "}]";
+    EXPECT_EQ(ClientKeys().replace(text).has_value(), is_valid) << id;
+  }
+}
+
 TEST(ClientKeys, AnInvalidFileKeepsOnlyTheKeysThatStandInIt) {
   ClientKeys keys;
   ASSERT_TRUE(keys.replace("version: 1\ntenants: [{name: a, keys: [sk-1, 'x,[y]']}]"));

@@ -28,9 +28,14 @@ constexpr auto kControlHeaders =
 
 }  // namespace
 
-// A tenant's name has no line feed, so the parts of the hashed text cannot be confused.
-std::string tenant_salt(std::string_view tenant, std::string_view client_salt) {
-  return to_hex(sha256(fmt::format("{}\n{}", tenant, client_salt)).substr(0, kSaltBytes));
+// A name has no slash, so no name equals another tenant's identity.
+std::string tenant_identity(std::string_view name, std::string_view id) {
+  return id.empty() ? std::string(name) : fmt::format("{}/{}", name, id);
+}
+
+// An identity has no line feed, so the parts of the hashed text cannot be confused.
+std::string tenant_salt(std::string_view identity, std::string_view client_salt) {
+  return to_hex(sha256(fmt::format("{}\n{}", identity, client_salt)).substr(0, kSaltBytes));
 }
 
 void remove_control_headers(http::Headers& headers) {

@@ -12,6 +12,12 @@ TEST(Isolation, NoSaltOfOneTenantIsAnothers) {
   EXPECT_NE(tenant_salt("a", ""), tenant_salt("a", "x"));
 }
 
+TEST(Isolation, OnlyAnIdChangesATenantsIdentity) {
+  EXPECT_EQ(tenant_identity("a", ""), "a");
+  EXPECT_EQ(tenant_identity("a", "1"), "a/1");  // Seals depend on it across upgrades.
+  EXPECT_NE(tenant_identity("a", "b1"), tenant_identity("ab", "1"));
+}
+
 TEST(Isolation, RemovesTheHeadersThatSteerTheEngine) {
   http::Headers headers{{"X-Vllm-Priority", "-9"},
                         {"x-session-id", "s"},

@@ -313,8 +313,8 @@ class KeysReader {
 
   Result<TenantEntry> read_tenant(const YamlNode& node) {
     TRY(const Fields fields, fields_of(node, "a tenant",
-                                       {"name", "keys", "models", "selector", "weight", "limits",
-                                        "allowSharedCache", "publish"}));
+                                       {"name", "id", "keys", "models", "selector", "weight",
+                                        "limits", "allowSharedCache", "publish"}));
     const auto name = fields.find("name");
     if (name == fields.end()) return bad_line(node.line, "the tenant needs a `name`");
     const YamlNode& named = *name->second;
@@ -329,6 +329,12 @@ class KeysReader {
                                               first->second));
     }
     TenantEntry tenant{.name = named.text, .line = node.line};
+    if (const auto id = fields.find("id"); id != fields.end()) {
+      tenant.id = id->second->text;
+      if (!is_tenant_name(tenant.id))
+        return bad_line(id->second->line,
+                        "`id` must have the form of a name, such as 3f2a9c1b7d4e");
+    }
     TRY(tenant.keys, read_keys(fields));
     TRY(tenant.access, read_access(fields));
     TRY(const std::uint64_t weight, number_in(fields, "weight", kTenantWeightMax));

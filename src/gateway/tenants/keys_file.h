@@ -36,6 +36,7 @@ struct KeyEntry {
 
 struct TenantEntry {
   std::string name = {};
+  std::string id = {};  // It tells the tenant from earlier ones of its name, and may be "".
   std::vector<KeyEntry> keys = {};
   ModelAccess access = ModelAccess::everything();
   std::uint32_t weight = 1;

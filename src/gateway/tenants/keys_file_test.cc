@@ -45,6 +45,7 @@ tenants:
   ASSERT_EQ(file.tenants.size(), 4);
   const TenantEntry acme{
       "acme",
+      "",
       {{sha256("sk-one"), 7}, {sha256("sk-two"), 8}},
       {{"base"}, {"acme/*"}, kube::parse_label_selector("team in (a,b)").value()},
       3,

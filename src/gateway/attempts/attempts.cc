@@ -111,7 +111,8 @@ WorkerQuery Attempts::next_query() const {
   query.tried = tried_;
   if (exchange_.tenant) query.tenant = std::hash<std::string>()(exchange_.tenant->name) | 1U;
   query.response_tag = exchange_.response_tag;
-  if (exchange_.needs_salt()) query.isolated_on = exchange_.route;
+  if (exchange_.needs_salt())
+    query.salted = SaltedRequest{exchange_.route, exchange_.is_beam_search};
   // The stable version is better than a canary on a sick worker.
   if (may_fall_back())
     query.preferences.worst = std::min(query.preferences.worst, Standing::kNoLoads);
@@ -244,8 +245,9 @@ Answer Attempts::error_or(const ApiError& own) {
 Task<std::optional<Answer>> Attempts::on_shortage(Shortage shortage) {
   if (std::exchange(lacks_memory_, false)) co_return co_await wait_for_memory();
   if (exchange_.needs_salt() && !services_.shared.options.frontend) {
-    if (const auto engine = exchange_.target.base->isolation_obstacle(*exchange_.route))
-      co_return error_or(path_not_isolated(exchange_.route->path, *engine));
+    const SaltedRequest request{exchange_.route, exchange_.is_beam_search};
+    if (const auto obstacle = exchange_.target.base->isolation_obstacle(request))
+      co_return error_or(path_not_isolated(exchange_.route->path, obstacle->engine, obstacle->gap));
   }
   // An engine's error is the canary's answer: it is what a canary is there to show. But if another
   // worker could not load the canary, the error may be the first worker's own.

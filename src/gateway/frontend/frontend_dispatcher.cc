@@ -120,6 +120,10 @@ Task<AttemptOrShortage> FrontendDispatcher::attempt_once(WorkerQuery query, Stea
   const ModelPtr model = exchange_.target.model;
   if (model && ignores_model(exchange_.route->operation))
     co_return final_error(unknown_path(exchange_.route->path));
+  // Each attempt checks this, because a held request may have arrived before the workers.
+  if (exchange_.needs_salt() && inference::runs_model(exchange_.route->operation) &&
+      has_unsalted_worker(*exchange_.target.base, services_.shared.options.frontend_version))
+    co_return final_error(sglang_worker_drops_salt());
   const FrontendQuery asked = plan_query(query);
   queued_holders_.reset();
   FrontendPlan plan =

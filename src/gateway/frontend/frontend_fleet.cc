@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "protocol/engines/dynamo_runtime.h"
+
 namespace dynamod::gateway {
 
 namespace {
@@ -69,6 +71,18 @@ FrontendFleet frontend_fleet(const BaseWorkers& base, const Model* model) {
   fleet.window = window_for(serving.sequences, has_prefill);
   fleet.model_window = window_for(serving.holders_sequences, has_prefill);
   return fleet;
+}
+
+bool has_unsalted_worker(const BaseWorkers& base,
+                         std::optional<engines::EngineVersion> frontend_version) {
+  bool is_found = false;
+  base.for_each_worker(nullptr, [&](const WorkerPtr& worker, BaseWorkers::WorkerState) {
+    const WorkerPod& pod = worker->pod;
+    is_found |= pod.is_dynamo_sglang &&
+                engines::dynamo_lacks(pod.dynamo_version ? pod.dynamo_version : frontend_version,
+                                      engines::Behavior::kSglangTakesSalt);
+  });
+  return is_found;
 }
 
 std::map<std::uint64_t, bool> holding_instances(const BaseWorkers& base, const Model& model) {

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 
 #include "gateway/options.h"
 #include "gateway/workers/base_workers.h"
@@ -35,6 +36,11 @@ struct FrontendFleet {
 
 // `model` is null for the base model.
 [[nodiscard]] FrontendFleet frontend_fleet(const BaseWorkers& base, const Model* model);
+
+// Returns true if the frontend may choose a dynamo.sglang that drops the salt. A worker that states
+// no version has the frontend's, and if that is unknown too, it counts as current.
+[[nodiscard]] bool has_unsalted_worker(const BaseWorkers& base,
+                                       std::optional<engines::EngineVersion> frontend_version);
 
 // Returns for each worker's instance ID whether that worker has loaded the model.
 [[nodiscard]] std::map<std::uint64_t, bool> holding_instances(const BaseWorkers& base,

@@ -55,6 +55,33 @@ TEST_F(FrontendPathTest, TheBaseModelWaitsForAFrontendThatIsNotReadyButNotForABu
   EXPECT_FALSE(held.body.contains("@0123"));
 }
 
+TEST_F(FrontendPathTest, ATenantIsRefusedWhileAnySglangWorkerDropsItsSalt) {
+  options_.frontend_version = {{1, 5}};
+  start();
+  ASSERT_TRUE(gateway_->shared().keys.replace(
+      "version: 1\ntenants: [{name: a, keys: [k]}, {name: b, keys: [s], allowSharedCache: true}]"));
+  const auto ask = [this](const char* key) -> ClientCall& {
+    http::Request request = chat("base");
+    request.headers.add("x-api-key", key);
+    return send(std::move(request));
+  };
+  for (const auto& [module, version, is_served] : {std::tuple("dynamo.sglang", "1.5.1", false),
+                                                   {"dynamo.sglang", "", false},
+                                                   {"dynamo.sglang", "1.6.0", true},
+                                                   {"dynamo.vllm", "1.5.1", true}}) {
+    add_worker(parsed(fmt::format(
+        R"({{"spec":{{"containers":[{{"name":"main","command":["python3","-m","{}"],
+            "env":[{{"name":"DYNAMOD_RUNTIME_VERSION","value":"{}"}}]}}]}}}})",
+        module, version)));
+    propagate();
+    const ClientCall& call = ask("k");
+    EXPECT_EQ(call.status, is_served ? 200 : 403) << module << version;
+    EXPECT_EQ(call.body.contains("dynamo.sglang before 1.6"), !is_served) << call.body;
+    EXPECT_EQ(ask("s").status, 200);
+    api.remove("pods", "ns", fmt::format("w{}", agents_.size() - 1));
+  }
+}
+
 TEST_F(FrontendPathTest, A404IsFinalOnlyIfTheFrontendListsTheBaseModel) {
   start();
   frontend_.replies = {status(404), reply(200, R"({"data":[]})")};

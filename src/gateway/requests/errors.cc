@@ -81,7 +81,20 @@ ApiError path_names_caches(std::string_view path) {
                   in_quotes(path))};
 }
 
-ApiError path_not_isolated(std::string_view path, const engines::ServingEngine& engine) {
+ApiError path_not_isolated(std::string_view path, const engines::ServingEngine& engine,
+                           engines::SaltGap gap) {
+  if (gap != engines::SaltGap::kNone) {
+    const bool is_beam = gap == engines::SaltGap::kBeamSearch;
+    const engines::EngineVersion fixed =
+        is_beam ? engines::kFirstVllmThatSaltsBeams : engines::kFirstVllmThatSaltsChunks;
+    return {403, "path_not_allowed",
+            fmt::format("This key may not make this request, because vLLM before {} does not keep "
+                        "the caches of tenants apart with `{}`. Ask the operator to {}, or to set "
+                        "`allowSharedCache: true` for this tenant in the keys file.",
+                        fixed.text(), is_beam ? "use_beam_search" : "enable_chunked_processing",
+                        engine.version && !engine.is_assumed ? "upgrade the engine"
+                                                             : "give the agent --engine-version")};
+  }
   std::string cause = engine.text() + " does not keep the caches of tenants apart there";
   std::string_view cure;
   if (engine.kind && engines::traits_of(*engine.kind).is_standalone) {
@@ -112,6 +125,15 @@ ApiError frontend_drops_salt(std::optional<engines::EngineVersion> version) {
                       engines::first_version_with(engines::Behavior::kPassesSalt).text(),
                       version ? "upgrade Dynamo " + version->text()
                               : "state Dynamo's version in `runtimeVersionOverride`")};
+}
+
+ApiError sglang_worker_drops_salt() {
+  return {
+      403, "path_not_allowed",
+      fmt::format("This key may not make this request, because dynamo.sglang before {} does not "
+                  "keep the caches of tenants apart. Ask the operator to upgrade all its workers, "
+                  "or to set `allowSharedCache: true` for this tenant in the keys file.",
+                  engines::first_version_with(engines::Behavior::kSglangTakesSalt).text())};
 }
 
 ApiError media_not_isolated() {

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "gateway/catalogue/model.h"
+#include "protocol/engines/salt_gaps.h"
 #include "protocol/inference/api_error.h"
 
 namespace dynamod::gateway {
@@ -28,7 +29,9 @@ using inference::ApiError;
 [[nodiscard]] ApiError wrong_method(std::string_view path, std::string_view allowed);
 [[nodiscard]] ApiError path_names_caches(std::string_view path);
 [[nodiscard]] ApiError path_not_isolated(std::string_view path,
-                                         const engines::ServingEngine& engine);
+                                         const engines::ServingEngine& engine,
+                                         engines::SaltGap gap = engines::SaltGap::kNone);
+[[nodiscard]] ApiError sglang_worker_drops_salt();
 [[nodiscard]] ApiError frontend_drops_salt(std::optional<engines::EngineVersion> version);
 [[nodiscard]] ApiError media_not_isolated();
 [[nodiscard]] ApiError background_not_metered();

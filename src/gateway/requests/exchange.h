@@ -77,6 +77,7 @@ struct Exchange {
   std::string response_tag;
   placement::Prompt prompt;  // released with the body
   bool is_stream = false;
+  bool is_beam_search = false;
   bool streams_first_token = false;
   inference::UsageEvent usage_event = inference::UsageEvent::kKept;
 

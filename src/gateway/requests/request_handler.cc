@@ -257,6 +257,7 @@ std::expected<void, ApiError> RequestHandler::on_body(Exchange& exchange, http::
     CHECK_OK(edit_for_frontend(exchange, facts, shared_.options.frontend_version, edit));
   exchange.streams_first_token = inference::streams_first_token(route, facts);
   exchange.is_stream = facts.is_stream;
+  exchange.is_beam_search = facts.is_beam_search;
   exchange.keep_alive =
       KeepAlive::start(services_.clock, shared_.options, exchange, facts.is_stream);
   exchange.body_memory = std::move(body.reservation);

@@ -135,6 +135,55 @@ TEST_F(TenantsTest, TheEngineAndItsVersionDecideWhichPathsAreRefused) {
   }
 }
 
+TEST_F(TenantsTest, ABeamSearchIsRefusedWhereItWouldShareTheCache) {
+  for (const auto& [engine, version, members, is_served] :
+       {std::tuple("vllm", "0.16", R"("use_beam_search":true)", false),
+        {"vllm", "0.16", R"("use_beam_search":"yes")", false},
+        {"vllm", "0.16", R"("use_beam_s\u0065arch":1)", false},
+        {"vllm", "", R"("use_beam_search":true)", false},
+        {"vllm", "0.16", R"("use_beam_search":false,"n":4)", true},
+        {"vllm", "0.16", R"("prompt":"use_beam_search","metadata":{"use_beam_search":true})", true},
+        {"vllm", "0.17", R"("use_beam_search":true)", true},
+        {"sglang", "0.5", R"("use_beam_search":true)", true}}) {
+    run_engine(agents_[0], engine, version);
+    const std::string body = std::string(R"({"model":"acme-support",)") + members + "}";
+    const ClientCall& call = send(as("acme", post(body)));
+    EXPECT_EQ(call.status, is_served ? 200 : 403) << engine << version << members;
+    EXPECT_EQ(call.error("message").contains("before 0.17"), !is_served) << call.body;
+    for (const char* key : {"waived", "plain"}) EXPECT_EQ(send(as(key, post(body))).status, 200);
+  }
+}
+
+TEST_F(TenantsTest, EmbeddingsAreRefusedWhereTheirChunksWouldShareTheCache) {
+  run_engine(agents_[0], "vllm", "0.31");
+  EXPECT_EQ(ask("acme", "/v1/embeddings").status, 200);
+  run_engine(agents_[0], "sglang", "0.5");
+  ScriptedAgent& chunking = add_worker(parsed(R"({"spec":{"containers":[{"name":"a",
+      "args":["--pooler-config.enable_chunked_processing","true"]}]}})"));
+  run_engine(chunking, "vllm", "0.31");
+  EXPECT_EQ(ask("acme", "/v1/embeddings").status, 403);
+  api.remove("pods", "ns", "w0");
+  propagate();
+  for (const char* path : {"/v1/embeddings", "/pooling", "/invocations"})
+    EXPECT_THAT(ask("acme", path).error("message"), HasSubstr("`enable_chunked_processing`"));
+  EXPECT_EQ(ask("acme", "/v1/score").status, 200);
+  EXPECT_EQ(ask("waived", "/v1/embeddings").status, 200);
+  run_engine(chunking, "vllm", "0.32");
+  EXPECT_EQ(ask("acme", "/v1/embeddings").status, 200);
+}
+
+TEST(ChunkedEmbeddings, AreOnUnlessTheSettingIsAbsentOrFalse) {
+  for (const auto& [command, is_on] :
+       {std::pair(R"(--pooler-config {"enable_chunked_processing": true})", true),
+        {R"(--pooler-config "{\"enable_chunked_processing\":true}")", true},
+        {"--pooler-config.enable-chunked-processing=True", true},
+        {"--pooler-config.enable_chunked_processing $CHUNKS", true},
+        {R"(--pooler-config {"enable_chunked_processing": false})", false},
+        {"--pooler-config.enable_chunked_processing False", false},
+        {R"(--enable-chunked-prefill --pooler-config {"pooling_type": "MEAN"})", false}})
+    EXPECT_EQ(engines::enables_chunked_embeddings(command), is_on) << command;
+}
+
 TEST_F(TenantsTest, InAMixedFleetOnlyWorkersThatIsolateGetTheRequest) {
   agents_[0].state.copies = {copy_of("acme-support")};
   run_engine(agents_[0], "sglang", "0.5");

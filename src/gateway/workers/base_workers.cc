@@ -86,7 +86,7 @@ Result<> BaseWorkers::apply(const Worker& worker, const placement::HoldingsUpdat
   Pool& pool = pool_of(worker);
   if (!pool.has(worker)) return {};
   CHECK_OK(pool.fleet.apply(worker.id, update, now));
-  pool.engines.set(worker.id, reported_engine(update, worker.pod.engine));
+  pool.engines.set(worker.id, reported_engine(update, worker.pod.engine), worker.pod.salt_gap);
   if (update.models) {
     engine_models_[&worker] = *update.models;
     combine_engine_models();
@@ -127,10 +127,10 @@ std::vector<std::string> BaseWorkers::served_names() const {
   return served_names_;
 }
 
-std::optional<engines::ServingEngine> BaseWorkers::isolation_obstacle(
-    const inference::Route& route) const {
+std::optional<IsolationObstacle> BaseWorkers::isolation_obstacle(
+    const SaltedRequest& request) const {
   const MutexLock lock(mutex_);
-  return decode_.fleet.usable_workers() > 0 ? decode_.engines.obstacle(route) : std::nullopt;
+  return decode_.fleet.usable_workers() > 0 ? decode_.engines.obstacle(request) : std::nullopt;
 }
 
 void BaseWorkers::for_each_worker(
@@ -297,7 +297,7 @@ std::vector<WorkerId> BaseWorkers::Pool::ids_of(std::span<const WorkerPtr> some)
 
 std::vector<WorkerId> BaseWorkers::Pool::excluded_by(const WorkerQuery& query) const {
   std::vector<WorkerId> ids = ids_of(query.tried);
-  if (query.isolated_on != nullptr) engines.add_sharing(*query.isolated_on, ids);
+  if (query.salted) engines.add_sharing(*query.salted, ids);
   return ids;
 }
 

@@ -36,8 +36,8 @@ struct WorkerQuery {
   Charge charge = Charge::kNewRequest;
   const placement::Prompt* prompt = &kNoPrompt;
   bool is_movable = false;  // See Wanted::is_movable.
-  // If it is set, only workers that isolate tenants on this route qualify.
-  const inference::Route* isolated_on = nullptr;
+  // If it is set, only workers that isolate such a request qualify.
+  std::optional<SaltedRequest> salted = std::nullopt;
   TenantKey tenant = 0;
 };
 
@@ -127,10 +127,9 @@ class BaseWorkers : public std::enable_shared_from_this<BaseWorkers> {
     return decode_.engines.omissions(route);
   }
 
-  // If some worker is usable but none would isolate tenants on `route`, returns one of their
-  // engines.
-  [[nodiscard]] std::optional<engines::ServingEngine> isolation_obstacle(
-      const inference::Route& route) const;
+  // If some worker is usable but none would isolate the request, returns one of their engines.
+  [[nodiscard]] std::optional<IsolationObstacle> isolation_obstacle(
+      const SaltedRequest& request) const;
 
   struct WorkerState {
     bool is_usable;

@@ -29,15 +29,18 @@ engines::ServingEngine reported_engine(const placement::HoldingsUpdate& update,
   return {of_pod, engines::traits_of(*of_pod).versions.assumed, true};
 }
 
-void WorkerEngines::set(WorkerId id, const std::optional<engines::ServingEngine>& engine) {
+void WorkerEngines::set(WorkerId id, const std::optional<engines::ServingEngine>& engine,
+                        engines::SaltGap gap) {
   workers_.resize(std::max(workers_.size(), id + 1));
   std::optional<Known>& worker = workers_[id];
-  if (worker ? worker->engine == engine : !engine) return;
+  if (worker ? worker->engine == engine && worker->gap == gap : !engine) return;
   worker.reset();
   if (engine) {
-    Known& known = worker.emplace(Known{*engine});
-    for (const inference::Route& route : inference::routes())
-      known.shared[route.index] = !isolates(*engine, route);
+    Known& known = worker.emplace(Known{*engine, gap});
+    for (const inference::Route& route : inference::routes()) {
+      known.shared[route.index] =
+          !isolates(*engine, route) || engines::has_salt_gap(*engine, route.path, gap);
+    }
   }
   shared_.reset();
   std::vector<engines::ServingEngine> distinct;
@@ -56,21 +59,32 @@ void WorkerEngines::set(WorkerId id, const std::optional<engines::ServingEngine>
   }
 }
 
-void WorkerEngines::add_sharing(const inference::Route& route, std::vector<WorkerId>& ids) const {
-  for (WorkerId id = 0; shared_[route.index] && id < workers_.size(); ++id) {
+bool WorkerEngines::Known::shares(const SaltedRequest& request) const {
+  return shared[request.route->index] ||
+         (request.is_beam_search &&
+          engines::has_salt_gap(engine, request.route->path, engines::SaltGap::kBeamSearch));
+}
+
+void WorkerEngines::add_sharing(const SaltedRequest& request, std::vector<WorkerId>& ids) const {
+  if (!shared_[request.route->index] && !request.is_beam_search) return;
+  for (WorkerId id = 0; id < workers_.size(); ++id) {
     const std::optional<Known>& known = workers_[id];
-    if (known && known->shared[route.index]) ids.push_back(id);
+    if (known && known->shares(request)) ids.push_back(id);
   }
 }
 
-std::optional<engines::ServingEngine> WorkerEngines::obstacle(const inference::Route& route) const {
-  std::optional<engines::ServingEngine> found;
+std::optional<IsolationObstacle> WorkerEngines::obstacle(const SaltedRequest& request) const {
+  const Known* found = nullptr;
   for (const std::optional<Known>& known : workers_) {
     if (!known) continue;
-    if (!known->shared[route.index]) return std::nullopt;
-    if (!found || !found->version) found = known->engine;
+    if (!known->shares(request)) return std::nullopt;
+    if (found == nullptr || !found->engine.version) found = &*known;
   }
-  return found;
+  if (found == nullptr) return std::nullopt;
+  if (!isolates(found->engine, *request.route)) return IsolationObstacle{found->engine};
+  const bool is_from_flags = found->shared[request.route->index];
+  return IsolationObstacle{found->engine,
+                           is_from_flags ? found->gap : engines::SaltGap::kBeamSearch};
 }
 
 }  // namespace dynamod::gateway

@@ -30,7 +30,23 @@ std::uint32_t stated_sequences(const engines::CommandLine& line) {
       (has_ranks ? number(engines::Option::kDataParallelSize, 1) : 1));
 }
 
+// A script may get the setting from any argument or variable, so all of them are searched.
+engines::SaltGap salt_gap_of(const kube::PodSpec& spec) {
+  std::string text;
+  for (const kube::Container& container : spec.containers) {
+    for (const auto* words : {&container.command, &container.args}) {
+      for (const std::string& word : *words) text.append(word).append(" ");
+    }
+    for (const kube::EnvVar& variable : container.env)
+      text.append(variable.value.view()).append(" ");
+  }
+  return engines::enables_chunked_embeddings(text) ? engines::SaltGap::kChunkedEmbeddings
+                                                   : engines::SaltGap::kNone;
+}
+
 void read_dynamo_settings(const kinds::PodReading& pod, WorkerPod& worker) {
+  worker.is_dynamo_sglang = pod.dynamo.backend == "sglang";
+  worker.dynamo_version = pod.dynamo.version;
   worker.generation = placement::rendezvous_key(
       engines::suffixed_namespace(pod.dynamo.name_space, pod.dynamo.suffix));
   if (!pod.engine || pod.engine->line.launcher != engines::Launcher::kDynamo) return;
@@ -66,7 +82,8 @@ std::optional<WorkerPod> read_worker_pod(const kube::Pod& pod, Upstream upstream
                                .port = kinds::worker_port_of(pod, std::nullopt),
                                .target = "/"},
                    .is_terminating = metadata.deleting(),
-                   .engine = reading.agent ? reading.agent->engine : std::nullopt};
+                   .engine = reading.agent ? reading.agent->engine : std::nullopt,
+                   .salt_gap = salt_gap_of(pod.spec)};
   if (upstream == Upstream::kFrontend) read_dynamo_settings(reading, worker);
   return worker;
 }

@@ -8,6 +8,7 @@
 #include "base/text/url.h"
 #include "kube/pod.h"
 #include "protocol/engines/route_rules.h"
+#include "protocol/engines/salt_gaps.h"
 #include "protocol/placement/capabilities.h"
 
 namespace dynamod::gateway {
@@ -30,7 +31,8 @@ struct WorkerPod {
   Role role = Role::kDecode;
   Url address = {};
   bool is_terminating = false;
-  std::optional<engines::EngineKind> engine = {};  // It comes from the agent's --engine flag.
+  std::optional<engines::EngineKind> engine = {};       // It comes from the agent's --engine flag.
+  engines::SaltGap salt_gap = engines::SaltGap::kNone;  // The engine's flags may open this one.
   // The engine's command line lets it run this many at a time. It is read only with
   // Upstream::kFrontend.
   std::uint32_t sequences = 0;
@@ -38,6 +40,8 @@ struct WorkerPod {
   std::string served_name = {};
   std::uint64_t generation = 0;  // The frontend pairs only workers with equal values.
   bool overrides_kv = false;     // The worker states a router mode of its own, other than `kv`.
+  bool is_dynamo_sglang = false;
+  std::optional<engines::EngineVersion> dynamo_version = {};
 
   friend bool operator==(const WorkerPod&, const WorkerPod&) = default;
 };

@@ -11,9 +11,11 @@
 
 #include <fmt/format.h>
 
+#include "base/text/ascii.h"
 #include "protocol/engines/engine_traits.h"
 #include "protocol/engines/engine_version.h"
 #include "protocol/engines/rule_scope.h"
+#include "protocol/engines/salt_gaps.h"
 
 namespace dynamod::engines {
 
@@ -156,6 +158,35 @@ std::optional<Salt> salt_on(const ServingEngine& engine, std::string_view path) 
       salt = std::max(salt.value_or(rule.salt), rule.salt);
   }
   return salt;
+}
+
+bool enables_chunked_embeddings(std::string_view command) {
+  constexpr std::string_view kSetting = "enable_chunked_processing";
+  std::string text = lower(command);
+  std::ranges::replace(text, '-', '_');
+  for (std::size_t at = text.find(kSetting); at != std::string::npos;
+       at = text.find(kSetting, at + 1)) {
+    const std::size_t value = text.find_first_not_of("\"'\\:= \n", at + kSetting.size());
+    if (value == std::string::npos || !std::string_view(text).substr(value).starts_with("false"))
+      return true;
+  }
+  return false;
+}
+
+bool has_salt_gap(const ServingEngine& engine, std::string_view path, SaltGap gap) {
+  const auto is_vllm_before = [&engine](EngineVersion fixed) {
+    return engine.kind == EngineKind::kVllm && (!engine.version || *engine.version < fixed);
+  };
+  switch (gap) {
+    case SaltGap::kNone:
+      return false;
+    case SaltGap::kBeamSearch:
+      return is_vllm_before(kFirstVllmThatSaltsBeams) && lists_path(kOpenAiPaths, path);
+    case SaltGap::kChunkedEmbeddings:
+      return is_vllm_before(kFirstVllmThatSaltsChunks) &&
+             (lists_path(kPoolingPaths, path) || path == "/invocations");
+  }
+  std::unreachable();
 }
 
 bool applies_adapters(EngineKind kind, std::string_view path) {

@@ -175,6 +175,7 @@ class JsonScanner {
     const std::string_view value = since(start);
     if (key == kUserKey && value.starts_with('"')) facts_.user = value;
     if (key == "stream") facts_.is_stream = is_true(value);
+    if (key == "use_beam_search") facts_.is_beam_search |= is_true(value);
     if (key == kStreamOptionsKey) facts_.stream_options = value;
     if (key == "max_tokens" || key == "max_completion_tokens" || key == "max_output_tokens") {
       std::from_chars(value.data(), value.data() + value.size(), facts_.output_tokens_max);

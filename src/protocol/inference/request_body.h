@@ -77,6 +77,7 @@ struct RequestFacts {
   PromptMembers prompt = {};
   SessionMembers session = {};
   bool is_stream = false;
+  bool is_beam_search = false;           // Some `use_beam_search` is not false.
   std::string_view stream_options = {};  // the bytes of the last such member's value
   bool has_controls = false;             // see is_control_member()
   bool names_caches = false;  // A request for tokens has a member that can hold keys of caches.

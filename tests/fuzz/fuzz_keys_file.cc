@@ -1,5 +1,6 @@
 // Any bytes as a keys file: a released gateway refuses every file that is read as YAML, and reads
-// the same keys from every other one that it accepts. An edit changes one key, or fails.
+// the same keys from every other one that it accepts. An edit changes one key, or fails. In any
+// text, a key stands if it is outside a comment, and only then.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -60,13 +61,36 @@ void check_edits(std::string_view text, const KeysFile& file) {
   DYN_ASSERT(after.insert(*before.begin()).second && after == before);
 }
 
+void check_standing(std::string_view text) {
+  const auto any = [](const std::string&) { return true; };
+  const std::set<std::string> standing = keys_standing_in(text, any);
+  DYN_ASSERT(keys_standing_in(text, [](const std::string&) { return false; }).empty());
+  // Text in another encoding would change the meaning of what is appended to it.
+  if (!std::ranges::all_of(text, [](char c) { return c > 0 && c <= '~'; })) return;
+  for (const std::string& digest : released_keys(text).value_or(std::set<std::string>()))
+    DYN_ASSERT(standing.contains(digest));
+
+  // The text cannot contain its own hash.
+  const std::string key = "sk-" + sha256_hex(text);
+  const auto stands = [&](const char* before, const std::string& word, const char* after) {
+    const std::string longer = std::string(text).append(before).append(word).append(after);
+    return keys_standing_in(longer, any).contains(sha256(key));
+  };
+  for (const std::string& word : {key, "sha256:" + sha256_hex(key)}) {
+    DYN_ASSERT(stands("\n- ", word, "") && stands("\nkeys: [a,", word, ",#b]"));
+    DYN_ASSERT(!stands(" # ", word, "") && !stands("\nkeys: [a,#", word, "]"));
+  }
+}
+
 void check_file(std::string_view text) {
   const Result<KeysFile> file = parse_keys_file(text);
   if (!file) return;
   check_edits(text, *file);
   std::set<std::string> digests;
   for (const KeyEntry& key : file->unnamed) digests.insert(key.digest);
-  if (const auto released = released_keys(text))
+  // A released gateway takes a file whose lines end with CR for one comment, if it starts with one.
+  if (const auto released = released_keys(text);
+      released && !(released->empty() && text.contains('\r')))
     DYN_ASSERT(file->form == KeysFile::Form::kLines && digests == *released);
   for (const TenantEntry& tenant : file->tenants) {
     DYN_ASSERT(is_tenant_name(tenant.name) && tenant.weight >= 1);
@@ -83,6 +107,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using namespace dynamod::gateway;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   check_file(text);
+  check_standing(text);
   DYN_ASSERT(without_seal(seal_response_id(text, {"a", "uid"})) == text);
   DYN_ASSERT(!has_valid_seal(text, {"a", "uid"}));
   return 0;

@@ -62,7 +62,7 @@ TEST(ClientKeys, AnIdHasTheFormOfAName) {
 
 TEST(ClientKeys, AnInvalidFileKeepsOnlyTheKeysThatStandInIt) {
   ClientKeys keys;
-  ASSERT_TRUE(keys.replace("version: 1\ntenants: [{name: a, keys: [sk-1, 'x,[y]']}]"));
+  ASSERT_TRUE(keys.replace("version: 1\ntenants: [{name: a, keys: [sk-1, 'x,[y]', 'x,#y', //z]}]"));
   const std::string digest = "sha256:" + sha256_hex("sk-1");
   const std::tuple<std::string, const char*, bool> rows[] = {
       {"  - sk-1", "sk-1", true},
@@ -71,6 +71,17 @@ TEST(ClientKeys, AnInvalidFileKeepsOnlyTheKeysThatStandInIt) {
       {"  - " + digest, "sk-1", true},
       {"keys: ['x,[y]']", "x,[y]", true},
       {"  - x,[y]", "x,[y]", true},
+      {"keys: [sk-1,# other", "sk-1", true},
+      {"keys: ['sk-1',#other]", "sk-1", true},
+      {"keys: [sk-1]# other", "sk-1", true},
+      {"keys: ['x,#y', sk-1]", "sk-1", true},
+      {"keys: ['x,#y']", "x,#y", true},
+      {"  - //z", "//z", true},
+      {"keys: [other,#sk-1]", "sk-1", false},
+      {"keys: [other]# sk-1", "sk-1", false},
+      {"keys: ['other'# sk-1", "sk-1", false},
+      {"keys: [it's,#'sk-1']", "sk-1", false},
+      {"  - //sk-1", "sk-1", false},
       {"", "sk-1", false},
       {"  - sk-12", "sk-1", false},
       {"  - old-sk-1", "sk-1", false},

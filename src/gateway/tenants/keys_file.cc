@@ -63,6 +63,19 @@ std::vector<std::string_view> pieces_of(std::string_view text, std::string_view 
                                  boost::algorithm::token_compress_on);
 }
 
+// Returns where a comment starts after punctuation within a word, or the word's size. YAML needs a
+// space before a comment, but its author may not know that. A key in quotes may have such text.
+std::size_t comment_start_in(std::string_view word) {
+  for (std::size_t at = 0; at < word.size(); ++at) {
+    if (at > 0 && !kYamlPunctuation.contains(word[at - 1]) && word[at - 1] != ':') continue;
+    if (word[at] == '#') return at;
+    if (word[at] != '"' && word[at] != '\'') continue;
+    if (const std::size_t end = word.find(word[at], at + 1); end != std::string_view::npos)
+      at = end;
+  }
+  return word.size();
+}
+
 // What is left of the YAML form if it is cut short or written as compact JSON.
 bool starts_like_yaml(std::string_view line) {
   for (const std::string_view name : {"version", "keys", "tenants"}) {
@@ -409,21 +422,25 @@ std::set<std::string> keys_standing_in(
   std::set<std::string> digests;
   const auto note = [&](std::string_view word) {
     if (word.empty()) return;
-    std::string digest = stored_digest(word).value_or(sha256(word));
-    if (is_wanted(digest)) digests.insert(std::move(digest));
+    // Alone on its line, a word that looks like a digest is a key itself.
+    for (const std::optional<std::string>& digest :
+         {std::optional(sha256(word)), stored_digest(word)}) {
+      if (digest && is_wanted(*digest)) digests.insert(*digest);
+    }
   };
   const std::string text = decode_text_file(bytes);
   for (const auto line : std::views::split(text, '\n')) {
-    for (const std::string_view word : pieces_of(std::string_view(line), " \t\r")) {
-      // A key after a comment marker of another language also counts as removed.
-      if (word.starts_with('#') || word.starts_with("//") || word.starts_with(';')) break;
+    for (const std::string_view word : pieces_of(std::string_view(line), " \t\v\f\r")) {
+      if (word.starts_with('#')) break;
+      // A key may have any punctuation itself, if it is in quotes or alone on its line.
       note(word);
+      // A key after a comment marker of another language also counts as removed.
+      if (word.starts_with("//") || word.starts_with(';')) break;
       if (word.find_first_of(kYamlPunctuation) == std::string_view::npos) continue;
-      // YAML needs a space before a comment, but its author may not know that.
-      if (word.contains("[#") || word.contains(",#") || word.contains("{#")) break;
-      // A key may have such characters itself, if it is in quotes or alone on its line.
-      std::ranges::for_each(pieces_of(word, kYamlPunctuation), note);
-      std::ranges::for_each(pieces_of(word, "\"'"), note);
+      const std::string_view code = word.substr(0, comment_start_in(word));
+      std::ranges::for_each(pieces_of(code, kYamlPunctuation), note);
+      std::ranges::for_each(pieces_of(code, "\"'"), note);
+      if (code.size() < word.size()) break;
     }
   }
   return digests;

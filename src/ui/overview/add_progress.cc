@@ -12,6 +12,7 @@
 #include "ui/console.h"
 #include "ui/overview/weights_text.h"
 #include "ui/plugin/output_text.h"
+#include "ui/view/pod_start.h"
 
 namespace dynamod::overview {
 
@@ -24,6 +25,15 @@ constexpr Duration kPodsAppearLimit = std::chrono::seconds(5);
 constexpr std::size_t kBarColumns = 20;
 constexpr std::size_t kWorkersLoggedMax = 8;
 constexpr std::size_t kLoggedParts = 10;
+
+// The pods of a corrected workload may be about to replace those that crash. A rollout that has
+// been seen to begin gets longer, but it may also be paused.
+Duration patience_for_crash(const view::View& view, const view::Model& model) {
+  const bool is_replaced = std::ranges::any_of(view.workers, [&](const view::Worker& worker) {
+    return worker.base == model.base && !worker.is_ready && worker.is_superseded;
+  });
+  return is_replaced ? view::kUsualStartMax : kPodsAppearLimit;
+}
 
 kinds::Patience patience_in(const view::View& view, const view::Model& model) {
   const bool lacks_gateway = model.reason == kinds::Reason::kNoGateway;
@@ -38,11 +48,11 @@ kinds::Patience patience_in(const view::View& view, const view::Model& model) {
   }
   // Workers take a while to report a gateway that is there.
   const bool awaits_report = lacks_gateway && !view.gateways.empty() && !is_crashing;
-  return {.for_pods = awaits_report ? kinds::kOneRetry : kPodsAppearLimit,
-          // The pods of a corrected graph may be about to replace those that crash.
-          .for_outage = is_crashing && !is_starting ? kPodsAppearLimit : kinds::kNoEnd,
-          .for_retry = kinds::kOneRetry,
-          .are_pods_starting = is_starting};
+  return {
+      .for_pods = awaits_report ? kinds::kOneRetry : kPodsAppearLimit,
+      .for_outage = is_crashing && !is_starting ? patience_for_crash(view, model) : kinds::kNoEnd,
+      .for_retry = kinds::kOneRetry,
+      .are_pods_starting = is_starting};
 }
 
 std::vector<const view::Copy*> kept_copies(const view::Model& model) {
@@ -123,7 +133,12 @@ AddOutcome AddJudge::judge(const view::View& view, const view::Model& model, Ste
   if (model.weights ? model.weights->reason == kinds::Reason::kVerified
                     : model.health == view::Health::kReady)
     return AddOutcome::kReady;
-  if (model.lacks_only_failing_workers && !model.has_pending_request) return AddOutcome::kReady;
+  if (model.lacks_only_failing_workers && !model.has_pending_request) {
+    if (!served_since_) served_since_ = now;
+    return now - *served_since_ >= patience_for_crash(view, model) ? AddOutcome::kReady
+                                                                   : AddOutcome::kWaiting;
+  }
+  served_since_.reset();
   if (model.health == view::Health::kProgressing) return AddOutcome::kWaiting;
   // The check of a version that has never loaded has already tried several workers.
   if (model.reason == kinds::Reason::kLoadsFailing && model.digest.empty() &&

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -21,6 +22,7 @@ class AddJudge {
 
  private:
   kinds::ModelWait wait_;
+  std::optional<SteadyTime> served_since_;  // Only failing workers have lacked it since then.
 };
 
 // Completes a sentence about a model whose outcome is kReady, such as "is ready".

@@ -71,8 +71,20 @@ TEST(AddJudge, DoesNotWaitForWorkersWhoseContainersFail) {
   view::Model model{.serves = true, .reason = "PodNotReady"};
   EXPECT_EQ(judge.judge({}, model, SteadyTime()), AddOutcome::kWaiting);
   model.lacks_only_failing_workers = true;
-  EXPECT_EQ(judge.judge({}, model, SteadyTime()), AddOutcome::kReady);
+  EXPECT_EQ(judge.judge({}, model, SteadyTime()), AddOutcome::kWaiting);
+  EXPECT_EQ(judge.judge({}, model, SteadyTime() + 5s), AddOutcome::kReady);
   EXPECT_THAT(std::string(ready_text(model)), ::testing::HasSubstr("containers fail"));
+}
+
+TEST(AddJudge, WaitsForARolloutThatReplacesFailingWorkersUnlessItStalls) {
+  AddJudge judge;
+  const view::Model model{
+      .serves = true, .reason = "PodNotReady", .lacks_only_failing_workers = true};
+  const view::View view{
+      .workers = {{.is_ready = true}, {.keeps_crashing = true, .is_superseded = true}}};
+  EXPECT_EQ(judge.judge(view, model, SteadyTime()), AddOutcome::kWaiting);
+  EXPECT_EQ(judge.judge(view, model, SteadyTime() + 4min), AddOutcome::kWaiting);
+  EXPECT_EQ(judge.judge(view, model, SteadyTime() + 5min), AddOutcome::kReady);
 }
 
 TEST(AddJudge, FailsWhenTheRetryFailsToo) {

@@ -21,6 +21,7 @@
 #include "ui/view/pod_start.h"
 #include "ui/view/slot_advice.h"
 #include "ui/view/stops.h"
+#include "ui/view/workloads.h"
 
 namespace dynamod::view {
 
@@ -98,6 +99,7 @@ void add_sickness_from_gateways(const Observation& observation, const Readings& 
 
 std::vector<Worker> workers_of_pods(const Observation& observation, const Readings& readings) {
   const auto bases = bases_by_hash(observation);
+  const auto superseded = superseded_pods(*observation.workers);
   std::vector<Worker> workers;
   for (const auto& pod : *observation.workers) {
     if (kube::ended(*pod) || kinds::is_group_follower(*pod)) continue;
@@ -107,6 +109,7 @@ std::vector<Worker> workers_of_pods(const Observation& observation, const Readin
     if (const auto named = bases.find(hash); named != bases.end()) base = named->second;
     workers.push_back(
         worker_row(*pod, base.empty() ? hash : base, reading_of(readings, pod->metadata.key())));
+    workers.back().is_superseded = superseded.contains(pod.get());
   }
   add_sickness_from_gateways(observation, readings, workers);
   return workers;

@@ -17,7 +17,6 @@
 #include "base/document/json.h"
 #include "base/document/json_fields.h"
 #include "base/system/clock.h"
-#include "base/text/ascii.h"
 #include "base/text/size.h"
 #include "kinds/group_pod.h"
 #include "kinds/names.h"
@@ -40,6 +39,7 @@
 #include "ui/view/capacity.h"
 #include "ui/view/observation.h"
 #include "ui/view/view.h"
+#include "ui/view/workloads.h"
 
 namespace dynamod::view {
 
@@ -72,26 +72,6 @@ struct SlotFit {
   std::uint64_t short_context = 0;
   std::string_view context_flag = {};
 };
-
-// The arguments of `kubectl dynamo slots` that name the pod's workload; "" if it has none. Names of
-// objects and values of labels need no quotes.
-std::string workload_words(const kube::ObjectMeta& pod) {
-  const std::string_view graph = pod.label(kinds::kGraphDeploymentLabel);
-  const std::string_view component = pod.label("nvidia.com/dynamo-component");
-  if (!graph.empty() && !component.empty())
-    return fmt::format("dgd/{} --component {}", graph, component);
-  if (const auto name = pod.label(kinds::kSelectorLabel); !name.empty())
-    return fmt::format("dcd/{}", name);
-  if (const auto name = pod.label("leaderworkerset.sigs.k8s.io/name"); !name.empty())
-    return fmt::format("lws/{}", name);
-  const kube::OwnerReference* owner = pod.controller_owner();
-  const auto is_plain = [](char c) { return is_alphanumeric(c) || c == '-' || c == '.'; };
-  if (owner == nullptr || !std::ranges::all_of(owner->name, is_plain)) return "";
-  if (owner->kind == "StatefulSet") return "statefulset/" + owner->name;
-  const std::string suffix = fmt::format("-{}", pod.label("pod-template-hash"));
-  if (owner->kind != "ReplicaSet" || !owner->name.ends_with(suffix)) return "";
-  return "deployment/" + owner->name.substr(0, owner->name.size() - suffix.size());
-}
 
 std::optional<WorkerEngine> engine_in(const kube::Pod& pod, engines::EngineKind kind) {
   for (const kube::Container& container : pod.spec.containers) {

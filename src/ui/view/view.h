@@ -142,6 +142,7 @@ struct Worker {
   bool weights_failed = false;
   bool keeps_crashing = false;  // See pod_start.h.
   bool is_waking = false;       // It starts for an idle base model, and has had no trouble.
+  bool is_superseded = false;   // See workloads.h.
 
   friend bool operator==(const Worker&, const Worker&) = default;
 };

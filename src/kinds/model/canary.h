@@ -38,7 +38,7 @@ struct CanaryStatus {
 
   static constexpr void fields(auto&& field) {
     field("accepted", &CanaryStatus::accepted, kube::kOptional,
-          "The canary version that gateways serve. Absent until a worker has loaded it.");
+          "The canary's version, also while it takes no traffic. Absent until it has loaded.");
     field("adapter", &CanaryStatus::adapter, kube::kOptional,
           "What the agents found in the canary's files.");
     field("digest", &CanaryStatus::digest, kube::kOptional,

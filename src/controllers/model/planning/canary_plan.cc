@@ -65,21 +65,10 @@ CanaryResult serving_result(const ModelWorld& world, const ModelPlan& plan,
   return {.state = CanaryState::kServing, .status = std::move(status)};
 }
 
-// Returns the accepted canary if the spec still names its files, perhaps under other terms.
-const kinds::AcceptedVersion* chosen_files(const kinds::DynamoModel& model) {
-  const auto& status = model.status.canary;
-  if (!model.spec.canary || !status || !status->accepted || model.metadata.deleting())
-    return nullptr;
-  const kinds::ModelSource& source = model.spec.canary->source;
-  const bool is_named = status->accepted->source_hash == source_hash(source.uri) &&
-                        !status->accepted->revision.empty() &&
-                        (source.digest.empty() || source.digest == status->accepted->digest);
-  return is_named ? &*status->accepted : nullptr;
-}
-
 // A canary that calls workers.
 struct ActiveCanary {
   std::optional<ModelVersion> stored = {};  // the accepted one, if the spec still names it
+  std::optional<ModelVersion> chosen = {};  // Its files, also if the spec has other terms now.
   ModelVersion tried = {};                  // its revision is "" until the source is resolved
   Resolution resolution = {};
 };
@@ -150,13 +139,7 @@ bool starts_afresh(const ModelWorld& world, const Goal& goal, bool is_accepted) 
 // Returns the version to load. The accepted canary stays as it is while its content does.
 ModelVersion version_to_try(const ModelWorld& world, const ActiveCanary& canary) {
   ModelVersion found = world.canary.version;
-  if (canary.resolution.revision.empty()) {
-    if (const kinds::AcceptedVersion* chosen = chosen_files(*world.model)) {
-      found.revision = chosen->revision;
-      found.digest = chosen->digest;
-    }
-    return canary.stored.value_or(found);
-  }
+  if (canary.resolution.revision.empty()) return canary.chosen.value_or(found);
   found.revision = canary.resolution.revision;
   found.digest = canary.resolution.digest;
   return canary.stored && compare(*canary.stored, found) == Match::kSame ? *canary.stored : found;
@@ -171,8 +154,9 @@ bool has_stable_files(const ModelVersion& canary, const kinds::AcceptedVersion& 
 
 CanaryResult plan_active_canary(const ModelWorld& world, const ModelPlan& plan, SteadyTime now,
                                 Agenda& agenda) {
-  const bool is_chosen = chosen_files(*world.model) != nullptr;
-  ActiveCanary canary{.stored = as_accepted_canary(*world.model, world.canary.version)};
+  ActiveCanary canary{.stored = as_accepted_canary(*world.model, world.canary.version),
+                      .chosen = with_canary_files(*world.model, world.canary.version)};
+  const bool is_chosen = canary.chosen.has_value();
   const std::string& request = world.canary.request;
   const bool is_fresh = starts_afresh(world, plan.goal, is_chosen);
   if (!is_fresh) canary.resolution = world.canary.resolution;
@@ -238,6 +222,19 @@ CanaryResult plan_active_canary(const ModelWorld& world, const ModelPlan& plan, 
   return result;
 }
 
+// A canary that takes no traffic keeps its version, so that the same weights serve later, whatever
+// its source has then. One that has become the stable version must not return after the next
+// update.
+bool keeps_files(const ModelWorld& world, const CanaryResult& result) {
+  const kinds::DynamoModel& model = *world.model;
+  const auto& status = model.status.canary;
+  if (!model.spec.canary || !status || !status->accepted || model.metadata.deleting()) return false;
+  const auto& rejection = world.canary.rejection;
+  return kinds::is_source_of(model.spec.canary->source, *status->accepted) &&
+         result.cause != CanaryCause::kSameFiles &&
+         !(rejection && rejection->reason == kinds::Reason::kSameSource);
+}
+
 }  // namespace
 
 CanaryResult plan_canary(const ModelWorld& world, const ModelPlan& plan, SteadyTime now,
@@ -245,11 +242,8 @@ CanaryResult plan_canary(const ModelWorld& world, const ModelPlan& plan, SteadyT
   std::optional<CanaryResult> inactive = inactive_result(world, plan);
   CanaryResult result =
       inactive ? *std::move(inactive) : plan_active_canary(world, plan, now, agenda);
-  // A canary that takes no traffic keeps its version, so that the same weights serve later,
-  // whatever its source has then.
-  const kinds::AcceptedVersion* chosen = chosen_files(*world.model);
-  if (chosen != nullptr && !result.status.accepted && result.cause != CanaryCause::kSameFiles) {
-    result.status.accepted = *chosen;
+  if (!result.status.accepted && keeps_files(world, result)) {
+    result.status.accepted = world.status().canary->accepted;
     result.status.accepted->loads_denied = world.canary.rejection.has_value();
     result.status.digest = world.status().canary->digest;
   }

@@ -248,6 +248,9 @@ TEST(PlanCanary, KeepsItsShareUntilThePromotedVersionIsTheStableOne) {
       {"the next canary", [](S& s) { s.promote(); s.model.spec.canary = {{.uri = "s3://b/v3"}, 50}; },
        kPromoting, "Waiting 10% 2/2 @r1"},
       {"done", [](S& s) { s.promote(); s.held_uri = "s3://b/v2"; }, kNone, "none"},
+      {"done, with spec.canary left in place",
+       [](S& s) { s.accept(); s.model.spec.source = s.model.spec.canary->source; s.held_uri = "s3://b/v2"; },
+       kRejected, "SameSource 0% 0/0"},
       {"undone", [](S& s) { s.promote(); s.model.spec.source->uri = "s3://b/x"; }, kNone, "none"},
       {"denied", [](S& s) { s.promote(); s.policy.cluster.allow = {{"s3://b/x"}}; }, kNone, "none"},
       {"with a pin that was not tested",
@@ -264,6 +267,23 @@ TEST(PlanCanary, APromotionRollsOutTheTestedRevisionUnlessANewerOneWasRequested)
   scene.applied = applied_for(ModelBuilder(scene.model));
   scene.applied->revision = "r2";
   EXPECT_EQ(read_versions(scene.world()).wanted.revision, "r2");
+}
+
+TEST(PlanCanary, APromotionWithAnotherSecretRollsOutTheTestedFiles) {
+  CanaryScene scene;
+  scene.promote();
+  scene.model.spec.source->secret_ref = {{"other"}};
+  const ModelVersion wanted = read_versions(scene.world()).wanted;
+  EXPECT_EQ(wanted.revision, "r1");
+  EXPECT_EQ(wanted.digest, "sha256:" + std::string(64, 'd'));
+}
+
+TEST(PlanCanary, NewSignersDoNotPromoteACanaryOfTheSameUri) {
+  CanaryScene scene;
+  scene.accept();
+  scene.model.status.canary->accepted->source_hash = scene.model.status.accepted->source_hash;
+  scene.policy.cluster.signers = "pem";
+  EXPECT_NE(read_versions(scene.world()).wanted.revision, "r1");
 }
 
 TEST(PlanCanary, FollowsTheStableNameAndTheAllowList) {

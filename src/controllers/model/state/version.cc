@@ -66,17 +66,28 @@ lora::SourceTerms demand_terms(const ModelVersion& version) {
   return terms;
 }
 
-std::optional<ModelVersion> as_accepted_canary(const kinds::DynamoModel& model,
-                                               ModelVersion version) {
-  if (!model.status.canary || !model.status.canary->accepted) return std::nullopt;
-  const ModelVersion canary = from_status(*model.status.canary->accepted);
-  if (canary.revision.empty() || !has_same_source(canary, version) ||
-      canary.secret() != version.secret())
+std::optional<ModelVersion> with_canary_files(const kinds::DynamoModel& model,
+                                              ModelVersion version) {
+  const auto& status = model.status.canary;
+  if (!status || !status->accepted || status->accepted->revision.empty() ||
+      status->accepted->source_hash != version.source)
     return std::nullopt;
-  version.revision = canary.revision;
   // Release 0.5.0 stored the digest of an unpinned canary only beside the accepted version.
-  version.digest = canary.digest.empty() ? model.status.canary->digest : canary.digest;
+  const std::string& digest =
+      status->accepted->digest.empty() ? status->digest : status->accepted->digest;
+  if (version.is_pinned() && terms_of(version).digest != digest) return std::nullopt;
+  version.revision = status->accepted->revision;
+  version.digest = digest;
   return version;
+}
+
+std::optional<ModelVersion> as_accepted_canary(const kinds::DynamoModel& model,
+                                               const ModelVersion& version) {
+  std::optional<ModelVersion> files = with_canary_files(model, version);
+  if (!files) return std::nullopt;
+  const ModelVersion canary = from_status(*model.status.canary->accepted);
+  return has_same_source(canary, version) && canary.secret() == version.secret() ? files
+                                                                                 : std::nullopt;
 }
 
 }  // namespace dynamod::controllers::model

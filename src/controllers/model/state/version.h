@@ -66,9 +66,13 @@ enum class Match : std::uint8_t {
 // Returns the integrity that an agent reports for a copy of `version` whose load required `digest`.
 [[nodiscard]] std::string integrity_with(const ModelVersion& version, std::string_view digest);
 
-// Returns `version` with the revision and digest of status.canary.accepted. Returns nothing unless
-// that canary has the same source and was read with the same Secret.
+// Returns `version` with the revision and digest of status.canary.accepted. Returns nothing if
+// `version` has another URI, or pins another digest.
+[[nodiscard]] std::optional<ModelVersion> with_canary_files(const kinds::DynamoModel& model,
+                                                            ModelVersion version);
+
+// Does the same, but only if that canary was also read with the same Secret and signers.
 [[nodiscard]] std::optional<ModelVersion> as_accepted_canary(const kinds::DynamoModel& model,
-                                                             ModelVersion version);
+                                                             const ModelVersion& version);
 
 }  // namespace dynamod::controllers::model

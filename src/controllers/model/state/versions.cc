@@ -64,11 +64,20 @@ class VersionReader {
   // The user's pin leaves nothing to choose, and stock workers can require no content.
   [[nodiscard]] bool can_choose() const { return !wanted_.is_pinned() && !view_.lacks_agents; }
 
+  [[nodiscard]] bool has_new_uri() const {
+    return !view_.denial && versions_.accepted && versions_.accepted->source != wanted_.source;
+  }
+
   void take_stored() {
     if (versions_.keeps_source()) {
       want(versions_.accepted->revision, versions_.accepted->digest);
     } else if (canary_) {
       want(canary_->revision, canary_->digest);
+    } else if (const auto tested = with_canary_files(*world_.model, wanted_);
+               tested && has_new_uri() && can_choose()) {
+      // A promotion with another Secret or other signers still releases the files that were tested.
+      want(tested->revision, tested->digest);
+      versions_.is_recorded = true;
     }
     if (!is_applied_source(world_) || !can_choose()) return;
     const Applied& applied = *world_.applied;

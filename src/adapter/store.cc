@@ -42,6 +42,12 @@ std::string weights_sha256(const CachedAdapter& adapter) {
   return found == adapter.files.end() ? "" : found->sha256;
 }
 
+// The files are not lost if a peer has them, whatever the source says.
+std::unexpected<Error> explain_miss(const SourceJob& job, std::optional<Error> no_room, Error error) {
+  if (no_room && error.kind != Error::Kind::kCancelled) return std::unexpected(*std::move(no_room));
+  return job.explain(std::move(error));
+}
+
 struct Start {
   std::optional<CachedAdapter> cached;
   std::shared_ptr<Partial> partial;  // ours to fill; neither: another agent's
@@ -237,10 +243,7 @@ Async<Fetched> Store::fetch_here(Candidate candidate, Pin pin, std::shared_ptr<W
   auto work = pin.revision.empty() ? fetch_current(job, std::move(candidate.snapshot), watch)
                                    : fetch_pinned(job, pin, watch);
   Result<Fetched> fetched = co_await std::move(work);
-  // The files are not lost if a peer has them, whatever the source says.
-  if (!fetched && found.no_room && fetched.error().kind != Error::Kind::kCancelled)
-    co_return std::unexpected(*std::move(found.no_room));
-  if (!fetched) co_return job.explain(std::move(fetched).error());
+  if (!fetched) co_return explain_miss(job, std::move(found.no_room), std::move(fetched).error());
   inspector_.compare_template(fetched->report);
   co_return fetched;
 }
@@ -260,7 +263,7 @@ Async<Resolved> Store::resolve_here(std::string uri, Pin pin) {
   }
   auto work = pin.only_lists ? list_job(job, pin) : resolve_job(job, pin);
   Result<Resolved> resolved = co_await std::move(work);
-  if (!resolved) co_return job.explain(std::move(resolved).error());
+  if (!resolved) co_return explain_miss(job, std::move(found.no_room), std::move(resolved).error());
   co_return resolved;
 }
 

@@ -25,7 +25,7 @@ dynamod_layer(gateway
     requests/adapter_usage_test.cc requests/awaited_models_test.cc requests/canary_test.cc requests/clients_test.cc
     requests/overload_test.cc requests/headers_test.cc requests/request_handler_test.cc requests/version_usage_test.cc
     requests/scale_from_zero_test.cc requests/stored_responses_test.cc requests/tenants_test.cc requests/usage_test.cc
-    folders/folder_models_test.cc folders/folder_test.cc
+    folders/folder_links_test.cc folders/folder_models_test.cc folders/folder_test.cc
     publishing/call_test.cc publishing/publisher_test.cc records/activity_log_test.cc records/request_trace_test.cc
     attempts/agent_answer_test.cc attempts/agent_dispatcher_test.cc attempts/held_requests_test.cc attempts/sick_workers_test.cc
     attempts/stages_test.cc attempts/detours_test.cc attempts/turns_test.cc

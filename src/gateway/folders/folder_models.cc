@@ -127,22 +127,24 @@ Task<LookupResult> FolderModels::create(FolderAdapter adapter) {
       adapter.name, "the cluster has refused its DynamoModel. The gateway's log has the cause")};
 }
 
-// If the deletion fails or takes time, the name still exists, and the lookup is repeated.
-Task<LookupResult> FolderModels::replace(ModelPtr model, FolderAdapter adapter) {
-  std::string why = "its links must now stay within " + adapter.within;
-  (void)co_await remove(std::move(model), std::move(why));
-  co_return co_await create(std::move(adapter));
+Task<> FolderModels::confine(ModelPtr model, const std::string& within) {
+  json::object change;
+  make_object(make_object(change, "spec"), "source")["within"] = json::array{json::string(within)};
+  return patch(std::move(model), std::move(change));
 }
 
-Task<> FolderModels::annotate(ModelPtr model, std::string_view key, std::string value) {
+Task<> FolderModels::annotate(ModelPtr model, std::string_view key, const std::string& value) {
+  return patch(std::move(model), annotation_patch(key, json::string(value)));
+}
+
+Task<> FolderModels::patch(ModelPtr model, json::value change) {
   const kube::ObjectKey object{shared_.options.name_space, model->object.str()};
-  json::value change = annotation_patch(key, json::string(value));
   const client::PatchOptions options{.uid = model->version.uid};
   auto writing = client_.merge_patch<kinds::DynamoModel>(object, std::move(change), options);
   const auto written =
       co_await with_timeout(context_.clock, kFolderWriteLimit, "the API", std::move(writing));
   if (written || written.error().kind == Error::Kind::kNotFound) co_return;
-  context_.log.warning("Failed to annotate the model of a folder",
+  context_.log.warning("Failed to edit the model of a folder",
                        {{"model", model->name}, {"error", written.error().message}});
 }
 

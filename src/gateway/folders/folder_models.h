@@ -42,12 +42,12 @@ class FolderModels {
 
   // The result says what the request waits for, or why it cannot be served.
   Task<LookupResult> create(FolderAdapter adapter);
-  // Deletes `model`, whose reach does not fit, and then works like create().
-  Task<LookupResult> replace(ModelPtr model, FolderAdapter adapter);
-  // A failure is only logged. `key` must outlive the call.
-  Task<> annotate(ModelPtr model, std::string_view key, std::string value);
+  // A failure of these two is only logged.
+  Task<> confine(ModelPtr model, const std::string& within);
+  Task<> annotate(ModelPtr model, std::string_view key, const std::string& value);
 
  private:
+  Task<> patch(ModelPtr model, json::value change);
   // Deletes one unused model if there are too many. Fails with kTooLarge if all are in use.
   Async<> make_room();
   // These return why the model must be deleted or parked, or "".

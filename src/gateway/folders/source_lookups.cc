@@ -66,7 +66,7 @@ json::value folder_terms(const FolderAdapter& adapter) {
   return lora::encode_source_terms({.within = {adapter.within}});
 }
 
-// A model that serves nothing has no version to lose, so it may also get a wider reach.
+// A model that serves nothing may also get a wider reach.
 bool needs_other_reach(const GatewayOptions& options, const Tenant* tenant, const Target& known,
                        const FolderAdapter& listed) {
   return reaches_too_far(tenant, known) ||
@@ -212,7 +212,7 @@ Task<LookupResult> SourceLookups::find_files(std::string name, std::string tenan
   if (listed && !known) co_return co_await models_.create(*adapter);
   if (listed && !known->model) co_return LookupResult();
   if (listed && needs_other_reach(shared_.options, tenant.get(), *known, *adapter))
-    co_return co_await models_.replace(known->model, *adapter);
+    co_return co_await change_reach(known->model, adapter->within, *listed);
   if (listed) co_return co_await request_update(known->model, *listed);
   const ListingFailure& failure = listed.error();
   // Some stores refuse to list what does not exist.
@@ -222,6 +222,22 @@ Task<LookupResult> SourceLookups::find_files(std::string name, std::string tenan
   if (failure.reason.empty())
     co_return LookupResult{.cause = "no worker has answered whether its folder has it"};
   co_return LookupResult{unusable_folder(name, failure.reason, failure.message)};
+}
+
+// The accepted version may have come through a link that `within` forbids, unless it is the one
+// that was just listed under that prefix. The model keeps its versions either way.
+Task<LookupResult> SourceLookups::change_reach(ModelPtr model, std::string within,
+                                               std::string revision) {
+  const bool is_proven = !model->is_accepted || revision == model->version.revision;
+  if (is_proven) {
+    co_await models_.confine(model, within);
+    co_return LookupResult{.cause = "its DynamoModel has not been edited yet"};
+  }
+  if (!model->has_judged(revision)) co_return co_await request_update(model, revision);
+  co_return LookupResult{folder_misconfigured(
+      model->name,
+      "its serving version is not the one in its directory, and was read before this key's limit "
+      "on links applied. Write new files there, or ask an administrator to delete its model")};
 }
 
 // The operator looks at a declared model's source by itself when the workers wake.
@@ -278,7 +294,7 @@ Task<LookupResult> SourceLookups::request_update(ModelPtr model, std::string rev
 // If the write fails, the operator's next regular look finds the files.
 Task<> SourceLookups::request_look(ModelPtr model, std::string revision) {
   std::string request = fmt::format("{} {}", format_time(context_.clock.wall()), revision);
-  co_await models_.annotate(std::move(model), kinds::kLookAnnotation, std::move(request));
+  co_await models_.annotate(std::move(model), kinds::kLookAnnotation, request);
 }
 
 }  // namespace dynamod::gateway

@@ -51,6 +51,7 @@ class SourceLookups {
   // Narrows `adapter->within` to the first of reaches_to_try() that the agents do not refuse.
   Task<Listed> list_confined(FolderAdapter* adapter, TenantPtr tenant);
   Task<LookupResult> find_files(std::string name, std::string tenant_name);
+  Task<LookupResult> change_reach(ModelPtr model, std::string within, std::string revision);
   Task<LookupResult> compare_files(std::string name);
   // Returns the operator's error once it has judged `revision` and cannot use it.
   Task<LookupResult> request_update(ModelPtr model, std::string revision);

@@ -88,6 +88,8 @@ class KeyCommand {
                      .publish_models = arguments_.list("--publish-model"),
                      .publish_from = arguments_.list("--publish-from")};
     if (arguments_.has("--selector")) key.selector = arguments_.text("--selector");
+    // The key is random, so no earlier tenant has had this ID.
+    key.tenant_id = gateway::key_id(sha256(key.digest));
     return key;
   }
 

@@ -46,6 +46,16 @@ TEST(AddKey, ANewTenantNeedsItsModelsOnceAnotherIsRestricted) {
   EXPECT_TRUE(beside("    models: ['*']\n", key_for("a")));
 }
 
+TEST(AddKey, OnlyANewTenantGetsAnId) {
+  NewKey key = key_for("a");
+  key.tenant_id = "1e3";
+  EXPECT_THAT(outcome(add_key("", key)), HasSubstr(R"(id: "1e3")"));
+  for (const std::string id : {"", "  id: old\n"}) {
+    EXPECT_THAT(outcome(add_key("version: 1\ntenants:\n- name: a\n" + id, key)),
+                ::testing::AllOf(HasSubstr("NEW"), HasSubstr(id), Not(HasSubstr("1e3"))));
+  }
+}
+
 TEST(AddKey, WritesEverySetting) {
   const NewKey key{"null", sha256("new"), {"a/b", "*-x", "1e3"}, "t in (a)", 2, {3, 4, 5}};
   const EditedKeys edited = add_key("", key).value();

@@ -89,6 +89,7 @@ Result<gateway::TenantEntry> tenant_of(const NewKey& key) {
   if (auto read = gateway::parse_keys_file("version: 1\ntenants:\n" + tenant_lines(key, 0)); !read)
     return std::unexpected(std::move(read).error().within("the tenant's entry would be invalid"));
   return gateway::TenantEntry{.name = key.tenant,
+                              .id = key.tenant_id,
                               .keys = {{key.digest}},
                               .access = std::move(access),
                               .weight = std::max(key.weight, 1U),
@@ -104,6 +105,7 @@ std::string tenant_lines(const NewKey& key, std::size_t indent) {
     if (number > 0) add(fmt::format("{}: {}", name, number));
   };
   add("- name: " + yaml_string(key.tenant));
+  if (!key.tenant_id.empty()) add("  id: " + yaml_string(key.tenant_id));
   add("  keys:");
   add("    - " + stored_form(key.digest));
   if (!key.models.empty()) add("  models:");

@@ -22,6 +22,7 @@ struct NewKey {
   bool allows_shared_cache = false;
   std::vector<std::string> publish_models = {};
   std::vector<std::string> publish_from = {};
+  std::string tenant_id = {};  // Only a new tenant gets it.
 };
 
 // "sk-" and 256 random bits from OpenSSL, in hexadecimal.

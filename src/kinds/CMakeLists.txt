@@ -1,7 +1,7 @@
 dynamod_layer(kinds
   USES base kube kube/builtin kube/patch protocol/lora protocol/weights
   SOURCES
-    builtin_types.cc crd.cc crd_frame.cc crd_graphs.cc schema.cc conversion/conversion.cc
+    builtin_types.cc crd.cc crd_frame.cc crd_graphs.cc schema.cc conversion/leftovers.cc conversion/conversion.cc
     conversion/conversion_component.cc conversion/conversion_graph.cc conversion/conversion_pod.cc
     conversion/conversion_specs.cc conversion/conversion_stash.cc graph/component_validation.cc graph/multinode_validation.cc
     graph/graph_admission.cc graph/graph_defaults.cc graph/graph_leftovers.cc graph/graph_validation.cc

@@ -11,6 +11,7 @@
 #include "base/text/ascii.h"
 #include "base/text/edit_distance.h"
 #include "kinds/conversion/conversion.h"
+#include "kinds/conversion/leftovers.h"
 #include "kinds/graph/pod_template.h"
 #include "kinds/names.h"
 #include "kinds/settings/keys.h"
@@ -134,13 +135,8 @@ SettingsCheck check_settings(const DynamoGraphDeployment& graph) {
                              names_gateway ? KeyPlace::kGateway : KeyPlace::kGraph});
   check.add({.labels = graph.spec.labels, .annotations = graph.spec.annotations},
             {KeyPlace::kWorker, KeyPlace::kGraphOrWorker}, " in the spec");
-  const json::value alpha =
-      decode_json(graph.metadata.annotation(kGraphSpecAnnotation)).value_or(nullptr);
-  const json::object none;
-  const json::object& payload = alpha.is_object() ? alpha.get_object() : none;
-  // Only an old form of the annotation is the spec itself.
-  const json::object& services =
-      object_in(payload.contains("spec") ? object_in(payload, "spec") : payload, "services");
+  const json::object alpha = leftovers_of(graph.metadata, kGraphSpecAnnotation);
+  const json::object& services = object_in(alpha, "services");
   for (const Component& component : graph.spec.components)
     check.add_pods(component, alpha_pod_metadata(object_in(services, component.name)));
   return check;

@@ -12,13 +12,13 @@
 #include "controllers/graph/picker/endpoint_picker.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/container.h"
-#include "controllers/graph/render/leftovers.h"
 #include "controllers/graph/render/pod_parts.h"
 #include "controllers/graph/weights/weights_choice.h"
 #include "controllers/graph/weights/weights_rollout.h"
 #include "controllers/graph/workload/leader_worker_set.h"
 #include "controllers/graph/workload/workload.h"
 #include "kinds/conversion/conversion.h"
+#include "kinds/conversion/leftovers.h"
 #include "kinds/graph/pod_template.h"
 #include "kube/encode.h"
 
@@ -171,7 +171,7 @@ std::string ingress_host(const json::object& ingress) {
 // installation's.
 json::object ingress_of(const kinds::DynamoComponentDeployment& component, const Place& place,
                         const FrontendIngress& usual) {
-  const json::object leftovers = leftovers_of(component.metadata, kinds::kComponentSpecAnnotation);
+  const json::object leftovers = kinds::leftovers_of(component.metadata, kinds::kComponentSpecAnnotation);
   if (value_in(leftovers, "ingress") != nullptr) return object_in(leftovers, "ingress");
   const bool of_graph = !component.metadata.label(kinds::kGraphDeploymentLabel).empty();
   if (component.spec.type != kinds::kFrontend || !of_graph || usual.class_name.empty()) return {};

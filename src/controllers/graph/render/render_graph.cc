@@ -15,11 +15,11 @@
 #include "controllers/graph/render/disruption_budget.h"
 #include "controllers/graph/render/dynamo_settings.h"
 #include "controllers/graph/render/env.h"
-#include "controllers/graph/render/leftovers.h"
 #include "controllers/graph/render/pod_parts.h"
 #include "controllers/graph/render/volumes.h"
 #include "controllers/graph/weights/weights_choice.h"
 #include "kinds/conversion/conversion.h"
+#include "kinds/conversion/leftovers.h"
 #include "kinds/graph/graph_scaling_adapter.h"
 #include "kinds/graph/pod_template.h"
 #include "kube/encode.h"
@@ -193,7 +193,7 @@ RenderedComponent render_one(const Component& written, const Shared& shared,
   if (past.adopt) annotations.emplace(kAdopted, source);
   if (!past.adopted_source.empty()) annotations.emplace(kAdopted, past.adopted_source);
   if (const auto* ingress = value_in(leftovers, "ingress"))
-    annotations.emplace(kinds::kComponentSpecAnnotation, leftovers_text({{"ingress", *ingress}}));
+    annotations.emplace(kinds::kComponentSpecAnnotation, kinds::leftovers_text({{"ingress", *ingress}}));
   const std::string name =
       past.object.empty() ? object_name(graph.metadata.name, written.name) : past.object;
   result.object = wanted_object(kinds::DynamoComponentDeployment::kType, {graph.metadata.ns, name},
@@ -252,7 +252,7 @@ bool has_component_of(const DynamoGraphDeployment& graph, std::string_view type)
 }
 
 std::vector<Component> inherited_components(const DynamoGraphDeployment& graph) {
-  const json::object leftovers = leftovers_of(graph.metadata, kinds::kGraphSpecAnnotation);
+  const json::object leftovers = kinds::leftovers_of(graph.metadata, kinds::kGraphSpecAnnotation);
   std::vector<Component> components = graph.spec.components;
   for (Component& component : components)
     inherit(component, graph, object_in(object_in(leftovers, "services"), component.name));
@@ -271,7 +271,7 @@ bool is_adopted(const DynamoGraphDeployment& graph, const std::string& name,
 }
 
 RenderedGraph render_graph(const DynamoGraphDeployment& graph, const GraphContext& context) {
-  const json::object leftovers = leftovers_of(graph.metadata, kinds::kGraphSpecAnnotation);
+  const json::object leftovers = kinds::leftovers_of(graph.metadata, kinds::kGraphSpecAnnotation);
   Shared shared{.graph = graph,
                 .leftovers = object_in(leftovers, "services"),
                 .framework = framework_of(graph),

@@ -1,5 +1,5 @@
 // What a user wrote in v1alpha1 and v1beta1 has no field for: it travels in an annotation of the
-// object (kinds/ converts), and some of it still has an effect.
+// object, and some of it still has an effect.
 #pragma once
 
 #include <string_view>
@@ -7,7 +7,7 @@
 #include "base/document/json.h"
 #include "kube/metadata.h"
 
-namespace dynamod::controllers::graph {
+namespace dynamod::kinds {
 
 // A sparse v1alpha1 spec, from an annotation of kinds/conversion/conversion.h; empty when there is
 // none, and when it cannot be read.
@@ -16,4 +16,4 @@ namespace dynamod::controllers::graph {
 // The annotation's value for `spec`.
 [[nodiscard]] std::string leftovers_text(json::object spec);
 
-}  // namespace dynamod::controllers::graph
+}  // namespace dynamod::kinds

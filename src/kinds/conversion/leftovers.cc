@@ -1,9 +1,9 @@
 // The payload of the annotation.
-#include "controllers/graph/render/leftovers.h"
+#include "kinds/conversion/leftovers.h"
 
 #include "base/document/json_fields.h"
 
-namespace dynamod::controllers::graph {
+namespace dynamod::kinds {
 
 json::object leftovers_of(const kube::ObjectMeta& meta, std::string_view annotation) {
   const std::string_view text = meta.annotation(annotation);
@@ -19,4 +19,4 @@ std::string leftovers_text(json::object spec) {
   return encode_json(json::object{{"version", 1}, {"spec", std::move(spec)}});
 }
 
-}  // namespace dynamod::controllers::graph
+}  // namespace dynamod::kinds

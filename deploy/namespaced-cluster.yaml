@@ -395,7 +395,7 @@ spec:
                     required:
                     - modelName
                     - sourceHash
-                    description: The canary version that gateways serve. Absent until a worker has loaded it.
+                    description: The canary's version, also while it takes no traffic. Absent until it has loaded.
                   adapter:
                     type: object
                     properties:

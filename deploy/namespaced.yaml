@@ -374,6 +374,23 @@ subjects:
   name: dynamo-operator
   namespace: dynamo-system
 ---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: dynamod-source-policy
+  namespace: dynamo-system
+  labels:
+    app.kubernetes.io/name: dynamo-operator
+data:
+  policy.yaml: |
+    allow:
+    - s3://
+    - hf://
+    - gs://
+    - az://
+    - oci://
+    - https://
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -410,6 +427,7 @@ spec:
         - --service-account=dynamo-operator
         - --webhook-bind-address=0
         - --namespace=dynamo-system
+        - --source-policy=/dynamod/source-policy/policy.yaml
         env:
         - name: POD_NAME
           valueFrom:
@@ -448,3 +466,11 @@ spec:
           capabilities:
             drop:
             - ALL
+        volumeMounts:
+        - name: source-policy
+          mountPath: /dynamod/source-policy
+          readOnly: true
+      volumes:
+      - name: source-policy
+        configMap:
+          name: dynamod-source-policy

@@ -395,7 +395,7 @@ spec:
                     required:
                     - modelName
                     - sourceHash
-                    description: The canary version that gateways serve. Absent until a worker has loaded it.
+                    description: The canary's version, also while it takes no traffic. Absent until it has loaded.
                   adapter:
                     type: object
                     properties:
@@ -20505,6 +20505,23 @@ spec:
     targetPort: webhook
     protocol: TCP
 ---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: dynamod-source-policy
+  namespace: dynamo-system
+  labels:
+    app.kubernetes.io/name: dynamo-operator
+data:
+  policy.yaml: |
+    allow:
+    - s3://
+    - hf://
+    - gs://
+    - az://
+    - oci://
+    - https://
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -20541,6 +20558,7 @@ spec:
         - --service-account=dynamo-operator
         - --webhook-bind-address=:9443
         - --drain-delay=5s
+        - --source-policy=/dynamod/source-policy/policy.yaml
         env:
         - name: POD_NAME
           valueFrom:
@@ -20582,3 +20600,11 @@ spec:
           capabilities:
             drop:
             - ALL
+        volumeMounts:
+        - name: source-policy
+          mountPath: /dynamod/source-policy
+          readOnly: true
+      volumes:
+      - name: source-policy
+        configMap:
+          name: dynamod-source-policy

@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 clock = time.perf_counter
-Address = tuple[str, int]
+Address = tuple[str, int] | Path  # A path is a Unix socket.
 COMPLETIONS = "/v1/completions"
 # This is longer than an engine's start, for which a request may have to wait.
 REQUEST_SECONDS_MAX = 900
@@ -135,12 +135,16 @@ def _completion(model: str, prompt: Sequence[int], tokens: int) -> dict[str, Any
 
 async def _exchange(address: Address, path: str, body: bytes, receive: Callable[[bytes], None]) -> None:
     head = (
-        f"{'POST' if body else 'GET'} {path} HTTP/1.1\r\nHost: {address[0]}:{address[1]}\r\nConnection: close\r\n"
+        f"{'POST' if body else 'GET'} {path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
         f"Content-Type: application/json\r\nContent-Length: {len(body)}\r\n\r\n"
     )
     try:
         async with asyncio.timeout(REQUEST_SECONDS_MAX):
-            reader, writer = await asyncio.open_connection(*address)
+            reader, writer = await (
+                asyncio.open_unix_connection(address)
+                if isinstance(address, Path)
+                else asyncio.open_connection(*address)
+            )
             try:
                 writer.write(head.encode() + body)
                 await _read_response(reader, receive)

@@ -34,8 +34,10 @@ class Launch:
         return self.value("--served-model-name", self.command[-1])
 
     def with_flag(self, name: str, *values: object) -> "Launch":
-        others = (flag for flag in self.flags if flag[0] != name)
-        return replace(self, flags=(*others, (name, *map(str, values))))
+        return replace(self, flags=(*self.without_flag(name).flags, (name, *map(str, values))))
+
+    def without_flag(self, name: str) -> "Launch":
+        return replace(self, flags=tuple(flag for flag in self.flags if flag[0] != name))
 
     def without_lora(self) -> "Launch":
         flags = tuple(flag for flag in self.flags if "lora" not in flag[0])
@@ -74,6 +76,7 @@ def find(mark: str) -> Launch | None:
                 continue
             variables = dict(entry.split("=", 1) for entry in _strings(process / "environ") if "=" in entry)
             if variables.pop(MARK, None) == mark:
+                words = [word.replace("/proc/self/", f"{process}/") for word in words]
                 return parse(words, variables, (process / "cwd").readlink())
     return None
 

@@ -45,6 +45,8 @@ class Server:
     start_seconds: float  # It lasts until the base model's first token.
 
     def engine(self) -> Address:
+        if path := self.launch.value("--uds"):
+            return Path(path)
         return self.launch.value("--host", HOST), int(self.launch.value("--port", "8000"))
 
     async def version(self) -> str:
@@ -157,7 +159,7 @@ def serving(name: str, program: Path, arguments: Sequence[str | Path], workspace
 @asynccontextmanager
 async def bare(name: str, engine: Launch, workspace: Workspace) -> AsyncIterator[Server]:
     address, began = (HOST, free_port()), clock()
-    engine = engine.with_flag("--host", address[0]).with_flag("--port", address[1])
+    engine = engine.without_flag("--uds").with_flag("--host", address[0]).with_flag("--port", address[1])
     unset = [f"--unset={variable}" for variable in os.environ if variable not in engine.variables]
     command = ["env", *unset, *engine.words()]
     with _released_gpu():

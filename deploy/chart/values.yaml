@@ -124,7 +124,6 @@ gateway:
 operator:
   controllers: [model, graph]  # Or [model]: no graph CRDs, permissions or webhooks.
   agentImage: ""  # Empty: the operator's image.
-  agentAuth: true  # Every injected agent requires tokens. Those behind a gateway always do.
   logLevel: ""
 
   metricsBindAddress: ":8080"  # "0" serves no metrics.

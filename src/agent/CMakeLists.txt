@@ -2,7 +2,7 @@ dynamod_layer(agent
   USES adapter agent/engine base http protocol/engines protocol/inference protocol/lora protocol/placement
     protocol/telemetry protocol/weights protocol/worker
   SOURCES
-    carrier/answer.cc carrier/background_responses.cc carrier/carrier.cc carrier/engine_pages.cc carrier/faults.cc
+    carrier/answer.cc carrier/background_responses.cc carrier/carrier.cc carrier/client_port.cc carrier/engine_pages.cc carrier/faults.cc
     carrier/rules.cc carrier/stage_reporter.cc carrier/wait_record.cc mock_answers.cc
     adapter_record.cc adapters.cc answers.cc effects.cc engine_watch.cc journal.cc journal_file.cc
     lora_server.cc mock_completions.cc record_views.cc storage.cc base_config.cc
@@ -17,7 +17,7 @@ dynamod_layer(agent
     queue/admission.cc queue/waiting_requests.cc
     weights/hub_cache.cc weights/weights_keeper.cc weights/weights_server.cc
   TESTS adapter_record_test.cc agent_test.cc answers_test.cc engine_trouble_test.cc journal_test.cc mock_completions_test.cc
-    base_config_test.cc slot_report_test.cc carrier/carrier_test.cc carrier/stage_reporter_test.cc fetch/fetch_test.cc fetch/cache_keeper_test.cc group/group_test.cc
+    base_config_test.cc slot_report_test.cc carrier/carrier_test.cc carrier/client_port_test.cc carrier/stage_reporter_test.cc fetch/fetch_test.cc fetch/cache_keeper_test.cc group/group_test.cc
     copies/copies_test.cc copies/lifecycle_test.cc demand/churn_test.cc demand/demand_test.cc demand/names_test.cc demand/placement_server_test.cc
     demand/drain_test.cc demand/terms_test.cc demand/replacement_test.cc demand/canary_test.cc demand/work_test.cc
     progress/judge_test.cc progress/progress_monitor_test.cc

@@ -7,6 +7,7 @@
 #include "base/document/manifest_text.h"
 #include "base/system/files.h"
 #include "cli/framework/flags.h"
+#include "cli/services/operator_options.h"
 #include "install/version.h"
 #include "protocol/engines/engine_traits.h"
 #include "ui/console.h"
@@ -37,17 +38,16 @@ void add_inject_flags(Command& command, InjectFlags& flags) {
   add("--engine", flags.options.engine, "the engine, if neither command nor image names it")
       .one_of(engines::standalone_engine_names());
   add_option(command, "--gateway", flags.options.for_gateway,
-             "prepare the pods for a gateway: slots, versioned names, a preStop hook, an "
-             "engine on loopback, and --agent-auth");
-  add_option(command, "--agent-auth", flags.options.agent_auth,
-             "make the agent serve only the operator and gateways, by their tokens");
+             "prepare the pods for a gateway: slots, versioned names, a preStop hook, and "
+             "an engine that only the gateway's requests reach");
+  add_agent_auth_flag(command);
   const auto set_weights = [&flags](const std::string& names) {
     flags.options.weights = names;
     return Result<>();
   };
   add("--weights", set_weights,
       "base DynamoModels that the engine starts from, separated by commas; false removes them; "
-      "implies --agent-auth; default: the annotation dynamod.dev/weights");
+      "default: the annotation dynamod.dev/weights");
   const auto set_weights_size = [&flags](const std::string& size) {
     flags.options.weights_size = size;
     return Result<>();
@@ -55,18 +55,14 @@ void add_inject_flags(Command& command, InjectFlags& flags) {
   add("--weights-size", set_weights_size,
       "size of the emptyDir for those weights, such as 20Gi; default: the annotation "
       "dynamod.dev/weights-size");
-  const auto imply_auth = [&flags] { flags.options.agent_auth = true; };
   const auto set_operator = [&flags](const std::string& account) {
     flags.options.operator_account = account;
     return Result<>();
   };
-  add("--operator-account", set_operator,
-      "NAMESPACE/NAME of the operator's ServiceAccount; implies --agent-auth")
-      .then(imply_auth)
+  add("--operator-account", set_operator, "NAMESPACE/NAME of the operator's ServiceAccount")
       .show_default(std::string(install::kDefaultOperatorAccount));
   add("--gateway-account", flags.options.gateway_accounts,
-      "name of a gateway's ServiceAccount; may be repeated; implies --agent-auth")
-      .then(imply_auth)
+      "name of a gateway's ServiceAccount; may be repeated")
       .show_default(std::string(install::kDefaultGatewayAccount));
 }
 

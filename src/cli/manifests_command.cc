@@ -45,14 +45,14 @@ void add_manifests_flags(Command& command, ManifestOptions& options) {
       .one_of({"all", "cluster", "namespace"})
       .show_default("all");
   add_controllers_flag(command, options.controllers);
-  add_option(command, "--agent-auth", options.agent_auth,
-             "make every injected agent require tokens, as the Helm chart does");
+  add_agent_auth_flag(command);
   const auto set_policy = [&options](const std::string& path) -> Result<> {
     TRY(options.source_policy, read_policy(path));
     return {};
   };
   add_option(command, "--source-policy", set_policy,
-             "file of the source policy, to be installed as a ConfigMap");
+             "file of the source policy, to be installed as a ConfigMap; default: the chart's, "
+             "which denies file:// and http://");
 }
 
 std::string manifests_output(const ManifestOptions& options) {

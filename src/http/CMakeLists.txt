@@ -7,7 +7,7 @@ dynamod_layer(http
     client/dialer.cc client/handler_call.cc client/handler_transport.cc client/parsed_answer.cc streams/stream_call.cc
     server/listener.cc server/observability.cc server/pour.cc server/request_parser.cc server/response_head.cc
     server/server.cc server/server_connection.cc server/socket_stream.cc server/tls.cc server/watchdog.cc
-    streams/byte_queue.cc streams/spdy_frames.cc streams/spdy_session.cc streams/web_socket.cc
+    streams/byte_queue.cc streams/spdy_frames.cc streams/spdy_session.cc streams/tunnel.cc streams/web_socket.cc
     buffered_body.cc pool/pooled_connection.cc client/pooled_transport.cc pool/request_head.cc
     client/resolving_dialer.cc pool/response_reader.cc server/shared_listener.cc
     client/curl_address.cc body/body_reader.cc body/memory_budget.cc body/memory_limits.cc body/upload_pace.cc

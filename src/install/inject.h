@@ -15,7 +15,7 @@ namespace dynamod::install {
 inline constexpr std::string_view kDefaultOperatorAccount = "dynamo-system/dynamo-operator";
 inline constexpr std::string_view kDefaultGatewayAccount = "dynamod-gateway";
 
-// The image, the accounts and the two switches stay as an earlier run set them, unless they are
+// The image, the accounts and `for_gateway` stay as an earlier run set them, unless they are
 // given.
 struct InjectOptions {
   std::string base_model = {};  // what DynamoModels give as baseModelName; "" for each engine's own
@@ -24,7 +24,6 @@ struct InjectOptions {
   std::string engine = {};      // "vllm" or "sglang", for a container that does not show it
   // Injects as in a graph with a gateway. Dynamo's workers are then accepted.
   bool for_gateway = false;
-  bool agent_auth = false;  // the agent requires tokens; implied by `for_gateway`
   // The agent accepts tokens of these accounts. The operator's is NAMESPACE/NAME, and the gateways'
   // are names in the agent's namespace.
   std::optional<std::string> operator_account = {};

@@ -81,15 +81,18 @@ TEST(Inject, AddsTheAgentTheLabelAndWhatTheEngineNeeds) {
     ASSERT_EQ(containers.size(), 3U);
     EXPECT_EQ(encode_json(containers[0]), R"({"name":"main","image":"envoy"})");
     EXPECT_EQ(string_at(containers[1], "name"), "server");
-    EXPECT_THAT(
-        texts_in(containers[1].as_object(), "args"),
-        ElementsAre("org/base", "--port", "8001", "--enable-lora", "--max-lora-rank", "16"));
+    EXPECT_THAT(texts_in(containers[1].as_object(), "args"),
+                ElementsAre("org/base", "--port", "9091", "--host", "127.0.0.1", "--enable-lora",
+                            "--max-lora-rank", "16"));
     EXPECT_EQ(string_at(containers[1], "env[0].name"), "VLLM_ALLOW_RUNTIME_LORA_UPDATING");
     EXPECT_EQ(string_at(containers[2], "image"), "dynamod:1");
     EXPECT_THAT(texts_in(containers[2].as_object(), "args"),
-                ElementsAre("agent", "--engine=vllm", "--engine-port=8001", "--base-model=org/base",
+                ElementsAre("agent", "--engine=vllm", "--engine-port=9091", "--base-model=org/base",
                             "--max-lora-rank=16", "--cache-dir=/dynamod/adapters"));
-    EXPECT_EQ(array_at(pod, "spec.volumes").size(), 2U);
+    EXPECT_THAT(encode_json(containers[2]),
+                ::testing::AllOf(HasSubstr(R"({"name":"DYNAMOD_CLIENT_PORT","value":"8001"})"),
+                                 HasSubstr(R"({"name":"DYNAMOD_AGENT_AUTH","value":"true"})")));
+    EXPECT_EQ(array_at(pod, "spec.volumes").size(), 4U);
     EXPECT_EQ(text_in(object_at(pod, "metadata.labels"), "app"), "llm");
     EXPECT_EQ(text_in(object_at(pod, "metadata.labels"), lora::kBaseModelHashLabel),
               lora::base_model_hash("org/base"));
@@ -106,7 +109,7 @@ TEST(Inject, GivesTheAgentWhatPodSecurityAndQuotasAskFor) {
   EXPECT_EQ(encode_json(*find_json(pod, "spec.containers[1].securityContext")),
             R"({"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]},"runAsUser":7})");
   EXPECT_EQ(encode_json(*find_json(pod, "spec.containers[1].resources")),
-            R"({"requests":{"cpu":"10m","memory":"64Mi"},"limits":{"memory":"512Mi"}})");
+            R"({"requests":{"cpu":"500m","memory":"64Mi"},"limits":{"memory":"512Mi"}})");
 }
 
 TEST(Inject, ChangesNothingTheSecondTime) {
@@ -147,7 +150,7 @@ TEST(Inject, TakesTheEngineAndItsContainerFromTheUser) {
   EXPECT_THAT(error_of(yaml, {.base_model = "m", .engine = "sglang"}), HasSubstr("--container"));
   const json::value pod =
       pod_of(inject_agent(yaml, {.base_model = "m", .container = "b", .engine = "sglang"}));
-  EXPECT_EQ(string_at(pod, "spec.containers[1].args[0]"), "--host");
+  EXPECT_EQ(string_at(pod, "spec.containers[1].args[0]"), "--port");
   EXPECT_EQ(string_at(pod, "spec.containers[2].args[1]"), "--engine=sglang");
 }
 
@@ -286,14 +289,75 @@ TEST(Inject, ScrapesAnEngineOnLoopbackThroughItsAgent) {
   EXPECT_EQ(text_in(annotations, "prometheus.io/path"), "/engine/metrics");
 }
 
+TEST(Inject, TakesOverTheClientsPortOrSaysWhyItStaysOpen) {
+  const struct {
+    std::string_view containers;
+    std::string_view outcome;  // the port that is taken over, or a part of the warning
+  } rows[] = {
+      {"{name: e, command: [vllm, serve, org/base]}", "8000"},
+      {"{name: e, command: [vllm, serve, org/base, --host=0.0.0.0, --port=80]}", "80"},
+      {"{name: e, command: [sglang, serve, --model-path, org/base]}", "30000"},
+      {"{name: e, command: [sh, -c, 'vllm serve org/base --port 81 --max-lora-rank 8']}", "81"},
+      {"{name: e, command: [vllm, serve, org/base]}, {name: dynamod-agent, args: [agent, --probe]}",
+       "8000"},
+      {"{name: e, command: [vllm, serve, org/base, --config, c.yaml]}", "hides its flags"},
+      {"{name: e, image: vllm/vllm-openai, command: [bash, /start.sh]}", "hides its flags"},
+      {"{name: e, command: [vllm, serve, org/base, --host, 127.0.0.1]}", "an address of its own"},
+      {"{name: e, image: vllm/vllm-openai, command: [/serve, org/base]}", "hides its flags"},
+      {"{name: e, command: [vllm, serve, org/base, --ssl-certfile, c]}", "plain HTTP on one port"},
+      {"{name: e, command: [vllm, serve, org/base, --root-path, /a]}", "it has --root-path"},
+      {"{name: e, command: [vllm, serve, org/base]}, "
+       "{name: dynamod-agent, env: [{name: DYNAMOD_ENGINE_URL, value: 'http://a'}]}",
+       "your own --engine-url"}};
+
+  for (const auto& [containers, outcome] : rows) {
+    SCOPED_TRACE(containers);
+    const auto injected = inject_agent(workload(containers), options());
+    const json::object pod = pod_of(injected);
+    const auto port = text_in(object_at(pod, "metadata.annotations"), "dynamod.dev/client-port");
+    const std::string engine = encode_json(array_at(pod, "spec.containers").front());
+    EXPECT_EQ(engine.contains("9091"), !port.empty());
+    const auto warning = HasSubstr(port.empty() ? std::string(outcome) : "can load and unload");
+    EXPECT_THAT(injected->warnings, ::testing::Contains(warning).Times(port.empty() ? 1 : 0));
+    EXPECT_TRUE(port.empty() || (port == outcome && engine.contains("127.0.0.1"))) << engine;
+    EXPECT_EQ(inject_agent(injected->yaml, options()).value().yaml, injected->yaml);
+  }
+}
+
+TEST(Inject, KeepsTheProbesThatPassThroughTheAgentUntilAGatewayClosesItsPort) {
+  const auto injected = inject_agent(
+      workload("{name: e, command: [vllm, serve, org/base], ports: [{name: http, containerPort: "
+               "8000}], readinessProbe: {httpGet: {path: /v1/models, port: http}}, livenessProbe: "
+               "{httpGet: {path: /health, port: http}}, startupProbe: {tcpSocket: {port: 8000}}}"),
+      options());
+  const json::value pod = pod_of(injected);
+  EXPECT_EQ(string_at(pod, "spec.containers[0].readinessProbe.httpGet.path"), "/v1/models");
+  for (const std::string probe : {"livenessProbe", "startupProbe"}) {
+    EXPECT_THAT(string_at(pod, "spec.containers[0]." + probe + ".exec.command[2]"),
+                HasSubstr("get(9091, '/health')"));
+  }
+
+  InjectOptions for_gateway = options();
+  for_gateway.for_gateway = true;
+  const std::string closed = inject_agent(injected->yaml, for_gateway).value().yaml;
+  for (const char* gone : {"9091", "client-port", "CLIENT_PORT", "/v1/models"})
+    EXPECT_FALSE(closed.contains(gone)) << gone;
+}
+
+TEST(Inject, RefusesAPodThatUsesThePortToWhichTheEngineMoves) {
+  EXPECT_THAT(error_of(workload(
+                  fmt::format("{}, {{name: push, ports: [{{containerPort: 9091}}]}}", kVllm))),
+              HasSubstr("container push has port 9091"));
+}
+
 TEST(Inject, GivesOnlyTheAgentApiAccessAndTheNamedAccounts) {
   InjectOptions given = options();
-  given.agent_auth = true;
   given.gateway_accounts = {"a", "b"};
   const auto injected =
       inject_agent(workload(kVllm) + "      automountServiceAccountToken: false\n", given);
   const json::value pod = pod_of(injected);
-  EXPECT_EQ(string_at(pod, "spec.containers[1].env[4].value"), "a,b");
+  EXPECT_THAT(encode_json(*find_json(pod, "spec.containers[1].env")),
+              HasSubstr(R"({"name":"DYNAMOD_GATEWAY_ACCOUNT","value":"a,b"})"));
   EXPECT_EQ(string_at(pod, "spec.containers[1].volumeMounts[1].mountPath"),
             "/var/run/secrets/kubernetes.io/serviceaccount");
   EXPECT_EQ(string_at(pod, "spec.volumes[2].projected.sources[0].serviceAccountToken.path"),

@@ -14,6 +14,7 @@
 #include "controllers/graph/injection/cache_volume.h"
 #include "controllers/graph/injection/dynamo_port.h"
 #include "controllers/graph/injection/planned_stop.h"
+#include "controllers/graph/injection/port_takeover.h"
 #include "controllers/graph/injection/trace_variables.h"
 #include "controllers/graph/multinode/group_pod.h"
 #include "controllers/graph/multinode/parallelism.h"
@@ -32,6 +33,7 @@
 #include "kinds/graph/pod_template.h"
 #include "kinds/group_pod.h"
 #include "kinds/stop_periods.h"
+#include "kinds/worker/client_port.h"
 #include "protocol/engines/command_edit.h"
 #include "protocol/engines/engine_traits.h"
 #include "protocol/lora/worker_text.h"
@@ -106,9 +108,6 @@ InjectOptions with_earlier_settings(InjectOptions options, const json::object& w
   const auto operator_account = earlier.added_variable(kOperatorAccountVariable);
   const auto gateway_accounts = earlier.added_variable(kGatewayAccountVariable);
   options.for_gateway = options.for_gateway || is_behind_gateway(workload);
-  options.agent_auth = options.agent_auth || options.for_gateway || operator_account ||
-                       has_weights_label(pod_template_of(workload)) || gateway_accounts ||
-                       earlier.added_variable("DYNAMOD_AGENT_AUTH");
   if (!options.operator_account)
     options.operator_account = operator_account.value_or(std::string(kDefaultOperatorAccount));
   if (options.gateway_accounts.empty())
@@ -118,7 +117,7 @@ InjectOptions with_earlier_settings(InjectOptions options, const json::object& w
   return options;
 }
 
-Result<> check_port_is_free(const json::object& spec) {
+Result<> check_ports_are_free(const json::object& spec, bool has_moved_engine) {
   json::array containers = array_in(spec, "containers");
   for (const json::value& container : array_in(spec, "initContainers")) {
     if (text_in(graph::fields_of(container), "restartPolicy") == "Always")
@@ -128,6 +127,12 @@ Result<> check_port_is_free(const json::object& spec) {
     if (graph::is_agent_container(graph::fields_of(container))) continue;
     for (const json::value& port : array_in(graph::fields_of(container), "ports")) {
       const json::object& fields = graph::fields_of(port);
+      if (has_moved_engine && integer_in(fields, "containerPort") == graph::kMovedEnginePort) {
+        return fail(Error::Kind::kInvalid,
+                    fmt::format("container {} has port {}, to which the engine moves: give it "
+                                "another",
+                                lora::worker_text(name_of(container)), graph::kMovedEnginePort));
+      }
       if (integer_in(fields, "containerPort") != engines::kSystemPort &&
           text_in(fields, "name") != "system")
         continue;
@@ -150,7 +155,7 @@ void label_base_model(json::object& pod_template, const std::string& base_model)
 void copy_engine_annotations(const json::object& from, json::object& to) {
   for (const std::string_view name :
        {graph::kEngineLoopback, graph::kScrapePort, graph::kScrapePath, weights::kAnnotation,
-        weights::kSizeAnnotation}) {
+        weights::kSizeAnnotation, kinds::kClientPortAnnotation}) {
     if (const json::value* value = value_in(object_at(from, "metadata.annotations"), name))
       make_object(make_object(to, "metadata"), "annotations")[name] = *value;
   }
@@ -158,7 +163,6 @@ void copy_engine_annotations(const json::object& from, json::object& to) {
 
 Result<> require_tokens(json::object& spec, const InjectOptions& options,
                         std::vector<std::string>& warnings) {
-  if (!options.agent_auth) return {};
   const graph::AgentCallers callers{options.operator_account.value_or(""),
                                     fmt::format("{}", fmt::join(options.gateway_accounts, ","))};
   TRY(const std::vector<std::string> kept, graph::require_tokens(spec, callers));
@@ -259,6 +263,7 @@ Result<InjectedPod> inject_pod(json::object& pod_template, const PodTarget& pod,
   copy_engine_annotations(pod_template, component.pod_template.get_object());
   json::object& view = graph::make_template_spec(component.pod_template);
   view["containers"] = json::array{std::move(engine)};
+  if (!earlier.own.empty()) make_array(view, "containers").push_back(earlier.own);
   view["volumes"] = array_in(spec, "volumes");
   std::vector<graph::Addition> additions;
   if (pod.calls_engine) {
@@ -273,14 +278,14 @@ Result<InjectedPod> inject_pod(json::object& pod_template, const PodTarget& pod,
   containers[engine_index] = kinds::main_container(component.pod_template);
   containers[engine_index].get_object()["name"] = name;
   spec["volumes"] = array_in(kinds::template_spec(component.pod_template), "volumes");
-  if (options.for_gateway) {
-    json::object& injected = make_array(spec, "containers")[engine_index].get_object();
-    if (pod.calls_engine) graph::complete_engine_probes(injected, component);
-    graph::prepare_for_gateway(spec, injected, graph::agent_role(component));
-  }
+  json::object& injected = make_array(spec, "containers")[engine_index].get_object();
+  const bool is_moved = graph::client_port(component).has_value();
+  if (pod.calls_engine && (options.for_gateway || is_moved))
+    graph::complete_engine_probes(injected, component);
+  if (options.for_gateway) graph::prepare_for_gateway(spec, injected, graph::agent_role(component));
   if (graph::agent_role(component) == graph::AgentRole::kDynamoLoader)
     graph::move_system_port(make_array(spec, "containers")[engine_index].get_object());
-  CHECK_OK(check_port_is_free(spec));
+  CHECK_OK(check_ports_are_free(spec, is_moved));
   const bool has_weights = graph::has_managed_weights(component);
   CHECK_OK(has_weights ? add_weights_agent(spec, component, options.image, earlier, warnings)
                        : add_or_update_agent(spec, component, options.image, earlier));
@@ -296,6 +301,7 @@ Result<InjectedPod> inject_pod(json::object& pod_template, const PodTarget& pod,
         spec, array_in(kinds::main_container(component.pod_template), "env"),
         text_in(object_at(pod_template, "metadata.annotations"), graph::kTracesEndpoint)));
   }
+  if (!is_moved) graph::erase_metadata(pod_template, "annotations", kinds::kClientPortAnnotation);
   copy_engine_annotations(component.pod_template.get_object(), pod_template);
   label_base_model(pod_template, options.base_model);
   if (options.for_gateway)

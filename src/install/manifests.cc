@@ -179,9 +179,7 @@ json::array operator_args(const ManifestOptions& options) {
     args.emplace_back(fmt::format("--namespace={}", options.ns));
   }
   if (!has_graphs(options)) args.emplace_back("--controllers=model");
-  if (!options.source_policy.empty())
-    args.emplace_back(fmt::format("--source-policy={}/{}", kPolicyDirectory, kPolicyFile));
-  if (options.agent_auth) args.emplace_back("--agent-auth=true");
+  args.emplace_back(fmt::format("--source-policy={}/{}", kPolicyDirectory, kPolicyFile));
   return args;
 }
 
@@ -244,7 +242,7 @@ json::value deployment(const ManifestOptions& options) {
        json::object{{"runAsNonRoot", true},
                     {"seccompProfile", json::object{{"type", "RuntimeDefault"}}}}},
       {"containers", json::array{operator_container(options)}}};
-  if (!options.source_policy.empty()) mount_source_policy(pod_spec);
+  mount_source_policy(pod_spec);
   json::object object = object_of("apps/v1", "Deployment", kDeploymentName, options.ns);
   object["spec"] =
       json::object{{"replicas", options.replicas},
@@ -282,7 +280,7 @@ void add_namespace_part(std::vector<json::value>& out, const ManifestOptions& op
   append(rules, token_rules());
   add_role(out, kOperatorName, options.ns, options.ns, std::move(rules));
   if (everywhere) out.push_back(webhook_service(options));
-  if (!options.source_policy.empty()) out.push_back(source_policy_map(options));
+  out.push_back(source_policy_map(options));
   out.push_back(deployment(options));
 }
 

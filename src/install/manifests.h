@@ -30,8 +30,8 @@ struct ManifestOptions {
   InstallScope scope = InstallScope::kCluster;
   InstallPart part = InstallPart::kAll;
   ControllerSet controllers = ControllerSet::kModelAndGraph;
-  bool agent_auth = false;         // every injected agent requires tokens
-  std::string source_policy = {};  // the text of the policy; "" for none
+  // The text of the policy. The default is also the chart's.
+  std::string source_policy = "allow:\n- s3://\n- hf://\n- gs://\n- az://\n- oci://\n- https://\n";
 };
 
 // In the order in which they can be created.

@@ -71,7 +71,7 @@ TEST(Manifests, InstallEverythingInAnOrderThatWorks) {
                   "CustomResourceDefinition", "CustomResourceDefinition",
                   "CustomResourceDefinition", "Namespace", "ClusterRole", "ClusterRoleBinding",
                   "ValidatingWebhookConfiguration", "MutatingWebhookConfiguration",
-                  "ServiceAccount", "Role", "RoleBinding", "Service", "Deployment"));
+                  "ServiceAccount", "Role", "RoleBinding", "Service", "ConfigMap", "Deployment"));
 }
 
 TEST(Manifests, NeedNoClusterRightInNamespacedMode) {
@@ -85,7 +85,7 @@ TEST(Manifests, NeedNoClusterRightInNamespacedMode) {
       .ns = "team-a", .scope = InstallScope::kNamespace, .part = InstallPart::kNamespace};
   const auto manifests = render_manifests(own);
   EXPECT_THAT(kinds_in(manifests),
-              ElementsAre("ServiceAccount", "Role", "RoleBinding", "Deployment"));
+              ElementsAre("ServiceAccount", "Role", "RoleBinding", "ConfigMap", "Deployment"));
   for (const auto& manifest : manifests)
     EXPECT_EQ(string_at(manifest, "metadata.namespace"), "team-a");
   EXPECT_EQ(
@@ -95,7 +95,8 @@ TEST(Manifests, NeedNoClusterRightInNamespacedMode) {
       R"("--agent-image=)" +
           default_image() +
           R"(","--service-account=dynamo-operator",)"
-          R"("--webhook-bind-address=0","--namespace=team-a"])");
+          R"("--webhook-bind-address=0","--namespace=team-a",)"
+          R"("--source-policy=/dynamod/source-policy/policy.yaml"])");
 }
 
 TEST(Manifests, GiveTheRightsThatGraphsNeed) {
@@ -190,18 +191,17 @@ TEST(Manifests, AllowTokensOnlyOfTheOperatorsOwnAccount) {
   }
 }
 
-TEST(Manifests, AreStrictOnlyOnRequest) {
-  const std::string usual = encode_json(the("Deployment", render_manifests({})));
-  EXPECT_FALSE(usual.contains("--agent-auth") || usual.contains("source-policy"));
-  const auto manifests = render_manifests({.agent_auth = true, .source_policy = "allow: []\n"});
+TEST(Manifests, AlwaysInstallASourcePolicy) {
+  const std::string usual = encode_json(the("ConfigMap", render_manifests({})));
+  EXPECT_TRUE(usual.contains("s3://") && !usual.contains("file://") && !usual.contains("http://"));
+  const auto manifests = render_manifests({.source_policy = "allow: []\n"});
   EXPECT_EQ(encode_json(the("ConfigMap", manifests).at("data")),
             R"({"policy.yaml":"allow: []\n"})");
   const json::value pod = the("Deployment", manifests).at("spec").at("template").at("spec");
   EXPECT_EQ(string_at(pod, "volumes[0].configMap.name"), "dynamod-source-policy");
   const std::string directory = string_at(pod, "containers[0].volumeMounts[0].mountPath");
   EXPECT_THAT(texts_in(pod.at("containers").at(0).as_object(), "args"),
-              ::testing::IsSupersetOf({std::string("--agent-auth=true"),
-                                       "--source-policy=" + directory + "/policy.yaml"}));
+              ::testing::Contains("--source-policy=" + directory + "/policy.yaml"));
 }
 
 TEST(Manifests, KeepReadsOfSecretsOutOfTheClusterRole) {

@@ -14,6 +14,7 @@
 #include "kinds/model/assessment.h"
 #include "kinds/model/folder.h"
 #include "kinds/names.h"
+#include "kinds/worker/client_port.h"
 #include "kinds/worker/dynamo_pod.h"
 #include "kube/validation.h"
 #include "protocol/engines/engine_traits.h"
@@ -61,6 +62,7 @@ struct PlainEngine {
   std::uint16_t port = 0;
   // It is empty if the agent takes the requests, under the names of the objects.
   std::optional<engines::EngineKind> kind = {};
+  bool is_behind_agent = false;  // Adapters then have their plain names, also on SGLang.
 };
 
 // The agent's flags say where its engine listens. Nothing for a pod that needs a frontend.
@@ -78,6 +80,8 @@ std::optional<PlainEngine> plain_engine_of(const kube::Pod& pod) {
     if (pod.metadata.annotation(kinds::kGatewayAnnotation) == "true")
       return PlainEngine{engines::kSystemPort};
     const auto kind = engine->is_standalone ? std::optional(engine->kind) : std::nullopt;
+    if (const auto port = kinds::client_port_of(pod.metadata))
+      return PlainEngine{*port, kind, true};
     if (const auto url = parse_url(flag_value(words, "--engine-url")))
       return PlainEngine{url->port, kind};
     const std::string text = flag_value(words, "--engine-port");
@@ -166,8 +170,9 @@ std::vector<Peer> engine_peers(const NamedModel& model,
     const bool holds = model.adapter == nullptr || holders.contains(pod->metadata.name);
     if (!engine || !holds || !serves(*pod) || serves_only_gateways(*pod)) continue;
     const Url url = url_of_port(*pod, engine->port);
-    peers.push_back(engine->kind ? peer_with_names(url, model, engine_names_of(*pod), *engine->kind)
-                                 : Peer{url, model.name});
+    const auto naming = engine->is_behind_agent ? engines::EngineKind::kVllm : engine->kind;
+    peers.push_back(naming ? peer_with_names(url, model, engine_names_of(*pod), *naming)
+                           : Peer{url, model.name});
     if (peers.size() == kPeersMax) break;
   }
   return peers;

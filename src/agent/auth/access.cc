@@ -100,4 +100,9 @@ bool is_permitted(Route route, Caller caller, DirectInference direct) {
   return false;
 }
 
+bool is_permitted_without_auth(Route route, Caller caller) {
+  return caller == Caller::kLoopback ||
+         (route != Route::kControl && route != Route::kEnsure && route != Route::kPlacement);
+}
+
 }  // namespace dynamod::agent

@@ -1,4 +1,4 @@
-// Which caller may use which route of an agent with --agent-auth. Pure.
+// Which caller may use which route of an agent. Pure.
 //
 // Probes and metrics are open to everyone, and so is the drain route, which then only waits: the
 // kubelet has no token. The list of adapters is open on loopback, which includes a port-forward and
@@ -43,5 +43,8 @@ enum class DirectInference : std::uint8_t {
 // kLoopback or kAnonymous. `peer` is that of http::Request.
 [[nodiscard]] Caller caller_without_token(std::string_view peer);
 [[nodiscard]] bool is_permitted(Route route, Caller caller, DirectInference direct);
+// An agent without --agent-auth knows a caller only by its address. Others than loopback may use
+// no route that loads or unloads.
+[[nodiscard]] bool is_permitted_without_auth(Route route, Caller caller);
 
 }  // namespace dynamod::agent

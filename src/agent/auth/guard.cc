@@ -162,11 +162,15 @@ http::Response Guard::refuse(const Denial& denial, const http::Request& request)
       context_.log.warning("Refused a caller", fields);
     }
   }
+  return denial_response(denial);
+}
+
+http::Response denial_response(const Denial& denial) {
   const json::object body{{"status", "error"},
                           {"reason", lora::to_string(lora::EndpointReason::kAgentDenied)},
                           {"message", denial.message}};
   http::Response response = http::json_response(status_of(denial.cause), encode_json(body));
-  response.headers.set(placement::kDeniedHeader, word);
+  response.headers.set(placement::kDeniedHeader, std::string(denial.word()));
   if (response.status == 401) response.headers.set("WWW-Authenticate", "DynamodToken");
   return response;
 }

@@ -57,4 +57,6 @@ class Guard final : public http::Handler {
   std::array<SteadyTime, Denial::kWords.size()> quiet_until_ = {};
 };
 
+[[nodiscard]] http::Response denial_response(const Denial& denial);
+
 }  // namespace dynamod::agent

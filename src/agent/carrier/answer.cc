@@ -170,10 +170,8 @@ class RelayedBody final : public http::PouringBody {
     if (!options_.client_name.empty()) return json_escaped(options_.client_name);
     if (!is_about_stored_response(options_.route.operation)) return std::string(value);
     // The copy may be gone by now, but its name in the engine contains the client's.
-    const std::string_view digest = value.substr(value.find('@') + 1);
-    const std::optional<std::string> name = parse_versioned_name(value, digest);
-    return name && digest.size() == placement::kNameDigestDigits ? json_escaped(*name)
-                                                                 : std::string(value);
+    const std::optional<std::string> name = client_name_in(value);
+    return name ? json_escaped(*name) : std::string(value);
   }
 
   [[nodiscard]] std::string broken_stream_event(const Error& error) const {

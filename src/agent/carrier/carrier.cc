@@ -317,7 +317,7 @@ Async<http::Response> Carrier::carry(const inference::Route& route, http::Reques
             .facts = *std::move(facts),
             .prompt = std::move(prompt),
             .target = target_for_engine(route, request),
-            .headers = headers_for_engine(request.headers),
+            .headers = (is_direct ? headers_from_client : headers_for_engine)(request.headers),
             .added_key = std::move(key),
             .response_tag = is_direct ? "" : request.headers.get(placement::kResponseTagHeader),
             .move_id = request.headers.get(placement::kMoveHeader),

@@ -527,10 +527,12 @@ TEST_F(CarrierTest, StandsInForTheEnginesGetRoutes) {
   answer(200, "vllm:up 1");
   EXPECT_EQ(read(get("/engine/metrics")), "200 - vllm:up 1");
   EXPECT_EQ(sent.target, "/metrics");
-  answer(200, R"({"data":[{"id":"base","parent":null},{"id":"pirate@1","parent":"base"}]})");
+  answer(200, R"({"data":[{"id":"base","parent":null},{"id":"own","parent":"base"},)"
+              R"({"id":"pirate@0123456789abcdef","parent":"base"}]})");
   const std::string models = read(get("/v1/models"));
-  EXPECT_THAT(models, HasSubstr(R"([{"id":"base","parent":null},{"id":"pirate",)"));
-  EXPECT_THAT(models, Not(HasSubstr("pirate@1")));
+  EXPECT_THAT(models, HasSubstr(R"([{"id":"base","parent":null},{"id":"own","parent":"base"},)"
+                                R"({"id":"pirate",)"));
+  EXPECT_THAT(models, Not(HasSubstr("pirate@")));
   EXPECT_EQ(get("/v1/completions").status, 405);
   EXPECT_EQ(post("{}", gateway_headers(), "/v1/load_lora_adapter").status, 418);
 }

@@ -2,6 +2,7 @@
 #include "agent/carrier/engine_pages.h"
 
 #include "agent/carrier/rules.h"
+#include "agent/copies/engine_names.h"
 #include "base/document/json_fields.h"
 #include "protocol/inference/response_id.h"
 #include "protocol/worker/lora_api.h"
@@ -10,10 +11,19 @@ namespace dynamod::agent {
 
 namespace {
 
-constexpr std::size_t kPageBytesMax = std::size_t{32} << 20;  // 10,000 kept adapters fit
 // SGLang's /health generates a token, and waits 20 s for it.
 constexpr Duration kEngineGetLimit = std::chrono::seconds(30);
 constexpr Duration kDeathCheckLimit = std::chrono::milliseconds(250);
+
+Async<json::object> read_object(http::Response response) {
+  CO_TRY(const std::string text,
+         co_await http::read_all(std::move(response.body), kEnginePageBytesMax));
+  CO_TRY(json::value value, decode_json(text, {.size_bytes_max = kEnginePageBytesMax}));
+  if (!value.is_object()) co_return fail(Error::Kind::kInternal, "the answer is not a JSON object");
+  co_return std::move(value.get_object());
+}
+
+}  // namespace
 
 http::Response engine_unreachable(const Error& error) {
   return inference::error_response(inference::Api::kOpenAi,
@@ -22,17 +32,8 @@ http::Response engine_unreachable(const Error& error) {
                                     .message = "The engine does not answer: " + error.message});
 }
 
-Async<json::object> read_object(http::Response response) {
-  CO_TRY(const std::string text, co_await http::read_all(std::move(response.body), kPageBytesMax));
-  CO_TRY(json::value value, decode_json(text, {.size_bytes_max = kPageBytesMax}));
-  if (!value.is_object()) co_return fail(Error::Kind::kInternal, "the answer is not a JSON object");
-  co_return std::move(value.get_object());
-}
-
-}  // namespace
-
 Async<http::Response> EnginePages::pass_on(std::string path, http::Headers headers) {
-  auto answer = co_await get(std::move(path), headers, kEngineGetLimit);
+  auto answer = co_await get(std::move(path), headers_from_client(headers), kEngineGetLimit);
   if (!answer) co_return engine_unreachable(answer.error());
   answer->headers = headers_for_caller(answer->headers);
   co_return answer;
@@ -52,6 +53,7 @@ Async<http::Response> EnginePages::list_models(http::Headers headers) {
   CO_TRY(http::Response listed,
          co_await pass_on(std::string(inference::kModelsPath), std::move(headers)));
   if (listed.status != 200) co_return listed;
+  http::Headers engine_headers = listed.headers;
   const auto served = co_await read_object(std::move(listed));
   if (!served) co_return engine_unreachable(served.error());
   http::Request loras{.target = std::string(worker::kLorasPath)};
@@ -60,7 +62,10 @@ Async<http::Response> EnginePages::list_models(http::Headers headers) {
 
   json::array models;
   for (const json::value& model : array_in(*served, "data")) {
-    if (model.is_object() && !value_in(model.get_object(), "parent")) models.push_back(model);
+    if (!model.is_object()) continue;
+    const std::string id = string_at(model, "id");
+    const bool is_managed = client_name_in(id) || object_in(kept, "loras").contains(id);
+    if (!is_managed || !value_in(model.get_object(), "parent")) models.push_back(model);
   }
   const std::string base = models.empty() ? "" : string_at(models.front(), "id");
   for (const auto& adapter : object_in(kept, "loras")) {
@@ -70,8 +75,11 @@ Async<http::Response> EnginePages::list_models(http::Headers headers) {
                                   {"owned_by", "dynamod"},
                                   {"parent", base}});
   }
-  co_return http::json_response(
+  http::Response response = http::json_response(
       200, encode_json(json::object{{"object", "list"}, {"data", std::move(models)}}));
+  engine_headers.set("Content-Type", "application/json");
+  response.headers = std::move(engine_headers);
+  co_return response;
 }
 
 Task<bool> EnginePages::is_dead() {
@@ -90,9 +98,8 @@ Task<bool> EnginePages::is_generating(std::string response_id, http::Headers hea
   co_return status == "queued" || status == "in_progress";
 }
 
-Async<http::Response> EnginePages::get(std::string path, const http::Headers& headers,
-                                       Duration limit) {
-  return engine_.send(url_, {.target = std::move(path), .headers = headers_for_engine(headers)},
+Async<http::Response> EnginePages::get(std::string path, http::Headers headers, Duration limit) {
+  return engine_.send(url_, {.target = std::move(path), .headers = std::move(headers)},
                       {.deadline = limit});
 }
 

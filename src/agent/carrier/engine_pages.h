@@ -11,6 +11,11 @@
 
 namespace dynamod::agent {
 
+inline constexpr std::size_t kEnginePageBytesMax = std::size_t{32} << 20;  // 10,000 adapters fit.
+
+// Returns the 503 response for a request that the engine has not answered.
+[[nodiscard]] http::Response engine_unreachable(const Error& error);
+
 // It adds no API key. Each `headers` argument comes from a caller, and the engine checks its key.
 class EnginePages {
  public:
@@ -25,7 +30,7 @@ class EnginePages {
   // autoscalers also see the agent's queue. It needs no key. `reader` must outlive the call.
   [[nodiscard]] static Async<http::Response> metrics(engine::MetricsReader* reader,
                                                      std::size_t queued);
-  // Lists the engine's base models, and the kept adapters under the names that clients use.
+  // Lists the engine's own models, and the kept adapters under the names that clients use.
   [[nodiscard]] Async<http::Response> list_models(http::Headers headers);
 
   // True if /health fails within a quarter of a second. An engine that is slower may be busy.
@@ -35,7 +40,7 @@ class EnginePages {
   [[nodiscard]] Task<bool> is_generating(std::string response_id, http::Headers headers);
 
  private:
-  Async<http::Response> get(std::string path, const http::Headers& headers, Duration limit);
+  Async<http::Response> get(std::string path, http::Headers headers, Duration limit);
 
   http::Transport& engine_;
   Url url_;

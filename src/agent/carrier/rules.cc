@@ -46,6 +46,14 @@ bool is_listed(std::span<const std::string_view> list, std::string_view header) 
   });
 }
 
+http::Headers without_listed(std::span<const std::string_view> list, const http::Headers& headers) {
+  http::Headers passed;
+  for (const auto& [name, value] : headers.fields()) {
+    if (!is_listed(list, name)) passed.add(name, value);
+  }
+  return passed;
+}
+
 std::set<std::string_view> names_to_forward(const http::Headers& headers) {
   std::set<std::string_view> names;
   for (std::string_view rest = headers.find(placement::kForwardHeader).value_or("");
@@ -137,12 +145,16 @@ http::Headers headers_for_engine(const http::Headers& headers) {
   return passed;
 }
 
+http::Headers headers_from_client(const http::Headers& headers) {
+  return without_listed(kUnforwardableHeaders, headers);
+}
+
 http::Headers headers_for_caller(const http::Headers& headers) {
-  http::Headers passed;
-  for (const auto& [name, value] : headers.fields()) {
-    if (!is_listed(kDroppedResponseHeaders, name)) passed.add(name, value);
-  }
-  return passed;
+  return without_listed(kDroppedResponseHeaders, headers);
+}
+
+http::Headers without_gateway_headers(const http::Headers& headers) {
+  return without_listed(std::to_array<std::string_view>({"x-dynamod-"}), headers);
 }
 
 http::Response refusal_response(inference::Api api, const placement::Refusal& refusal) {

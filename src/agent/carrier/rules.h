@@ -46,8 +46,12 @@ void untag_previous_response(inference::RequestFacts& facts, std::string& body);
 // Returns the request headers that engines read, and those that placement::kForwardHeader names.
 // Headers that select weights or change how a body is read never pass.
 [[nodiscard]] http::Headers headers_for_engine(const http::Headers& headers);
+// Returns a direct caller's headers without those that never pass.
+[[nodiscard]] http::Headers headers_from_client(const http::Headers& headers);
 // Returns the engine's response headers without those of the connection and without x-dynamod-*.
 [[nodiscard]] http::Headers headers_for_caller(const http::Headers& headers);
+// Returns the headers without x-dynamod-*, which the carrier would take for a gateway's.
+[[nodiscard]] http::Headers without_gateway_headers(const http::Headers& headers);
 
 // Returns an error response in the format of `api`, with the refusal's headers.
 [[nodiscard]] http::Response refusal_response(inference::Api api,

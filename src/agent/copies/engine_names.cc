@@ -21,4 +21,12 @@ std::optional<std::string> parse_versioned_name(std::string_view engine_name,
   return *name;
 }
 
+std::optional<std::string> client_name_in(std::string_view engine_name) {
+  const std::string_view digits = engine_name.substr(engine_name.rfind('@') + 1);
+  if (digits.size() != placement::kNameDigestDigits ||
+      digits.find_first_not_of("0123456789abcdef") != std::string_view::npos)
+    return std::nullopt;
+  return parse_versioned_name(engine_name, digits);
+}
+
 }  // namespace dynamod::agent

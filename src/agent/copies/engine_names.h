@@ -20,4 +20,7 @@ enum class Naming : std::uint8_t {
 [[nodiscard]] std::optional<std::string> parse_versioned_name(std::string_view engine_name,
                                                               std::string_view digest);
 
+// Returns the clients' name if `engine_name` has the form of a versioned name, with any digest.
+[[nodiscard]] std::optional<std::string> client_name_in(std::string_view engine_name);
+
 }  // namespace dynamod::agent

@@ -279,8 +279,12 @@ std::optional<LeaseResult> Leases::answer_by_name(const std::string& name, LoadK
     return table_.lease(table_.copies().find_open(kept->claim.version), kept->serving, kind);
   }
   if (is_kept_copy_coming({name})) return std::nullopt;
+  const ResidentPtr other = table_.find(name);
+  // The engine has loaded this adapter by itself, as with --lora-modules.
+  if (other && other->weights.digest.empty() && other->state == ResidentState::kLoaded)
+    return table_.lease(nullptr, other, kind);
   // An engine that reports no base model, such as the mock, refuses unknown names itself.
-  if (!adapters.knows_base_names() && !table_.find(name)) {
+  if (!adapters.knows_base_names() && !other) {
     return table_.lease(nullptr, nullptr, kind);
   }
   return std::unexpected(placement::Refusal{placement::Refusal::Kind::kUnknown,

@@ -15,6 +15,13 @@ Async<std::string> bearer_token(std::shared_ptr<client::Credentials> credentials
   co_return header.starts_with(kBearer) ? header.substr(kBearer.size()) : std::string();
 }
 
+Async<http::Response> refuse_remote() {
+  co_return agent::denial_response(
+      {agent::Denial::Cause::kForbiddenRoute,
+       "this agent has no --agent-auth, so it takes loads only from loopback: start it with "
+       "--agent-auth and --operator-account, or add it with `dynamod inject`"});
+}
+
 }  // namespace
 
 std::string read_peer_token(const Files& files, const AgentAuthFlags& flags) {
@@ -44,9 +51,7 @@ AgentAuth::AgentAuth(Services services, const AgentFlags& flags)
 
 Async<> AgentAuth::start(std::string keys_path) {
   if (!flags_.auth.is_required) {
-    services_.log.warning(
-        "Any caller that reaches this agent can load and unload adapters; restrict it with "
-        "--agent-auth");
+    services_.log.info("Without --agent-auth, only callers on loopback can load and unload");
     co_return Result<>();
   }
   agent::GuardOptions options{.accounts = {.name_space = "",
@@ -100,9 +105,11 @@ Task<> AgentAuth::stop() {
 }
 
 Async<http::Response> AgentAuth::handle(http::Request request) {
-  if (!flags_.auth.is_required) return services_.next.handle(std::move(request));
-  DYN_ASSERT(guard_);
-  return guard_->handle(std::move(request));
+  DYN_ASSERT(guard_.has_value() == flags_.auth.is_required);
+  if (guard_) return guard_->handle(std::move(request));
+  const agent::Caller caller = agent::caller_without_token(request.peer);
+  if (!agent::is_permitted_without_auth(agent::route_of(request), caller)) return refuse_remote();
+  return services_.next.handle(std::move(request));
 }
 
 }  // namespace dynamod::cli

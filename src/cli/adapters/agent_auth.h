@@ -35,7 +35,7 @@ class AgentAuth final : public http::Handler {
   AgentAuth(Services services, const AgentFlags& flags);
 
   // Call before the first request. Fails if --agent-auth lacks an account or access to a cluster,
-  // but not if the API server is down. Without the flag it logs a warning.
+  // but not if the API server is down.
   [[nodiscard]] Async<> start(std::string keys_path);
   // Call after the server has stopped.
   Task<> stop();

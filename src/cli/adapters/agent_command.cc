@@ -43,9 +43,15 @@ namespace {
 constexpr unsigned kThreads = 2;  // for the journal and the cache's folders
 constexpr Duration kServerGrace = std::chrono::seconds(2);
 
+http::CurlOptions engine_options(const std::string& socket) {
+  http::CurlOptions options = direct_options();
+  options.unix_socket = socket;
+  return options;
+}
+
 struct AgentDoors : ProcessDoors {
   AgentDoors(LogLevel level, const LogWriter& writer, const Env& process_env,
-             engine::EngineKeys keys)
+             engine::EngineKeys keys, const std::string& engine_socket)
       : ProcessDoors(level, writer.sink()),
         env(process_env),
         limits(agent::carrier_limits(
@@ -53,13 +59,15 @@ struct AgentDoors : ProcessDoors {
         offload(make_thread_offload(executor, kThreads)),
         folders(make_real_folders()),
         direct(http::make_curl_transport(executor, *clock, direct_options())),
-        keyed(*direct, *key_files, std::move(keys)) {}
+        to_engine(http::make_curl_transport(executor, *clock, engine_options(engine_socket))),
+        keyed(*to_engine, *key_files, std::move(keys)) {}
 
   const Env& env;
   http::MemoryLimits limits;
   std::unique_ptr<Offload> offload;
   std::unique_ptr<Folders> folders;
-  std::unique_ptr<http::CurlTransport> direct;  // to the engine
+  std::unique_ptr<http::CurlTransport> direct;  // to the other agents of a group
+  std::unique_ptr<http::CurlTransport> to_engine;
   std::unique_ptr<Files> key_files = make_real_files();
   engine::KeyedTransport keyed;                         // the same, with the engine's keys
   std::optional<engine::MetricsReader> engine_metrics;  // a follower has none
@@ -170,13 +178,26 @@ Result<std::unique_ptr<engine::Engine>> make_engine(const AgentFlags& flags, Age
                                                     cache.agent_file("prefix-cache-1"));
 }
 
-Result<std::unique_ptr<http::Listener>> open_agent_port(AgentDoors& doors,
-                                                        const AgentFlags& flags) {
-  auto listener = http::make_tcp_listener(doors.executor, flags.host, flags.port);
+Result<std::unique_ptr<http::Listener>> open_port(AgentDoors& doors, const AgentFlags& flags,
+                                                  std::string_view flag, std::uint16_t port) {
+  auto listener = http::make_tcp_listener(doors.executor, flags.host, port);
   if (listener) return *std::move(listener);
-  std::string where = fmt::format("--port {}", flags.port);
+  std::string where = fmt::format("{} {}", flag, port);
   if (!flags.host.empty()) where = fmt::format("--host {} {}", flags.host, where);
   return std::unexpected(std::move(listener).error().within(where));
+}
+
+Result<AgentFlags> with_implied_flags(AgentFlags flags) {
+  if (flags.client_port == 0) return flags;
+  const Result<Url> engine = parse_url(engine_url(flags));
+  if (!engines::find_engine(flags.engine)->is_standalone || !engine || engine->scheme != "http")
+    return fail(Error::Kind::kInvalid, "--client-port needs vLLM or SGLang at an http:// URL");
+  if (flags.engine_url.empty() && engine->port == flags.client_port)
+    return fail(Error::Kind::kInvalid, "--client-port is the engine's own: set --engine-port");
+  flags.versioned_names = true;
+  // Without a gateway there are no tenants, and the engine's metrics should show all that waits.
+  flags.no_fair_queue = true;
+  return flags;
 }
 
 // What only the leader of a group has. All arguments outlive it.
@@ -235,7 +256,7 @@ class AgentProcess {
                agent_options(flags, base_search_)),
         tracer_(trace_settings_or_warn(doors.env, doors.log, "dynamod-agent")),
         handler_(
-            {doors.context(), agent_, *engine_, *doors.direct, doors.keyed, *doors.engine_metrics,
+            {doors.context(), agent_, *engine_, *doors.to_engine, doors.keyed, *doors.engine_metrics,
              tracer_, std::bind_front(&BaseSearch::slot_facts, &base_search_)},
             flags, parse_url(engine_url(flags)).value_or(Url()), doors.limits),
         weights_(make_weights(doors, flags, handler_.get(),
@@ -252,6 +273,7 @@ class AgentProcess {
   Async<> run() {
     TraceExport traces(doors_.context(), tracer_);
     const Result<> served = co_await serve();
+    if (clients_) co_await stop_after_engine();
     co_await agent_.shut_down();
     co_await server_.stop(kServerGrace);
     co_await auth_.stop();
@@ -273,9 +295,22 @@ class AgentProcess {
     co_return Result<>();
   }
 
+  // The engine's preStop hook and its own shutdown decide how long its clients are served.
+  Task<> stop_after_engine() {
+    agent::Adapters& adapters = agent_.adapters();
+    do {
+      co_await adapters.poll_soon();
+    } while (adapters.is_engine_up());
+    co_await clients_->stop(agent::kDirectAnswerLimit);
+  }
+
   Async<> serve() {
     CO_CHECK(store_.open());
-    CO_TRY(auto listener, open_agent_port(doors_, flags_));
+    CO_TRY(auto listener, open_port(doors_, flags_, "--port", flags_.port));
+    std::unique_ptr<http::Listener> for_clients;
+    if (flags_.client_port != 0) {
+      CO_TRY(for_clients, open_port(doors_, flags_, "--client-port", flags_.client_port));
+    }
     CO_CHECK(co_await auth_.start(store_.cache().agent_file("token-keys.json")));
     if (weights_) CO_CHECK(co_await weights_->server().start());
     CO_CHECK(co_await agent_.start());
@@ -293,6 +328,12 @@ class AgentProcess {
       doors_.log.info("Engine mock: adapters are fetched and verified, no model runs");
     }
     server_.listen(std::move(listener));
+    if (for_clients) {
+      http::ServerOptions options = server_options(doors_.limits);
+      options.speaks_http_2 = false;  // Neither do the engines.
+      clients_.emplace(doors_.executor, *doors_.clock, handler_.for_clients(), options)
+          .listen(std::move(for_clients));
+    }
     co_await doors_.stop->wait();
     doors_.log.info("Stopping on a signal");
     co_return Result<>();
@@ -315,6 +356,7 @@ class AgentProcess {
   std::unique_ptr<AgentWeights> weights_;
   AgentAuth auth_;
   http::Server server_;
+  std::optional<http::Server> clients_;  // It serves --client-port.
 };
 
 // A follower's own routes have tickets instead of tokens, so only those of its base weights pass
@@ -355,7 +397,7 @@ class FollowerWeights final : public http::Handler {
 
 // A follower serves no requests, so its store may share the server's loop.
 Async<> serve_follower(AgentDoors& doors, const AgentFlags& flags, Url leader) {
-  CO_TRY(auto listener, open_agent_port(doors, flags));
+  CO_TRY(auto listener, open_port(doors, flags, "--port", flags.port));
   adapter::Store store({doors.executor, *doors.clock, doors.rng, *doors.offload}, {},
                        {.cache = prepare_cache(flags.cache, doors.env, agent_name(flags))});
   const std::string& root = store.cache().root();
@@ -388,11 +430,11 @@ Async<> with_watchdog(AgentDoors& doors, const AgentFlags& flags, Async<> work) 
 Result<> run_agent_once(const AgentFlags& flags, const Env& env, const std::vector<Url>& members) {
   const LogWriter log_writer(STDERR_FILENO);
   if (flags.group.rank > 0) {
-    AgentDoors doors(flags.log_level, log_writer, env, {});
+    AgentDoors doors(flags.log_level, log_writer, env, {}, "");
     return run_to_end(doors, with_watchdog(doors, flags, serve_follower(doors, flags, members[0])));
   }
   TRY(engine::EngineKeys keys, engine_keys(flags, env));
-  AgentDoors doors(flags.log_level, log_writer, env, std::move(keys));
+  AgentDoors doors(flags.log_level, log_writer, env, std::move(keys), flags.engine_socket);
   TRY(const auto faults, make_kill_faults(env.get("DYNAMOD_FAULTS")));
   TRY(auto base, read_base(flags.base_dir));
   doors.engine_metrics.emplace(doors.executor, *doors.clock, doors.keyed,
@@ -405,7 +447,8 @@ Result<> run_agent_once(const AgentFlags& flags, const Env& env, const std::vect
 
 }  // namespace
 
-Result<> run_agent(const AgentFlags& flags, const Env& process_env) {
+Result<> run_agent(const AgentFlags& given, const Env& process_env) {
+  TRY(const AgentFlags flags, with_implied_flags(given));
   const bool is_dynamo = engines::find_engine(flags.engine)->kind == engines::EngineKind::kDynamo;
   const Env env(is_dynamo ? engines::with_worker_s3_settings(process_env.all())
                           : process_env.all());

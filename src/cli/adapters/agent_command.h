@@ -7,6 +7,6 @@ namespace dynamod::cli {
 
 // Runs until SIGTERM or SIGINT. Errors: an address that cannot be bound, a cache that cannot be
 // written, a base model that cannot be read.
-[[nodiscard]] Result<> run_agent(const AgentFlags& flags, const Env& env);
+[[nodiscard]] Result<> run_agent(const AgentFlags& given, const Env& process_env);
 
 }  // namespace dynamod::cli

@@ -47,7 +47,9 @@ void AgentHandler::add_carrier(const Services& services, const AgentFlags& flags
     to_mock_ = std::make_unique<http::HandlerTransport>(services.clock, *mock_);
     transport = to_mock_.get();
   } else if (engine_url.scheme == "http") {
-    dialer_ = http::make_resolving_dialer(services.executor, services.clock);
+    dialer_ = flags.engine_socket.empty()
+                  ? http::make_resolving_dialer(services.executor, services.clock)
+                  : http::make_socket_dialer(services.executor, flags.engine_socket);
     transport = &pool_.emplace(
         services.executor, services.clock, *dialer_,
         http::PoolOptions{.silence_limit = agent::kEngineAnswerLimit, .gathers_reads = true});
@@ -75,6 +77,10 @@ void AgentHandler::add_carrier(const Services& services, const AgentFlags& flags
           .api_key = [&keys = services.keys] { return keys.accepted_api_key(); },
           .version = [&agent = services.agent] { return agent.adapters().engine_version(); },
           .limits = limits});
+  if (flags.client_port != 0) {
+    clients_.emplace(agent::ClientPort::Services{services.context(), *carrier_, *pool_, *dialer_},
+                     engine_url);
+  }
 }
 
 void AgentHandler::start() {

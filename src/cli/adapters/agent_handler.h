@@ -6,6 +6,7 @@
 
 #include "agent/agent.h"
 #include "agent/carrier/carrier.h"
+#include "agent/carrier/client_port.h"
 #include "agent/engine/engine_settings.h"
 #include "agent/engine/keyed_transport.h"
 #include "agent/progress/engine_reporter.h"
@@ -34,6 +35,9 @@ class AgentHandler {
 
   [[nodiscard]] http::Handler& get() { return *reporter_; }
 
+  // Call only with --client-port.
+  [[nodiscard]] http::Handler& for_clients() { return *clients_; }
+
   // Call before the server listens.
   void start();
   // Call after the server has stopped.
@@ -50,6 +54,7 @@ class AgentHandler {
   std::optional<agent::ProgressMonitor> monitor_;  // set if carrier_ is
   std::optional<agent::Admission> admission_;
   std::optional<agent::Carrier> carrier_;  // none beside a Dynamo worker
+  std::optional<agent::ClientPort> clients_;
   std::optional<engine::EngineSettings> settings_;
   http::Handler* first_;
   std::optional<agent::EngineReporter> reporter_;

@@ -3,6 +3,7 @@
 
 #include <boost/algorithm/string/classification.hpp>
 #include <boost/algorithm/string/split.hpp>
+#include <sys/un.h>
 
 #include "base/text/ascii.h"
 #include "cli/framework/flags.h"
@@ -155,6 +156,13 @@ void add_agent_flags(Command& command, AgentFlags& flags) {
            "URL of the engine; default: --engine-port on this machine");
   add_flag(command, "engine-port", flags.engine_port,
            "port of the engine; 0 is 8000 for vllm, 30000 for sglang, 9091 for dynamo");
+  const auto set_socket = [&flags](const std::string& path) -> Result<> {
+    if (path.size() >= sizeof(sockaddr_un::sun_path))
+      return fail(Error::Kind::kInvalid, "a socket's path has at most 107 bytes; use a relative one");
+    flags.engine_socket = path;
+    return {};
+  };
+  add_flag(command, "engine-socket", set_socket, "Unix socket of the engine, in place of a port");
   add_flag(command, "engine-api-key", flags.api_key.value,
            "the engine's API key; default: --engine-api-key-file, then VLLM_API_KEY for vllm or "
            "SGLANG_API_KEY for sglang");
@@ -169,6 +177,9 @@ void add_agent_flags(Command& command, AgentFlags& flags) {
   add_flag(command, "port", flags.port, "port to listen on")
       .from("DYN_SYSTEM_PORT")
       .between(1, 65535);
+  add_flag(command, "client-port", flags.client_port,
+           "port at which clients call the engine through the agent, which then runs until the "
+           "engine has stopped; implies --versioned-names and --no-fair-queue; 0 is none");
   add_access_flags(command, flags);
   add_flag(command, "base-model", flags.base_model,
            "name of the model that the engine serves; no adapter may have it");

@@ -56,6 +56,7 @@ struct AgentFlags {
   std::string engine_version;  // "" asks the engine
   std::string engine_url;         // "" is this machine
   std::uint16_t engine_port = 0;  // there; 0 is the engine's own default
+  std::string engine_socket;      // If it is set, the engine listens there and not at its URL.
   std::string frontend_url;       // of a Dynamo worker
   KeyFlags api_key;
   KeyFlags admin_key;
@@ -65,6 +66,7 @@ struct AgentFlags {
   bool supervise = false;
   std::string host;  // "" is every IPv4 and IPv6 address
   std::uint16_t port = 9090;
+  std::uint16_t client_port = 0;  // 0 if clients do not call the agent in place of the engine
   std::string base_model;  // its name
   std::string base_dir;    // its folder or config.json
   bool no_base_search = false;

@@ -175,9 +175,6 @@ Async<> run_all(Doors* doors, const OperatorOptions* options) {
 }  // namespace
 
 Result<> run_operator(const OperatorOptions& options, const Env& env) {
-  if (options.agent_auth && options.service_account.empty())
-    return fail(Error::Kind::kInvalid,
-                "--agent-auth needs --service-account, the name of the operator's ServiceAccount");
   Doors doors(options, env);
   TRY(doors.faults, make_kill_faults(env.get("DYNAMOD_FAULTS")));
   OperatorOptions completed = options;

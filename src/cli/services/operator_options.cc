@@ -35,6 +35,10 @@ void add_switch(Command& command, const std::string& flag, LeaderElect& target,
 
 }  // namespace
 
+void add_agent_auth_flag(Command& command) {
+  command.arguments.push_back({.name = "--agent-auth", .type = ValueType::kBoolean});
+}
+
 void add_controllers_flag(Command& command, ControllerSet& target) {
   auto set = [&target](const std::string& text) -> Result<> {
     if (text != "model" && text != "model,graph" && text != "graph,model")
@@ -97,9 +101,7 @@ void add_operator_flags(Command& command, OperatorOptions& options) {
            "image of the agent that the annotation dynamod.dev/agent: inject adds");
   add_flag(command, "service-account", options.service_account,
            "the operator's own ServiceAccount, whose tokens it presents to agents");
-  add_option(command, "--agent-auth", options.agent_auth,
-                "make every injected agent require tokens; needs --service-account")
-      .from(environment_name("agent-auth"));
+  add_agent_auth_flag(command);
   add_flag(command, "leader-elect-lease-duration", options.lease_duration,
            "how long other replicas wait for a leader that does not renew the Lease");
   add_flag(command, "leader-elect-renew-deadline", options.renew_deadline,

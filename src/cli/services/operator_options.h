@@ -20,4 +20,7 @@ void add_operator_flags(Command& command, OperatorOptions& options);
 // Declares --controllers, which `manifests` and `uninstall` share with the operator.
 void add_controllers_flag(Command& command, ControllerSet& target);
 
+// Accepts --agent-auth without showing it. Agents always require tokens, so it has no effect.
+void add_agent_auth_flag(Command& command);
+
 }  // namespace dynamod::cli

@@ -5,13 +5,13 @@ dynamod_layer(controllers/graph
     admission/admission_plan.cc admission/dry_run.cc admission/field_names.cc admission/pod_rules.cc
     apply/applier.cc apply/children.cc apply/documents.cc apply/past.cc apply/pod_upkeep.cc apply/restart.cc
     apply/upkeep.cc render/accounts.cc render/agent_sidecar.cc render/container.cc render/engine.cc render/env.cc
-    render/labels.cc render/leftovers.cc render/pod_parts.cc render/pod_template.cc render/pull_secrets.cc
+    render/labels.cc render/pod_parts.cc render/pod_template.cc render/pull_secrets.cc
     render/render_component.cc render/render_graph.cc render/volumes.cc render/wanted.cc status/managed_pods.cc
     status/pod_trouble.cc status/report_component.cc status/report_graph.cc status/rolling_update.cc status/tally.cc
     injection/agent_access.cc injection/engine_flags.cc injection/engine_keys.cc
     injection/agent_role.cc injection/dynamo_port.cc injection/slot_flags.cc
     injection/parallel_settings.cc injection/trace_variables.cc injection/worker_drain.cc injection/planned_stop.cc
-    injection/agent_auth.cc injection/engine_loopback.cc injection/engine_probes.cc
+    injection/agent_auth.cc injection/engine_loopback.cc injection/engine_probes.cc injection/port_takeover.cc
     injection/agent_resources.cc injection/cache_volume.cc
     generations/compatibility.cc generations/edit_review.cc generations/generation_plan.cc generations/observed_workers.cc
     generations/pacing.cc generations/suffix.cc injection/data_mounts.cc

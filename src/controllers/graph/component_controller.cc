@@ -144,10 +144,11 @@ Async<ComponentController::Rendered> ComponentController::render(ComponentPtr co
   if (auto warning = review_worker(completed.spec, completed.spec.backend_framework);
       warning && graph_of(*component) == nullptr)
     result.additions.push_back(*std::move(warning));
-  if (options_.agent_auth.operator_account.empty() && needs_tokens(completed.spec))
+  if (options_.agent_auth.operator_account.empty() && 
+      agent_role(completed.spec) != AgentRole::kNone)
     result.additions.push_back(
         {.reason = "AgentAuthUnavailable",
-         .message = "its agents accept every caller, because the operator has no "
+         .message = "its agents take loads only from loopback, because the operator has no "
                     "--service-account: apply the current `dynamod manifests` or chart, then "
                     "restart the graph",
          .is_warning = true});

@@ -64,7 +64,7 @@ controllers::graph::RenderOptions render_options(const OperatorOptions& flags) {
                       .host_suffix = flags.ingress_host_suffix,
                       .tls_secret = flags.ingress_tls_secret},
           .agent_image = flags.agent_image,
-          .agent_auth = {.operator_account = account, .for_all_agents = flags.agent_auth}};
+          .agent_auth = {.operator_account = account}};
 }
 
 OperatorControllers::OperatorControllers(Services services, const OperatorOptions& options,

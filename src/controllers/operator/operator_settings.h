@@ -44,7 +44,6 @@ struct OperatorOptions {
   std::string agent_image = default_image();  // beside plain engines in graphs
   // Its own ServiceAccount, in `operator_namespace`, whose tokens agents accept. "" sends none.
   std::string service_account;
-  bool agent_auth = false;    // every injected agent requires tokens, not only those with a gateway
   std::string source_policy;  // a file; "" restricts nothing
   Duration lease_duration = std::chrono::seconds(15);
   Duration renew_deadline = std::chrono::seconds(10);

@@ -31,6 +31,8 @@ void initialize_curl() {
 }
 
 void set_proxy_and_trust(CURL* easy, const CurlOptions& options) {
+  if (!options.unix_socket.empty())
+    curl_easy_setopt(easy, CURLOPT_UNIX_SOCKET_PATH, options.unix_socket.c_str());
   switch (options.proxy) {
     case ProxyPolicy::kEnvironment:
       break;

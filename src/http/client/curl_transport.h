@@ -64,6 +64,7 @@ struct CurlOptions {
   // What is read of a connection at a time. More for long answers: each running exchange has it.
   std::size_t read_bytes = std::size_t{16} << 10;
   std::string user_agent = "dynamod";
+  std::string unix_socket = {};  // If it is set, every request goes to this path.
 };
 
 class CurlTransport : public Transport {

@@ -1,9 +1,10 @@
-// Connecting by TCP.
+// Connecting by TCP, or to a Unix socket.
 #include "http/client/dialer.h"
 
 #include <utility>
 
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/redirect_error.hpp>
 
 #include "base/text/url.h"
@@ -53,10 +54,37 @@ class TcpDialer final : public Dialer {
   Executor executor_;
 };
 
+class SocketDialer final : public Dialer {
+ public:
+  SocketDialer(Executor executor, std::string path)
+      : executor_(std::move(executor)), path_(std::move(path)) {}
+
+  Async<std::unique_ptr<Stream>> dial(std::string /*address*/, std::uint16_t /*port*/) override {
+    using Local = net::local::stream_protocol;
+    boost::system::error_code error;
+    net::basic_stream_socket<Local, Executor> socket(executor_);
+    const Local::endpoint peer(path_);
+    co_await socket.async_connect(peer,
+                                  net::redirect_error(net::use_awaitable_t<Executor>(), error));
+    if (error)
+      co_return fail(Error::Kind::kUnavailable, "dial unix " + path_ + ": " + error.message());
+    // A connected socket of either kind is read and written alike.
+    co_return make_tcp_stream(TcpSocket(executor_, net::ip::tcp::v4(), socket.release()));
+  }
+
+ private:
+  Executor executor_;
+  std::string path_;
+};
+
 }  // namespace
 
 std::unique_ptr<Dialer> make_tcp_dialer(Executor executor) {
   return std::make_unique<TcpDialer>(std::move(executor));
+}
+
+std::unique_ptr<Dialer> make_socket_dialer(Executor executor, std::string path) {
+  return std::make_unique<SocketDialer>(std::move(executor), std::move(path));
 }
 
 }  // namespace dynamod::http

@@ -20,5 +20,7 @@ class Dialer {
 };
 
 [[nodiscard]] std::unique_ptr<Dialer> make_tcp_dialer(Executor executor);
+// Returns a dialer that connects to this Unix socket, whatever address it is given.
+[[nodiscard]] std::unique_ptr<Dialer> make_socket_dialer(Executor executor, std::string path);
 
 }  // namespace dynamod::http

@@ -46,7 +46,8 @@ bool is_end(const boost::system::error_code& error) {
 std::string peer_of(const TcpSocket& socket) {
   boost::system::error_code error;
   const auto endpoint = socket.remote_endpoint(error);
-  return error ? std::string() : to_text(endpoint);
+  const int family = endpoint.data()->sa_family;
+  return error || family == AF_UNIX ? std::string() : to_text(endpoint);
 }
 
 void close_socket(TcpSocket& socket) {

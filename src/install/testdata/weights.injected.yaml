@@ -3,7 +3,7 @@ kind: Deployment
 metadata:
   name: llm
   annotations:
-    dynamod.dev/injected: '{"version":1,"model":"org/m","added":"134cb3e4 1ee14b00 2e8d9aab 304453f0 32193fd9 3b3484b5 3c395009 4aecaca2 4e0a3adf 5d02fb82 6273cd55 6f79b954 89707285 9381ed7d 9410358e 949d28fd 9bf207f2 a1a6f25e b751d0d1 bc42a127 bec2e704 cad792f5 cc8836d8 cff0b6e9 d0c0e779 dcf07952 e87f8741 f09ed248 fd767f95 ff4b2928"}'
+    dynamod.dev/injected: '{"version":1,"model":"org/m","added":"134cb3e4 1ee14b00 2e8d9aab 304453f0 32193fd9 3b3484b5 3c395009 4aecaca2 4b4bd582 4e0a3adf 5d02fb82 6273cd55 6f79b954 83bec9b4 89707285 9381ed7d 9410358e 949d28fd 9bf207f2 a1a6f25e b751d0d1 bc42a127 bec2e704 cad792f5 cc8836d8 cff0b6e9 d0c0e779 dcf07952 e1272e68 e87f8741 f09ed248 fd767f95 ff4b2928"}'
 spec:
   template:
     spec:
@@ -23,6 +23,10 @@ spec:
           mountPath: /dynamod/hub
           readOnly: true
         args:
+        - --port
+        - "9091"
+        - --host
+        - 127.0.0.1
         - --enable-lora
         - --max-lora-rank
         - "16"
@@ -72,6 +76,7 @@ spec:
         args:
         - agent
         - --engine=vllm
+        - --engine-port=9091
         - --base-model=org/m
         - --max-lora-rank=16
         - --cache-dir=/dynamod/adapters
@@ -120,6 +125,10 @@ spec:
         env:
         - name: DYNAMOD_WEIGHTS_SIZE
           value: "21474836480"
+        - name: DYNAMOD_CLIENT_PORT
+          value: "8000"
+        - name: DYNAMOD_ENGINE_PORT
+          value: "9091"
         - name: DYNAMOD_CACHE_KEEP_FREE
           value: "20"
         - name: DYNAMOD_CACHE_STORAGE_LIMIT
@@ -158,6 +167,7 @@ spec:
       annotations:
         dynamod.dev/weights: m
         dynamod.dev/weights-size: 20Gi
+        dynamod.dev/client-port: "8000"
         nvidia.com/dynamo-base-model: org/m
       labels:
         dynamod.dev/managed-weights: "true"

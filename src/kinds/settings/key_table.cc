@@ -87,8 +87,8 @@ struct KeyTable {
        "also applies to the gateway.",
        kText},
       {"engine-loopback", kGraphOrWorker,
-       "`\"false\"` leaves the host and the probes of a plain engine alone, for one that other "
-       "pods must call.",
+       "`\"false\"` leaves the host, the port and the probes of a plain engine alone, for one "
+       "that other pods must call without its agent.",
        kSwitch, "true"},
       {"drain-seconds", kGraphOrWorker,
        "Without a gateway, it delays SIGTERM to a deleted worker, so that its adapters can move. "
@@ -145,6 +145,7 @@ struct KeyTable {
       {"WeightsReady", kState,
        "On a pod, as a condition: whether it has its [base weights](reasons.md#base-weights), and "
        "why not."},
+      {"client-port", kState, "On a pod whose agent has taken over the engine's port: that port."},
       {"shutdown-seconds", kState,
        "On a pod that waits for its answers when it is deleted: the shorter time that it gets from "
        "`dynamod down` and Ctrl-C."},

@@ -214,6 +214,7 @@ Variables Launcher::given_variables(const PodObject& pod, const ContainerSpec& c
                            "DYN_HTTP_HOST", "DYNAMOD_HOST"}) {
     variables[name] = place_.pod_ip;
   }
+  variables["DYNAMOD_POD_DIR"] = folder_ + "/work";
   // Stores run on this machine too, and every pod's address is on loopback.
   variables["DYNAMOD_ALLOW_ADDRESS"] = "127.0.0.0/8,::1/128";
   if (!options_.cache_dir.empty()) variables.emplace("DYNAMOD_CACHE_DIR", options_.cache_dir);

@@ -27,7 +27,9 @@ void replace_host_in_text(std::string& text, std::string_view flag, std::string_
 
 void separate_loopback(std::vector<std::string>& command, const kube::ObjectMeta& pod,
                        std::string_view pod_ip) {
-  if (pod.annotation("dynamod.dev/gateway") != "true") return;
+  if (pod.annotation("dynamod.dev/gateway") != "true" &&
+      pod.annotation("dynamod.dev/client-port").empty())
+    return;
   bool follows_flag = false;
   for (std::string& word : command) {
     if (follows_flag && word == kSharedLoopback) word = pod_ip;

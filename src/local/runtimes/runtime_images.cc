@@ -78,8 +78,13 @@ std::vector<node::ImageMapping> runtime_images(const RuntimeStore& store, const 
   std::vector<node::ImageMapping> images{mapping("*vllm/vllm-openai*", kVllmRuntime),
                                          mapping("*/vllm-runtime*", kVllmRuntime)};
   // Pods share this machine's ports, so each engine listens on its pod's address only.
-  images.front().entrypoint = {"sh", "-c", R"(exec vllm serve "$@" --host "$DYN_SYSTEM_HOST")",
-                               "vllm"};
+  // `serve` uses a socket in the pod's directory instead. Its path may be too long for a socket, so
+  // the directory is open as descriptor 9. vLLM does not replace the socket of its predecessor.
+  images.front().entrypoint = {
+      "sh", "-c",
+      R"(rm -f "$DYNAMOD_POD_DIR/engine.sock"; )"
+      R"(exec vllm serve "$@" --host "$DYN_SYSTEM_HOST" 9<"$DYNAMOD_POD_DIR")",
+      "vllm"};
   // vLLM's /server_info fails unless it can run pip or uv.
   images.front().path = {store.own_uv() + "/bin"};
   if (store.vllm_device().value_or(hardware.device()) == Device::kCuda) {

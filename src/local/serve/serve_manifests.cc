@@ -79,13 +79,22 @@ json::object agent_pod_spec(const ServePlan& plan) {
   return {{"containers", json::array{agent}}};
 }
 
+// Other users of the machine could call a port. The socket is in the pod's private directory, which
+// is the agent's working directory, and which the image's entrypoint opens for the engine.
+constexpr std::string_view kEngineSocket = "engine.sock";
+
 // Injection completes this container.
-json::object agent_with(const RoomOffer& offer) {
-  const json::object rank{{"name", "DYNAMOD_RANK_CEILING"},
-                          {"value", std::to_string(offer.rank_ceiling)}};
-  const json::object vocabulary{{"name", "DYNAMOD_VOCABULARY_ON_REQUEST"},
-                                {"value", offer.has_vocabulary ? "true" : "false"}};
-  return {{"name", "dynamod-agent"}, {"image", "dynamod"}, {"env", json::array{rank, vocabulary}}};
+json::object agent_for(const ServePlan& plan) {
+  json::array env;
+  const auto set = [&env](std::string_view name, std::string_view value) {
+    env.push_back(json::object{{"name", name}, {"value", value}});
+  };
+  if (plan.offer != RoomOffer()) {
+    set("DYNAMOD_RANK_CEILING", std::to_string(plan.offer.rank_ceiling));
+    set("DYNAMOD_VOCABULARY_ON_REQUEST", plan.offer.has_vocabulary ? "true" : "false");
+  }
+  if (plan.machine) set("DYNAMOD_ENGINE_SOCKET", kEngineSocket);
+  return {{"name", "dynamod-agent"}, {"image", "dynamod"}, {"env", std::move(env)}};
 }
 
 json::object vllm_pod_spec(const ServePlan& plan) {
@@ -97,7 +106,7 @@ json::object vllm_pod_spec(const ServePlan& plan) {
   // The agent does not see a config file, so the command repeats its values.
   if (flags.rank_limit == 0 || flags.config_file == ConfigFile::kRead)
     words.push_back(fmt::format("--max-lora-rank={}", plan.rank_limit));
-  if (plan.machine) words.push_back(fmt::format("--port={}", kEnginePodPort));
+  if (plan.machine) words.push_back(fmt::format("--uds=/proc/self/fd/9/{}", kEngineSocket));
   if (plan.machine && !flags.may_set_access_log) words.emplace_back(engines::kUnloggedPollsFlag);
   words.insert(words.end(), flags.words.begin(), flags.words.end());
   json::object engine{{"name", "main"},
@@ -126,7 +135,8 @@ json::object vllm_pod_spec(const ServePlan& plan) {
     spec["securityContext"] = json::object{{"runAsUser", plan.machine->user}};
   }
   spec["containers"] = json::array{std::move(engine)};
-  if (plan.offer != RoomOffer()) spec["containers"].get_array().push_back(agent_with(plan.offer));
+  if (plan.machine || plan.offer != RoomOffer())
+    spec["containers"].get_array().push_back(agent_for(plan));
   return spec;
 }
 

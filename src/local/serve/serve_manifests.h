@@ -21,10 +21,9 @@ namespace dynamod::serve {
 
 // Pods share the machine's ports, and 8000 and 8080 are often taken on all addresses.
 inline constexpr std::uint16_t kGatewayPodPort = 28000;
-inline constexpr std::uint16_t kEnginePodPort = 28001;
 inline constexpr std::uint16_t kGatewayMetricsPort = 28080;
-inline constexpr std::array<std::uint16_t, 4> kPodPorts{engines::kSystemPort, kGatewayPodPort,
-                                                        kEnginePodPort, kGatewayMetricsPort};
+inline constexpr std::array<std::uint16_t, 3> kPodPorts{engines::kSystemPort, kGatewayPodPort,
+                                                        kGatewayMetricsPort};
 
 // How the graph differs on this machine. None of it needs a mount.
 struct MachinePlan {

@@ -18,7 +18,6 @@ IMAGE = "registry.example/dynamod:1"
 HELM_LABELS = ("instance", "version", "managed-by")
 # Flags that follow from the release and from values outside `operator`.
 DERIVED_FLAGS = {"--namespace", "--operator-namespace", "--service-account", "--source-policy"}
-LENIENT = {"sourcePolicy": None, "operator": {"agentAuth": False}}
 
 
 def template(values):
@@ -65,33 +64,29 @@ def comparable(item):
 
 
 @pytest.mark.parametrize(
-    ("scope", "controllers", "is_strict"),
+    ("scope", "controllers"),
     [
-        ("cluster", "model,graph", True),
-        ("cluster", "model", False),
-        ("namespaced", "model,graph", False),
-        ("namespaced", "model", True),
+        ("cluster", "model,graph"),
+        ("cluster", "model"),
+        ("namespaced", "model,graph"),
+        ("namespaced", "model"),
     ],
 )
-def test_chart_and_manifests_have_the_same_objects(scope, controllers, is_strict):
+def test_chart_and_manifests_have_the_same_objects(scope, controllers):
     flags = ["--namespace", NAMESPACE, "--image", IMAGE, "--replicas=2"]
     flags += [f"--controllers={controllers}", *(["--namespaced"] if scope == "namespaced" else [])]
     printed = {
         (item["kind"], item["metadata"]["name"]): item
-        for item in parse_manifests(
-            installation.strict_manifests(*flags) if is_strict else dynamod("manifests", *flags)
-        )
+        for item in parse_manifests(dynamod("manifests", *flags))
         if item["kind"] != "Namespace"  # Helm has --create-namespace.
     }
     repository, tag = IMAGE.split(":")
-    strictness = {"operator": {}} if is_strict else LENIENT
     rendered = render(
         {
-            **strictness,
             "image": {"repository": repository, "tag": tag},
             "replicas": 2,
             "namespaced": scope == "namespaced",
-            "operator": strictness["operator"] | {"controllers": controllers.split(",")},
+            "operator": {"controllers": controllers.split(",")},
         }
     )
     assert rendered.keys() == printed.keys()
@@ -113,6 +108,7 @@ def test_every_operator_flag_has_a_value():
     flags -= DERIVED_FLAGS | {"--help", "--help-all"}
     schema = json.loads((CHART / "values.schema.json").read_text())
     names = schema["properties"]["operator"]["properties"]
+    del names["agentAuth"]  # It is accepted, and has no effect.
     by_flag = {"--" + re.sub("[A-Z]", r"-\g<0>", name).lower(): name for name in names}
     assert by_flag.keys() == flags
     defaults = helm("show", "values", CHART).partition("\noperator:\n")[2]
@@ -124,7 +120,6 @@ def test_every_operator_flag_has_a_value():
     expected = {f"{flag}={values[name]}" for flag, name in by_flag.items()}
     for flag, value, text in (
         ("--leader-elect", False, "false"),
-        ("--agent-auth", True, "true"),
         ("--controllers", ["model"], "model"),
     ):
         expected.remove(f"{flag}={values[by_flag[flag]]}")

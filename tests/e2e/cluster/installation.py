@@ -13,7 +13,6 @@ _NAMESPACED_KINDS = (
     "deployments,jobs,services,serviceaccounts,roles,rolebindings,secrets,leases,poddisruptionbudgets,"
     "configmaps,networkpolicies"
 )
-_DEFAULT_POLICY = "allow:\n- s3://\n- hf://\n- gs://\n- az://\n- oci://\n- https://\n"
 
 
 def version() -> str:
@@ -51,11 +50,6 @@ def takeover_flags() -> list[str]:
     if helm("version", "--short").startswith("v3."):
         return ["--take-ownership"]
     return ["--take-ownership", "--server-side=false"]
-
-
-def strict_manifests(*flags: str) -> str:
-    """Returns what `dynamod manifests` prints with the flags that match the chart's defaults."""
-    return dynamod("manifests", "--agent-auth", "--source-policy=/dev/stdin", *flags, stdin=_DEFAULT_POLICY)
 
 
 def operator_pods(namespace: str) -> list[Object]:

@@ -161,9 +161,9 @@ def check_files_are_private(team):
             assert call("GET", team.url(pod, 9090) + path)[0] in {401, 404}
 
 
-def test_sglang_without_tokens(namespace, store_env):
+def test_sglang_without_a_gateway(namespace, store_env):
     team = Team("sglang")
-    installation.install(namespace, "--set=operator.agentAuth=false")
+    installation.install(namespace)
     workloads.create(team.name, group_graph(SGLANG, store_env), workloads.model())
     workloads.wait_for_adapter(team.name, endpoints=1)
     assert [endpoint["podName"] for endpoint in team.status()["endpoints"]] == [LEADER]

@@ -120,7 +120,7 @@ def test_over_dynamo(namespace, cluster):
 
 
 def test_over_dynamod_manifests(namespace, empty_cluster):
-    manifests = installation.strict_manifests("--namespace", namespace, "--image", installation.image())
+    manifests = dynamod("manifests", "--namespace", namespace, "--image", installation.image())
     kubectl("apply", "--server-side", "-f", "-", stdin=manifests)
     kubectl("rollout", "status", "-n", namespace, installation.OPERATOR, TIMEOUT)
     workloads.create(namespace, workloads.idle_v1alpha1_graph("graph"))

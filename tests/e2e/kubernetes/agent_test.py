@@ -1,6 +1,7 @@
 """`dynamod agent` before a real Dynamo worker: completions prove which weights the engine serves."""
 
 import json
+import subprocess
 import shutil
 import signal
 
@@ -21,6 +22,8 @@ class Agent:
     def __init__(self, folder, address: str = _AGENT, engine: tuple = ("dynamo", "--engine-url", workers.worker_url(_WORKER))):
         self.folder, self.address, self.engine = folder, address, engine
         self.process = None
+        # Without tokens, an agent takes loads only from loopback.
+        subprocess.run(["ip", "route", "replace", "local", address, "dev", "lo", "src", "127.0.0.1"], check=True)
         self.start()
 
     def start(self, faults: str = "") -> None:

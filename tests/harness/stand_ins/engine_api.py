@@ -6,6 +6,7 @@ The scripts beside this file run in pods and images, so it imports only the stan
 import itertools
 import json
 import socket
+import sys
 from collections.abc import Iterable
 from contextlib import suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -21,8 +22,17 @@ class Server(ThreadingHTTPServer):
     logs_requests = True
 
     def __init__(self, host: str, port: int) -> None:
-        self.address_family = socket.AF_INET6 if ":" in host else socket.AF_INET
-        super().__init__((host, port), _Handler)
+        """As in vLLM, `--uds=PATH` replaces the port, and an old socket at that path is an error."""
+        path = next((word.removeprefix("--uds=") for word in sys.argv if word.startswith("--uds=")), "")
+        self.address_family = socket.AF_UNIX if path else socket.AF_INET6 if ":" in host else socket.AF_INET
+        super().__init__((host, port), _Handler, bind_and_activate=not path)
+        if path:
+            self.socket.bind(path)
+            self.server_activate()
+
+    def get_request(self) -> tuple[socket.socket, Any]:
+        connection, address = super().get_request()
+        return connection, address or ("", 0)
 
     def respond(self, method: str, path: str, body: Document) -> Reply:
         raise NotImplementedError
@@ -78,10 +88,16 @@ def chat_completion(model: str, text: str) -> Document:
 
 class _Handler(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
-    disable_nagle_algorithm = True
     server: Server
 
+    def setup(self) -> None:
+        super().setup()
+        if self.server.address_family != socket.AF_UNIX:
+            self.connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, True)
+
     def do_GET(self) -> None:
+        if self.path == "/v1/realtime":
+            return self._echo()
         body = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))) or "{}")
         if (reply := self.server.respond(self.command, self.path, body)) is None:
             self.close_connection = True
@@ -97,6 +113,15 @@ class _Handler(BaseHTTPRequestHandler):
                 self._send_events(content)
 
     do_POST = do_DELETE = do_GET
+
+    def _echo(self) -> None:
+        """Stands in for a WebSocket: after the upgrade, every byte comes back."""
+        self.send_response_only(101)
+        self.send_header("Upgrade", self.headers["Upgrade"])
+        self.end_headers()
+        self.close_connection = True
+        while data := self.connection.recv(65536):
+            self.wfile.write(data)
 
     def _send_body(self, content: str | Document) -> None:
         data = (content if isinstance(content, str) else json.dumps(content, separators=(",", ":"))).encode()

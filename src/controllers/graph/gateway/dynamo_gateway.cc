@@ -174,7 +174,7 @@ std::optional<Addition> review_dynamo_worker(const kinds::DynamoGraphDeployment&
   if (is_sglang && !graph.metadata.annotation(kGatewayApiKeysSecret).empty() &&
       !engines::dynamo_has(main, kNeeded)) {
     warnings.push_back(
-        fmt::format("tenants share the prefix cache of dynamo.sglang before {}: upgrade it",
+        fmt::format("dynamo.sglang before {} would share its cache, so tenants get 403: upgrade it",
                     engines::first_version_with(kNeeded).text()));
   }
   if (warnings.empty()) return std::nullopt;

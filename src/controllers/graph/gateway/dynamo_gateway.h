@@ -25,7 +25,7 @@ namespace dynamod::controllers::graph {
 [[nodiscard]] std::optional<std::string> adapter_gap(const kinds::DynamoGraphDeployment& graph,
                                                      const kinds::Component& worker);
 
-// A warning if a completed Dynamo worker can give wrong answers, or lets tenants share a cache.
+// A warning if a completed Dynamo worker can give wrong answers, or cannot serve tenants.
 [[nodiscard]] std::optional<Addition> review_dynamo_worker(
     const kinds::DynamoGraphDeployment& graph, kinds::Component worker);
 

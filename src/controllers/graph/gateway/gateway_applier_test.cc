@@ -105,7 +105,7 @@ TEST_F(GatewayApplierTest, AgentsRequireTokensFromTheRestartAfterTheOperatorHasA
   EXPECT_THAT(events(), ::testing::Contains(::testing::HasSubstr("AgentAuthUnavailable")));
   const std::string before = worker_pods();
   EXPECT_FALSE(before.contains("DYNAMOD_AGENT_AUTH"));
-  start({.agent_image = "dynamod:1", .agent_auth = {"ops/operator", true}});
+  start({.agent_image = "dynamod:1", .agent_auth = {"ops/operator"}});
   run();
   EXPECT_EQ(worker_pods(), before);
   patch(graph_path("g"), R"({"spec":{"restart":{"id":"1"}}})");

@@ -100,7 +100,7 @@ TEST(PlanGateway, WarnsOfDynamoWorkersThatCanAnswerWrongly) {
   EXPECT_THAT(warning(kGatewayOn, "worker", "sglang"), HasSubstr("with the base model"));
   EXPECT_EQ(warning(versioned, "prefill", "sglang"), "");
   EXPECT_THAT(warning(versioned + ", dynamod.dev/gateway-api-keys-secret: k", "worker", "sglang"),
-              HasSubstr("tenants share the prefix cache"));
+              HasSubstr("so tenants get 403"));
 }
 
 TEST(PlanGateway, RefusesWhatCannotWork) {
@@ -278,8 +278,7 @@ TEST(InjectedAgent, AcceptsTheOperatorAndItsOwnGateway) {
       {gateway, {"ops/op"}, "true ops/op g-gateway"},
       {gateway + ", dynamod.dev/gateway-accounts: 'a,b'", {"ops/op"}, "true ops/op a,b"},
       {gateway, {}, "- - -"},
-      {"dynamod.dev/agent: inject", {"ops/op"}, "- - -"},
-      {"dynamod.dev/agent: inject", {"ops/op", true}, "true ops/op dynamod-gateway"}};
+      {"dynamod.dev/agent: inject", {"ops/op"}, "true ops/op dynamod-gateway"}};
   for (const auto& [annotations, auth, callers] : rows) {
     const auto graph =
         typed_graph(graph_document(annotations, worker_yaml("command: [vllm, serve, m]")));

@@ -47,8 +47,4 @@ AgentRole agent_role(const kinds::Component& component) {
   return is_plain ? AgentRole::kCarrier : AgentRole::kBesideDynamo;
 }
 
-bool needs_tokens(const kinds::Component& component) {
-  return serves_gateway(agent_role(component)) || has_managed_weights(component);
-}
-
 }  // namespace dynamod::controllers::graph

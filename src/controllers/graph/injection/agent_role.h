@@ -19,9 +19,6 @@ enum class AgentRole : std::uint8_t {
 
 [[nodiscard]] AgentRole agent_role(const kinds::Component& component);
 
-// Whether its agent requires tokens even if the operator does not ask that of all agents.
-[[nodiscard]] bool needs_tokens(const kinds::Component& component);
-
 [[nodiscard]] constexpr bool serves_gateway(AgentRole role) {
   return role != AgentRole::kNone && role != AgentRole::kLoader && role != AgentRole::kDynamoLoader;
 }

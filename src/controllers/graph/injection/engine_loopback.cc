@@ -8,6 +8,7 @@
 #include "controllers/graph/render/pod_parts.h"
 #include "kinds/graph/pod_template.h"
 #include "kinds/settings/keys.h"
+#include "kinds/worker/client_port.h"
 #include "protocol/engines/command_edit.h"
 #include "protocol/placement/capabilities.h"
 
@@ -26,8 +27,8 @@ bool has_loopback_host(const engines::CommandLine& line) {
 
 bool wants_loopback(const kinds::Component& component) {
   const kube::ObjectMeta pod{.annotations = kinds::template_annotations(component.pod_template)};
-  return agent_role(component) == AgentRole::kCarrier &&
-         kinds::is_setting_on(pod.annotations, kEngineLoopback);
+  return kinds::client_port_of(pod) || (agent_role(component) == AgentRole::kCarrier &&
+                                        kinds::is_setting_on(pod.annotations, kEngineLoopback));
 }
 
 std::string listen_on_loopback(json::object& container, const engines::CommandLine& line) {

@@ -1,5 +1,5 @@
-// Behind a gateway a plain engine listens on loopback, so that only the agent in its pod can reach
-// its load routes. Scrapes then go through the agent. Pure.
+// A plain engine listens on loopback, so that only the agent in its pod can reach its load routes.
+// Scrapes then go through the agent. Pure.
 //
 // With hostNetwork, loopback is the node's. Users with exec or port-forwarding still reach the
 // engine.

@@ -11,6 +11,7 @@
 #include "controllers/graph/injection/agent_access.h"
 #include "controllers/graph/injection/agent_role.h"
 #include "controllers/graph/injection/engine_loopback.h"
+#include "controllers/graph/injection/port_takeover.h"
 #include "controllers/graph/render/agent_sidecar.h"
 #include "controllers/graph/render/container.h"
 #include "controllers/graph/render/pod_parts.h"
@@ -140,6 +141,12 @@ bool keeps_handler(const kinds::Component& component, std::string_view probe, st
   if (!wants_loopback(component)) return true;
   if (has_script_with_port(written)) return false;
   const json::object& request = object_in(written, "httpGet");
+  if (const auto taken = client_port(component)) {
+    // The agent passes a request on, but it accepts connections before the engine does, and its own
+    // restart must not restart the engine. A follower's agent does not listen there.
+    if (!request.empty() && probe != "livenessProbe" && !component.multinode) return true;
+    port = *taken;
+  }
   const bool is_from_older_injection = names_port(main, request, engines::kSystemPort) &&
                                        text_in(request, "path") == kEngineHealthPath;
   return !is_from_older_injection && !names_port(main, request, port) &&
@@ -153,7 +160,10 @@ void set_engine_probes(json::object& container, const kinds::Component& componen
   const bool has_gateway = serves_gateway(agent_role(component));
   for (const std::string_view name : {"livenessProbe", "readinessProbe", "startupProbe"}) {
     if (value_in(container, name) == nullptr || keeps_handler(component, name, port)) continue;
-    if (!has_gateway && is_health_enough(name, line.engine)) {
+    const bool is_written =
+        has_probe_handler(object_in(kinds::main_container(component.pod_template), name));
+    const bool reaches_engine = !wants_loopback(component) || !(is_written || component.multinode);
+    if (!has_gateway && reaches_engine && is_health_enough(name, line.engine)) {
       extend_probe_timeout(make_object(container, name));
     } else {
       set_probe_script(container, name, checks_of(name, line, port));

@@ -48,7 +48,8 @@ struct InjectedPod {
   }
 };
 
-// Also checks that completing the worker again changes nothing, as both controllers do it.
+// Also checks that completing the worker again changes nothing, as both controllers do it. The
+// engine keeps its port, so that only the flags for adapters show.
 InjectedPod injected(std::string_view engine, std::string_view more_containers = "",
                      std::string_view agent_annotation = "inject") {
   kinds::ComponentDeploymentSpec worker;
@@ -57,7 +58,8 @@ InjectedPod injected(std::string_view engine, std::string_view more_containers =
   worker.backend_framework = "vllm";
   worker.model_ref = kinds::ModelRef{.name = "m"};
   worker.pod_template =
-      decode_yaml(fmt::format("{{metadata: {{annotations: {{dynamod.dev/agent: "
+      decode_yaml(fmt::format("{{metadata: {{annotations: {{dynamod.dev/engine-loopback: 'false', "
+                              "dynamod.dev/agent: "
                               "'{}'}}}}, spec: {{containers: [{{name: main, {}}}, {}]}}}}",
                               agent_annotation, engine, more_containers))
           .value();

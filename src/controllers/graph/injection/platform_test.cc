@@ -13,6 +13,9 @@
 namespace dynamod::controllers::graph {
 namespace {
 
+constexpr const char* kWithOwnPort =
+    "dynamod.dev/agent: inject, dynamod.dev/engine-loopback: 'false'";
+
 struct PlatformPod {
   std::string engine = "args: [m]";
   std::string volume = "emptyDir: {}";
@@ -104,6 +107,8 @@ TEST(CacheVolume, AHostPathThatTheKubeletCreatesIsSharedFirst) {
 TEST(AgentResources, AGuaranteedPodStaysGuaranteed) {
   PlatformPod pod{
       .engine = "args: [m], resources: {requests: {cpu: 4000m}, limits: {cpu: 4, memory: 8Gi}}"};
+  EXPECT_THAT(pod.agent_resources(), ::testing::HasSubstr(R"("cpu":"900m")"));
+  pod.annotation = kWithOwnPort;
   EXPECT_EQ(pod.agent_resources(), R"({"requests":{"cpu":"500m","memory":"512Mi"},)"
                                    R"("limits":{"cpu":"500m","memory":"512Mi"}})");
   pod.more_containers = "{name: burstable}";
@@ -132,10 +137,15 @@ TEST(Platform, AnEngineListensOnThePodsFamilyAndItsAgentFollows) {
   const std::string sglang = "command: [sglang, serve], args: [m, --port, '81']";
   const Platform ipv6{.has_ipv6_pods = true};
   const std::tuple<PlatformPod, const char*, const char*> rows[] = {
-      {{.platform = ipv6}, "--host ::", ""},
-      {{.engine = sglang}, "--host 0.0.0.0", ""},
-      {{.engine = sglang, .platform = ipv6}, "--host ::", "http://[::1]:81"},
-      {{.engine = "command: [sglang, serve, m, '--host=::']"}, "--host=::", "http://[::1]:30000"},
+      {{.engine = sglang, .platform = ipv6}, "--host 127.0.0.1", ""},
+      {{.annotation = kWithOwnPort, .platform = ipv6}, "--host ::", ""},
+      {{.engine = sglang, .annotation = kWithOwnPort}, "--host 0.0.0.0", ""},
+      {{.engine = sglang, .annotation = kWithOwnPort, .platform = ipv6},
+       "--host ::",
+       "http://[::1]:81"},
+      {{.engine = "command: [sglang, serve, m, '--host=::']", .annotation = kWithOwnPort},
+       "--host=::",
+       "http://[::1]:30000"},
       {{.engine = "command: [vllm, serve, m]",
         .annotation = "dynamod.dev/agent: inject, dynamod.dev/gateway: 'true'",
         .platform = ipv6},

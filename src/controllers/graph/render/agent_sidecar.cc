@@ -16,6 +16,7 @@
 #include "controllers/graph/injection/engine_keys.h"
 #include "controllers/graph/injection/engine_loopback.h"
 #include "controllers/graph/injection/engine_probes.h"
+#include "controllers/graph/injection/port_takeover.h"
 #include "controllers/graph/injection/slot_flags.h"
 #include "controllers/graph/injection/worker_drain.h"
 #include "controllers/graph/render/env.h"
@@ -175,6 +176,7 @@ AdapterServer adapter_server(const kinds::Component& component) {
 
 // Returns the flags that the plain engine in `main` has got, as text.
 std::string add_engine_flags(kinds::Component& component, const EngineTraits& engine) {
+  if (!has_agent_only_for_weights(component)) settle_engine_port(component, engine.kind);
   json::object& main = make_main_container(component.pod_template);
   const auto line = [&] { return engines::read_command_line(main, engine.kind); };
   std::vector<std::string> flags;
@@ -185,7 +187,10 @@ std::string add_engine_flags(kinds::Component& component, const EngineTraits& en
       return "";
     return engines::set_flag(main, line(), {"--host", "0.0.0.0"}) ? "--host 0.0.0.0" : "";
   }
-  if (wants_loopback(component)) {
+  if (client_port(component)) {
+    flags.push_back(listen_on_loopback(main, line()));
+    flags.push_back(fmt::format("--port {}", kMovedEnginePort));
+  } else if (wants_loopback(component)) {
     // Clients may rely on the open port that released versions left to a single pod's shell.
     if (line().form == engines::CommandForm::kDirect || component.multinode)
       flags.push_back(listen_on_loopback(main, line()));
@@ -243,6 +248,7 @@ std::optional<std::int64_t> engine_port(const kinds::ComponentDeploymentSpec& co
   const AgentRole role = agent_role(component);
   if (role == AgentRole::kNone || is_beside_dynamo(role)) return std::nullopt;
   if (serves_gateway(role)) return engines::kSystemPort;
+  if (const auto port = client_port(component)) return port;
   const json::object& main = kinds::main_container(component.pod_template);
   const EngineTraits* engine = program_of(main, component.backend_framework);
   const bool is_driven = engine != nullptr && engine->is_standalone;
@@ -267,6 +273,8 @@ std::vector<Addition> complete_engine(kinds::Component& component, std::string_v
   std::string message =
       fmt::format("{} has the annotation {}: the container {} {} {}", component.name,
                   agent_annotation(component), kAgentContainer, agent_task(component), engine->name);
+  if (const auto port = client_port(component))
+    message += fmt::format(" and serves its clients on port {}", *port);
   if (!flags.empty()) message += ", and the engine gets " + flags;
   if (line.has_one_batch_slot() && !line.options.has(engines::Option::kBatchSlots))
     message += "; it runs one adapter per batch, so set --max-loras if it is to serve several";
@@ -334,9 +342,14 @@ std::vector<std::string> engine_warnings(const kinds::Component& component,
       line.options.values[engines::Option::kApiServerCount] = {.word = {.text = "0"}};
     line.options.values.erase(engines::Option::kNodeRank);
   }
+  if (const json::object* agent = kinds::find_container(component.pod_template, kAgentContainer);
+      agent != nullptr && has_env(array_in(*agent, "env"), "DYNAMOD_ENGINE_SOCKET"))
+    line.options.values.erase(engines::Option::kUnixSocket);
   std::vector<std::string> warnings;
-  if (!has_agent_only_for_weights(component))
+  if (!has_agent_only_for_weights(component)) {
     warnings = flag_warnings(line, adapter_server(component));
+    std::ranges::move(open_port_warnings(component, line), std::back_inserter(warnings));
+  }
   std::ranges::move(key_warnings(main, line), std::back_inserter(warnings));
   if (serves_gateway(agent_role(component))) {
     std::ranges::move(static_adapter_warnings(line), std::back_inserter(warnings));
@@ -370,7 +383,9 @@ Result<> add_agent(json::object& pod_spec, const kinds::ComponentDeploymentSpec&
                 agent_probe("/health", is_beside_dynamo(role) ? 2 : 10));
   agent.emplace("terminationMessagePolicy", "FallbackToLogsOnError");
   agent.emplace("securityContext", agent_security_context(main));
-  if (json::object resources = agent_resources(pod_spec, main, role); !resources.empty())
+  const std::optional<std::int64_t> taken_port = client_port(component);
+  const AgentRole load = taken_port ? AgentRole::kCarrier : role;
+  if (json::object resources = agent_resources(pod_spec, main, load); !resources.empty())
     agent.emplace("resources", std::move(resources));
   mount_cache(agent, cache_path(main));
   share_variable_sources(agent, main);
@@ -391,6 +406,12 @@ Result<> add_agent(json::object& pod_spec, const kinds::ComponentDeploymentSpec&
   share_slots(agent, line, role);
   if (role == AgentRole::kCarrier || has_versioned_names(component))
     default_variable(agent, kVersionedNamesVariable, "true");
+  if (taken_port) {
+    // These are variables, because the user may have written the agent's arguments.
+    default_variable(agent, "DYNAMOD_CLIENT_PORT", std::to_string(*taken_port));
+    default_variable(agent, "DYNAMOD_ENGINE_PORT",
+                     std::to_string(written_port(line).value_or(kMovedEnginePort)));
+  }
   if (serves_gateway(role)) wait_for_agent_drain(pod_spec, agent);
   limit_cache(pod_spec, agent);
   share_host_cache(pod_spec, json::object(agent));

@@ -134,9 +134,9 @@ void disable_service_links(json::object& pod_spec, const kinds::Component& compo
   pod_spec.emplace("enableServiceLinks", false);
 }
 
-Result<> authenticate_callers(json::object& pod_spec, const kinds::Component& component,
-                              const kube::Labels& annotations, const AgentAuthOptions& auth) {
-  if (auth.operator_account.empty() || !(auth.for_all_agents || needs_tokens(component))) return {};
+Result<> authenticate_callers(json::object& pod_spec, const kube::Labels& annotations,
+                              const AgentAuthOptions& auth) {
+  if (auth.operator_account.empty() || find_agent(pod_spec) == nullptr) return {};
   AgentCallers callers{auth.operator_account, std::string(kChartGatewayAccount)};
   if (const auto written = annotations.find(kGatewayAccounts); written != annotations.end())
     callers.gateway_accounts = written->second;
@@ -200,8 +200,8 @@ Result<json::object> render_pod_template(const kinds::DynamoComponentDeployment&
     if (const auto collector = labels.annotations.find(kTracesEndpoint);
         collector != labels.annotations.end())
       CHECK_OK(add_trace_variables(pod_spec, engine_env, collector->second));
-    CHECK_OK(authenticate_callers(pod_spec, component, labels.annotations, options.agent_auth));
   }
+  CHECK_OK(authenticate_callers(pod_spec, labels.annotations, options.agent_auth));
   add_claimed_volumes(pod_spec);
   for_each_container(pod_spec, limit_devices);
   complete_pod(pod_spec, component, place, labels.annotations, group);

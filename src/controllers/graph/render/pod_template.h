@@ -22,10 +22,9 @@ struct FrontendIngress {
   std::string tls_secret = {};   // in the namespace of the graph; "" for none
 };
 
-// Which injected agents require tokens.
+// Whose tokens the agents require.
 struct AgentAuthOptions {
   std::string operator_account = {};  // NAMESPACE/NAME; "": the operator has no tokens, so none do
-  bool for_all_agents = false;        // otherwise only those behind a gateway
 };
 
 // What pods must respect on this cluster.

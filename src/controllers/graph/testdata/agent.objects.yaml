@@ -1,5 +1,5 @@
-# AgentInjected: Vllm has the annotation dynamod.dev/agent: inject: the container dynamod-agent loads adapters into vllm, and the engine gets --enable-lora --max-lora-rank 16; it runs one adapter per batch, so set --max-loras if it is to serve several
-# AgentInjected: Sglang has the annotation dynamod.dev/agent: inject: the container dynamod-agent loads adapters into sglang, and the engine gets --host 0.0.0.0 --enable-lora --lora-target-modules all
+# AgentInjected: Vllm has the annotation dynamod.dev/agent: inject: the container dynamod-agent loads adapters into vllm and serves its clients on port 8001, and the engine gets --host 127.0.0.1 --port 9091 --enable-lora --max-lora-rank 16; it runs one adapter per batch, so set --max-loras if it is to serve several
+# AgentInjected: Sglang has the annotation dynamod.dev/agent: inject: the container dynamod-agent loads adapters into sglang and serves its clients on port 30000, and the engine gets --host 127.0.0.1 --port 9091 --enable-lora --lora-target-modules all
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -58,12 +58,12 @@ spec:
       containers:
       - name: main
         image: "vllm/vllm-openai:v0.31.0"
-        args: [--model, Qwen/Qwen3-0.6B, --port, "8001", --enable-lora, --max-lora-rank, "16"]
+        args: [--model, Qwen/Qwen3-0.6B, --port, "9091", --host, 127.0.0.1, --enable-lora, --max-lora-rank, "16"]
         resources: {limits: {nvidia.com/gpu: "1"}}
         volumeMounts: [{name: dynamod-adapters, mountPath: /dynamod/adapters}]
         env: [{name: VLLM_ALLOW_RUNTIME_LORA_UPDATING, value: "True"}]
       volumes: [{name: dynamod-adapters, emptyDir: {}}]
-    metadata: {annotations: {dynamod.dev/agent: inject}}
+    metadata: {annotations: {dynamod.dev/agent: inject, dynamod.dev/client-port: "8001"}}
   replicas: 1
   modelRef: {name: Qwen/Qwen3-0.6B}
 ---
@@ -77,7 +77,10 @@ metadata:
     nvidia.com/dynamo-component: Vllm
     nvidia.com/dynamo-graph-deployment-name: agent
     nvidia.com/dynamo-namespace: demo-agent
-  annotations: {dynamod.dev/agent: inject, nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B}
+  annotations:
+    dynamod.dev/agent: inject
+    dynamod.dev/client-port: "8001"
+    nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B
 spec:
   selector: {matchLabels: {nvidia.com/selector: agent-vllm}}
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 25%, maxUnavailable: 25%}}
@@ -93,12 +96,15 @@ spec:
         nvidia.com/dynamo-namespace: demo-agent
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: agent-vllm
-      annotations: {dynamod.dev/agent: inject, nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B}
+      annotations:
+        dynamod.dev/agent: inject
+        dynamod.dev/client-port: "8001"
+        nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B
     spec:
       containers:
       - name: main
         image: "vllm/vllm-openai:v0.31.0"
-        args: [--model, Qwen/Qwen3-0.6B, --port, "8001", --enable-lora, --max-lora-rank, "16"]
+        args: [--model, Qwen/Qwen3-0.6B, --port, "9091", --host, 127.0.0.1, --enable-lora, --max-lora-rank, "16"]
         resources: {limits: {nvidia.com/gpu: "1"}}
         volumeMounts: [{name: dynamod-adapters, mountPath: /dynamod/adapters}, {name: shared-memory, mountPath: /dev/shm}]
         env:
@@ -118,7 +124,7 @@ spec:
             command:
             - python3
             - -ISc
-            - "import os, socket, sys\ndef get(port, path):\n  try:\n    s = socket.create_connection((os.getenv('DYN_SYSTEM_HOST') or '127.0.0.1', port), 3)\n    s.sendall(f'GET {path} HTTP/1.1\\r\\nHost: localhost\\r\\nConnection: close\\r\\n\\r\\n'.encode())\n    return s.makefile(errors='replace').readline(99)[9:12]\n  except OSError as e:\n    return 'refused' if isinstance(e, ConnectionRefusedError) else ''\nif get(9090, '/engine/live') == '503':\n  sys.exit('the engine has stalled: see the log of its agent')\nif get(9090, '/engine/ready') != '200' and get(8001, '/health') in ('refused', '500', '503'):\n  sys.exit('the engine refuses connections or reports a failure')\n"
+            - "import os, socket, sys\ndef get(port, path):\n  try:\n    s = socket.create_connection((os.getenv('DYN_SYSTEM_HOST') or '127.0.0.1', port), 3)\n    s.sendall(f'GET {path} HTTP/1.1\\r\\nHost: localhost\\r\\nConnection: close\\r\\n\\r\\n'.encode())\n    return s.makefile(errors='replace').readline(99)[9:12]\n  except OSError as e:\n    return 'refused' if isinstance(e, ConnectionRefusedError) else ''\nif get(9090, '/engine/live') == '503':\n  sys.exit('the engine has stalled: see the log of its agent')\nif get(9090, '/engine/ready') != '200' and get(9091, '/health') in ('refused', '500', '503'):\n  sys.exit('the engine refuses connections or reports a failure')\n"
         readinessProbe:
           httpGet: {path: /health, port: 8001, scheme: HTTP}
           periodSeconds: 10
@@ -135,7 +141,7 @@ spec:
         args:
         - agent
         - --engine=vllm
-        - --engine-port=8001
+        - --engine-port=9091
         - --base-model=Qwen/Qwen3-0.6B
         - --max-lora-rank=16
         - --cache-dir=/dynamod/adapters
@@ -152,14 +158,33 @@ spec:
           failureThreshold: 3
         terminationMessagePolicy: FallbackToLogsOnError
         securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
-        volumeMounts: [{name: dynamod-adapters, mountPath: /dynamod/adapters}]
+        volumeMounts:
+        - {name: dynamod-adapters, mountPath: /dynamod/adapters}
+        - {name: dynamod-api-access, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
+        - {name: dynamod-peer-token, mountPath: /dynamod/peer-token, readOnly: true}
         env:
+        - {name: DYNAMOD_CLIENT_PORT, value: "8001"}
+        - {name: DYNAMOD_ENGINE_PORT, value: "9091"}
         - {name: DYNAMOD_CACHE_KEEP_FREE, value: "20"}
         - name: DYNAMOD_CACHE_STORAGE_LIMIT
           valueFrom: {resourceFieldRef: {resource: limits.ephemeral-storage, divisor: "1"}}
+        - {name: DYNAMOD_AGENT_AUTH, value: "true"}
+        - {name: DYNAMOD_OPERATOR_ACCOUNT, value: ops/dynamo-operator}
+        - {name: DYNAMOD_GATEWAY_ACCOUNT, value: dynamod-gateway}
+        - {name: DYNAMOD_RESTRICT_ADDRESSES, value: "true"}
+        - {name: DYNAMOD_PEER_TOKEN_FILE, value: /dynamod/peer-token/token}
       volumes:
       - {name: dynamod-adapters, emptyDir: {}}
       - {name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}
+      - name: dynamod-api-access
+        projected:
+          sources:
+          - {serviceAccountToken: {path: token, expirationSeconds: 14400}}
+          - {configMap: {name: kube-root-ca.crt, items: [{key: ca.crt, path: ca.crt}]}}
+          - {downwardAPI: {items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]}}
+      - name: dynamod-peer-token
+        projected:
+          sources: [{serviceAccountToken: {path: token, expirationSeconds: 14400, audience: dynamod.dev/peer}}]
       terminationGracePeriodSeconds: 60
       restartPolicy: Always
       securityContext: {fsGroup: 1000}
@@ -179,7 +204,10 @@ metadata:
     nvidia.com/dynamo-discovery-enabled: "true"
     nvidia.com/dynamo-graph-deployment-name: agent
     nvidia.com/dynamo-namespace: demo-agent
-  annotations: {dynamod.dev/agent: inject, nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B}
+  annotations:
+    dynamod.dev/agent: inject
+    dynamod.dev/client-port: "8001"
+    nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B
 spec:
   selector:
     nvidia.com/dynamo-component: Vllm
@@ -223,8 +251,10 @@ spec:
         - Qwen/Qwen3-0.6B
         - --max-lora-rank
         - "64"
+        - --port
+        - "9091"
         - --host
-        - 0.0.0.0
+        - 127.0.0.1
         - --enable-lora
         - --lora-target-modules
         - all
@@ -235,7 +265,7 @@ spec:
       - name: dynamod-agent
         image: "example.test/dynamod:0.1.0"
         envFrom: [{secretRef: {name: s3-credentials}}]
-    metadata: {annotations: {dynamod.dev/agent: inject}}
+    metadata: {annotations: {dynamod.dev/agent: inject, dynamod.dev/client-port: "30000"}}
   replicas: 1
   modelRef: {name: Qwen/Qwen3-0.6B}
 ---
@@ -249,7 +279,10 @@ metadata:
     nvidia.com/dynamo-component: Sglang
     nvidia.com/dynamo-graph-deployment-name: agent
     nvidia.com/dynamo-namespace: demo-agent
-  annotations: {dynamod.dev/agent: inject, nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B}
+  annotations:
+    dynamod.dev/agent: inject
+    dynamod.dev/client-port: "30000"
+    nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B
 spec:
   selector: {matchLabels: {nvidia.com/selector: agent-sglang}}
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 25%, maxUnavailable: 25%}}
@@ -265,12 +298,24 @@ spec:
         nvidia.com/dynamo-namespace: demo-agent
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: agent-sglang
-      annotations: {dynamod.dev/agent: inject, nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B}
+      annotations:
+        dynamod.dev/agent: inject
+        dynamod.dev/client-port: "30000"
+        nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B
     spec:
       volumes:
       - {name: dynamod-adapters, hostPath: {path: /var/cache/dynamod, type: DirectoryOrCreate}}
       - {name: dynamod-keys, emptyDir: {medium: Memory, sizeLimit: 1Mi}}
       - {name: shared-memory, emptyDir: {medium: Memory, sizeLimit: 8Gi}}
+      - name: dynamod-api-access
+        projected:
+          sources:
+          - {serviceAccountToken: {path: token, expirationSeconds: 14400}}
+          - {configMap: {name: kube-root-ca.crt, items: [{key: ca.crt, path: ca.crt}]}}
+          - {downwardAPI: {items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]}}
+      - name: dynamod-peer-token
+        projected:
+          sources: [{serviceAccountToken: {path: token, expirationSeconds: 14400, audience: dynamod.dev/peer}}]
       containers:
       - name: main
         image: "lmsysorg/sglang:v0.5.6"
@@ -287,8 +332,10 @@ spec:
         - Qwen/Qwen3-0.6B
         - --max-lora-rank
         - "64"
+        - --port
+        - "9091"
         - --host
-        - 0.0.0.0
+        - 127.0.0.1
         - --enable-lora
         - --lora-target-modules
         - all
@@ -314,7 +361,7 @@ spec:
             - /bin/sh
             - -c
             - command -v python3 >/dev/null || exit 0; exec python3 -ISc "$0"
-            - "import os, socket, sys\ndef get(port, path):\n  try:\n    s = socket.create_connection((os.getenv('DYN_SYSTEM_HOST') or '127.0.0.1', port), 3)\n    s.sendall(f'GET {path} HTTP/1.1\\r\\nHost: localhost\\r\\nConnection: close\\r\\n\\r\\n'.encode())\n    return s.makefile(errors='replace').readline(99)[9:12]\n  except OSError as e:\n    return 'refused' if isinstance(e, ConnectionRefusedError) else ''\nif get(9090, '/engine/live') == '503':\n  sys.exit('the engine has stalled: see the log of its agent')\nif get(9090, '/engine/ready') != '200' and get(30000, '/health') == 'refused':\n  sys.exit('the engine refuses connections or reports a failure')\n"
+            - "import os, socket, sys\ndef get(port, path):\n  try:\n    s = socket.create_connection((os.getenv('DYN_SYSTEM_HOST') or '127.0.0.1', port), 3)\n    s.sendall(f'GET {path} HTTP/1.1\\r\\nHost: localhost\\r\\nConnection: close\\r\\n\\r\\n'.encode())\n    return s.makefile(errors='replace').readline(99)[9:12]\n  except OSError as e:\n    return 'refused' if isinstance(e, ConnectionRefusedError) else ''\nif get(9090, '/engine/live') == '503':\n  sys.exit('the engine has stalled: see the log of its agent')\nif get(9090, '/engine/ready') != '200' and get(9091, '/health') == 'refused':\n  sys.exit('the engine refuses connections or reports a failure')\n"
         readinessProbe:
           failureThreshold: 3
           periodSeconds: 10
@@ -324,7 +371,7 @@ spec:
             - /bin/sh
             - -c
             - command -v python3 >/dev/null || exit 0; exec python3 -ISc "$0"
-            - "import os, socket, sys\ndef get(port, path):\n  try:\n    s = socket.create_connection((os.getenv('DYN_SYSTEM_HOST') or '127.0.0.1', port), 3)\n    s.sendall(f'GET {path} HTTP/1.1\\r\\nHost: localhost\\r\\nConnection: close\\r\\n\\r\\n'.encode())\n    return s.makefile(errors='replace').readline(99)[9:12]\n  except OSError as e:\n    return 'refused' if isinstance(e, ConnectionRefusedError) else ''\nif get(9090, '/engine/ready') == '503':\n  sys.exit('the engine is not ready: see the log of its agent')\nif get(9090, '/engine/ready') != '200' and get(30000, '/health') == 'refused':\n  sys.exit('the engine refuses connections or reports a failure')\n"
+            - "import os, socket, sys\ndef get(port, path):\n  try:\n    s = socket.create_connection((os.getenv('DYN_SYSTEM_HOST') or '127.0.0.1', port), 3)\n    s.sendall(f'GET {path} HTTP/1.1\\r\\nHost: localhost\\r\\nConnection: close\\r\\n\\r\\n'.encode())\n    return s.makefile(errors='replace').readline(99)[9:12]\n  except OSError as e:\n    return 'refused' if isinstance(e, ConnectionRefusedError) else ''\nif get(9090, '/engine/ready') == '503':\n  sys.exit('the engine is not ready: see the log of its agent')\nif get(9090, '/engine/ready') != '200' and get(9091, '/health') == 'refused':\n  sys.exit('the engine refuses connections or reports a failure')\n"
         startupProbe:
           httpGet: {path: /health, port: 30000, scheme: HTTP}
           periodSeconds: 10
@@ -337,6 +384,7 @@ spec:
         args:
         - agent
         - --engine=sglang
+        - --engine-port=9091
         - --base-model=Qwen/Qwen3-0.6B
         - --max-lora-rank=64
         - --cache-dir=/dynamod/adapters
@@ -356,9 +404,18 @@ spec:
         volumeMounts:
         - {name: dynamod-adapters, mountPath: /dynamod/adapters}
         - {name: dynamod-keys, mountPath: /dynamod/keys, readOnly: true}
+        - {name: dynamod-api-access, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
+        - {name: dynamod-peer-token, mountPath: /dynamod/peer-token, readOnly: true}
         env:
         - {name: DYNAMOD_ENGINE_ADMIN_KEY_FILE, value: /dynamod/keys/admin-api-key}
+        - {name: DYNAMOD_CLIENT_PORT, value: "30000"}
+        - {name: DYNAMOD_ENGINE_PORT, value: "9091"}
         - {name: DYNAMOD_CACHE_KEEP_FREE, value: "20"}
+        - {name: DYNAMOD_AGENT_AUTH, value: "true"}
+        - {name: DYNAMOD_OPERATOR_ACCOUNT, value: ops/dynamo-operator}
+        - {name: DYNAMOD_GATEWAY_ACCOUNT, value: dynamod-gateway}
+        - {name: DYNAMOD_RESTRICT_ADDRESSES, value: "true"}
+        - {name: DYNAMOD_PEER_TOKEN_FILE, value: /dynamod/peer-token/token}
       securityContext: {supplementalGroups: [65532], fsGroup: 1000}
       initContainers:
       - name: dynamod-share-cache
@@ -389,7 +446,10 @@ metadata:
     nvidia.com/dynamo-discovery-enabled: "true"
     nvidia.com/dynamo-graph-deployment-name: agent
     nvidia.com/dynamo-namespace: demo-agent
-  annotations: {dynamod.dev/agent: inject, nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B}
+  annotations:
+    dynamod.dev/agent: inject
+    dynamod.dev/client-port: "30000"
+    nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B
 spec:
   selector:
     nvidia.com/dynamo-component: Sglang

@@ -1,4 +1,4 @@
-# AgentInjected: Vllm has the annotation dynamod.dev/weights: the container dynamod-agent fetches the weights and loads adapters into vllm, and the engine gets --enable-lora --max-lora-rank 16; it runs one adapter per batch, so set --max-loras if it is to serve several
+# AgentInjected: Vllm has the annotation dynamod.dev/weights: the container dynamod-agent fetches the weights and loads adapters into vllm and serves its clients on port 8000, and the engine gets --host 127.0.0.1 --port 9091 --enable-lora --max-lora-rank 16; it runs one adapter per batch, so set --max-loras if it is to serve several
 # AgentInjected: Dynamo has the annotation dynamod.dev/weights: the container dynamod-agent fetches the weights for Dynamo's worker, whose system port is 9091
 # LoRAEnabled: Mock has a modelRef, so adapters may be loaded on it: it gets DYN_LORA_ENABLED=true (the annotation dynamod.dev/lora: "false" on it turns that off)
 ---
@@ -64,6 +64,10 @@ spec:
         - Qwen/Qwen3-8B
         - --revision
         - b968826d
+        - --port
+        - "9091"
+        - --host
+        - 127.0.0.1
         - --enable-lora
         - --max-lora-rank
         - "16"
@@ -72,7 +76,8 @@ spec:
         volumeMounts: [{name: dynamod-adapters, mountPath: /dynamod/adapters}]
         env: [{name: VLLM_ALLOW_RUNTIME_LORA_UPDATING, value: "True"}]
       volumes: [{name: dynamod-adapters, emptyDir: {}}]
-    metadata: {annotations: {dynamod.dev/weights: qwen3, dynamod.dev/weights-size: 20Gi}}
+    metadata:
+      annotations: {dynamod.dev/weights: qwen3, dynamod.dev/weights-size: 20Gi, dynamod.dev/client-port: "8000"}
   replicas: 1
   modelRef: {name: Qwen/Qwen3-8B}
 ---
@@ -86,7 +91,11 @@ metadata:
     nvidia.com/dynamo-component: Vllm
     nvidia.com/dynamo-graph-deployment-name: weights
     nvidia.com/dynamo-namespace: demo-weights
-  annotations: {dynamod.dev/weights: qwen3, dynamod.dev/weights-size: 20Gi, nvidia.com/dynamo-base-model: Qwen/Qwen3-8B}
+  annotations:
+    dynamod.dev/client-port: "8000"
+    dynamod.dev/weights: qwen3
+    dynamod.dev/weights-size: 20Gi
+    nvidia.com/dynamo-base-model: Qwen/Qwen3-8B
 spec:
   selector: {matchLabels: {nvidia.com/selector: weights-vllm}}
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 25%, maxUnavailable: 0}}
@@ -104,6 +113,7 @@ spec:
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: weights-vllm
       annotations:
+        dynamod.dev/client-port: "8000"
         dynamod.dev/weights: qwen3
         dynamod.dev/weights-size: 20Gi
         nvidia.com/dynamo-base-model: Qwen/Qwen3-8B
@@ -115,6 +125,10 @@ spec:
         - Qwen/Qwen3-8B
         - --revision
         - b968826d
+        - --port
+        - "9091"
+        - --host
+        - 127.0.0.1
         - --enable-lora
         - --max-lora-rank
         - "16"
@@ -144,7 +158,7 @@ spec:
             command:
             - python3
             - -ISc
-            - "import os, socket, sys\ndef get(port, path):\n  try:\n    s = socket.create_connection((os.getenv('DYN_SYSTEM_HOST') or '127.0.0.1', port), 3)\n    s.sendall(f'GET {path} HTTP/1.1\\r\\nHost: localhost\\r\\nConnection: close\\r\\n\\r\\n'.encode())\n    return s.makefile(errors='replace').readline(99)[9:12]\n  except OSError as e:\n    return 'refused' if isinstance(e, ConnectionRefusedError) else ''\nif get(9090, '/engine/live') == '503':\n  sys.exit('the engine has stalled: see the log of its agent')\nif get(9090, '/engine/ready') != '200' and get(8000, '/health') in ('refused', '500', '503'):\n  sys.exit('the engine refuses connections or reports a failure')\n"
+            - "import os, socket, sys\ndef get(port, path):\n  try:\n    s = socket.create_connection((os.getenv('DYN_SYSTEM_HOST') or '127.0.0.1', port), 3)\n    s.sendall(f'GET {path} HTTP/1.1\\r\\nHost: localhost\\r\\nConnection: close\\r\\n\\r\\n'.encode())\n    return s.makefile(errors='replace').readline(99)[9:12]\n  except OSError as e:\n    return 'refused' if isinstance(e, ConnectionRefusedError) else ''\nif get(9090, '/engine/live') == '503':\n  sys.exit('the engine has stalled: see the log of its agent')\nif get(9090, '/engine/ready') != '200' and get(9091, '/health') in ('refused', '500', '503'):\n  sys.exit('the engine refuses connections or reports a failure')\n"
         readinessProbe:
           httpGet: {path: /health, port: 8000, scheme: HTTP}
           periodSeconds: 10
@@ -176,6 +190,7 @@ spec:
         args:
         - agent
         - --engine=vllm
+        - --engine-port=9091
         - --base-model=Qwen/Qwen3-8B
         - --max-lora-rank=16
         - --cache-dir=/dynamod/adapters
@@ -201,6 +216,8 @@ spec:
         resources: {requests: {ephemeral-storage: 20Gi}}
         env:
         - {name: DYNAMOD_WEIGHTS_SIZE, value: "21474836480"}
+        - {name: DYNAMOD_CLIENT_PORT, value: "8000"}
+        - {name: DYNAMOD_ENGINE_PORT, value: "9091"}
         - {name: DYNAMOD_CACHE_KEEP_FREE, value: "20"}
         - name: DYNAMOD_CACHE_STORAGE_LIMIT
           valueFrom: {resourceFieldRef: {resource: limits.ephemeral-storage, divisor: "1"}}
@@ -240,7 +257,11 @@ metadata:
     nvidia.com/dynamo-discovery-enabled: "true"
     nvidia.com/dynamo-graph-deployment-name: weights
     nvidia.com/dynamo-namespace: demo-weights
-  annotations: {dynamod.dev/weights: qwen3, dynamod.dev/weights-size: 20Gi, nvidia.com/dynamo-base-model: Qwen/Qwen3-8B}
+  annotations:
+    dynamod.dev/client-port: "8000"
+    dynamod.dev/weights: qwen3
+    dynamod.dev/weights-size: 20Gi
+    nvidia.com/dynamo-base-model: Qwen/Qwen3-8B
 spec:
   selector:
     nvidia.com/dynamo-component: Vllm

@@ -26,6 +26,7 @@ def apply(machine, *objects, status=0):
     return done.stdout + done.stderr
 
 
+@pytest.mark.costly
 def test_apply_means_what_kubectl_means_in_any_order(started):
     apply_orders.ApplyOrders(started.kubeconfig).check()
 

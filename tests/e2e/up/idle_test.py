@@ -12,9 +12,16 @@ from harness.idling_fleet import IdlingFleet
 from harness.workers import call
 
 
+class PatientFleet(IdlingFleet):
+    """Its gateway has the default hold limit, within which the operator can take new files."""
+
+    annotations = IdlingFleet.annotations | {"dynamod.dev/gateway-args": "--drain-delay=0s"}
+
+
 @pytest.fixture
-def fleet(tmp_path):
-    with IdlingFleet(tmp_path, EXAMPLES / "adapters/hello", workers=1) as started:
+def fleet(tmp_path, request):
+    kind = getattr(request, "param", IdlingFleet)
+    with kind(tmp_path, EXAMPLES / "adapters/hello", workers=1) as started:
         started.declare("kept", "All")
         started.declare("cold", "OnDemand")
         yield started
@@ -42,6 +49,7 @@ def test_a_request_wakes_the_workers_at_the_count_that_the_spec_has_then(fleet):
     assert (graph["metadata"]["generation"], graph["spec"]["components"][0]["replicas"]) == (before, 2)
 
 
+@pytest.mark.parametrize("fleet", [PatientFleet], indirect=True)
 def test_files_that_changed_meanwhile_answer_the_waking_request_of_a_model_with_an_interval(fleet):
     fleet.kubectl("patch", "dm", "cold", "--type=merge", "-p", '{"spec":{"source":{"interval":"1h"}}}')
     eventually(lambda: fleet.get("dm", "cold")["status"]["observedGeneration"] == 2, "the edit")

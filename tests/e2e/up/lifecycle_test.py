@@ -109,6 +109,7 @@ def test_a_supervisor_exits_with_its_containers_or_its_directory(machine, run):
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can act as two other users")
+@pytest.mark.costly
 def test_two_users_run_the_quick_start_at_once():
     users = (60001, 60002)
     with tempfile.TemporaryDirectory() as directory:

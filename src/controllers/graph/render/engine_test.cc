@@ -154,15 +154,12 @@ TEST(CompleteEngine, AddsOnceAndOnlyWhatTheEngineDoesNotSayItself) {
     return words(worker, "args");
   };
   EXPECT_THAT(args_of(R"({"args":["m"]})"),
-              ElementsAre("m", "--port", "9091", "--host", "127.0.0.1", "--enable-lora",
-                          "--max-lora-rank", "16"));
-  EXPECT_THAT(
-      args_of(R"({"args":["--max-lora-rank=8"]})"),
-      ElementsAre("--max-lora-rank=8", "--port", "9091", "--host", "127.0.0.1", "--enable-lora"));
-  EXPECT_THAT(args_of(R"({"args":["--no-enable-lora"]})"),
-              ElementsAre("--no-enable-lora", "--port", "9091", "--host", "127.0.0.1"));
+              ElementsAre("m", "--enable-lora", "--max-lora-rank", "16"));
+  EXPECT_THAT(args_of(R"({"args":["--max-lora-rank=8"]})"),
+              ElementsAre("--max-lora-rank=8", "--enable-lora"));
+  EXPECT_THAT(args_of(R"({"args":["--no-enable-lora"]})"), ElementsAre("--no-enable-lora"));
   EXPECT_THAT(args_of(R"({"command":["sh","-c"],"args":["vllm serve m"]})", 2),
-              ElementsAre("vllm serve m --enable-lora --host 127.0.0.1 --port 9091"));
+              ElementsAre("vllm serve m --enable-lora"));
 }
 
 std::string names_of(const json::array& env) {

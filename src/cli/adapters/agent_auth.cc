@@ -51,7 +51,8 @@ AgentAuth::AgentAuth(Services services, const AgentFlags& flags)
 
 Async<> AgentAuth::start(std::string keys_path) {
   if (!flags_.auth.is_required) {
-    services_.log.info("Without --agent-auth, only callers on loopback can load and unload");
+    if (flags_.auth.is_waived)
+      services_.log.warning("With --agent-auth=false, any caller can load and unload adapters");
     co_return Result<>();
   }
   agent::GuardOptions options{.accounts = {.name_space = "",
@@ -108,7 +109,8 @@ Async<http::Response> AgentAuth::handle(http::Request request) {
   DYN_ASSERT(guard_.has_value() == flags_.auth.is_required);
   if (guard_) return guard_->handle(std::move(request));
   const agent::Caller caller = agent::caller_without_token(request.peer);
-  if (!agent::is_permitted_without_auth(agent::route_of(request), caller)) return refuse_remote();
+  if (!flags_.auth.is_waived && !agent::is_permitted_without_auth(agent::route_of(request), caller))
+    return refuse_remote();
   return services_.next.handle(std::move(request));
 }
 

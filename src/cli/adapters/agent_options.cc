@@ -24,8 +24,10 @@ void add_access_flags(Command& command, AgentFlags& flags) {
   add_flag(command, "namespace", flags.cluster.name_space,
            "the agent's namespace; default: $POD_NAMESPACE, then the pod's or the kubeconfig's");
   add_option(command, "--agent-auth", flags.auth.is_required,
-                "serve only callers with a token of --operator-account or a --gateway-account")
-      .from(environment_name("agent-auth"));
+                "serve only callers with a token of --operator-account or a --gateway-account; "
+                "without it only loopback may load, and with =false anyone")
+      .from(environment_name("agent-auth"))
+      .then([&auth = flags.auth] { auth.is_waived = !auth.is_required; });
   add_flag(command, "operator-account", flags.auth.operator_account,
            "NAMESPACE/NAME of the operator's ServiceAccount; required with --agent-auth");
   add_flag(command, "gateway-account", flags.auth.gateway_accounts,

@@ -39,6 +39,7 @@ struct AgentClusterFlags {
 
 struct AgentAuthFlags {
   bool is_required = false;
+  bool is_waived = false;        // --agent-auth=false was given.
   std::string operator_account;  // NAMESPACE/NAME
   std::vector<std::string> gateway_accounts;
   std::string peer_token_file;  // "" for no copying between agents

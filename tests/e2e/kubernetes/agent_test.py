@@ -1,7 +1,6 @@
 """`dynamod agent` before a real Dynamo worker: completions prove which weights the engine serves."""
 
 import json
-import subprocess
 import shutil
 import signal
 
@@ -22,8 +21,6 @@ class Agent:
     def __init__(self, folder, address: str = _AGENT, engine: tuple = ("dynamo", "--engine-url", workers.worker_url(_WORKER))):
         self.folder, self.address, self.engine = folder, address, engine
         self.process = None
-        # Without tokens, an agent takes loads only from loopback.
-        subprocess.run(["ip", "route", "replace", "local", address, "dev", "lo", "src", "127.0.0.1"], check=True)
         self.start()
 
     def start(self, faults: str = "") -> None:
@@ -31,7 +28,8 @@ class Agent:
                        "AWS_SECRET_ACCESS_KEY": "test"}
         self.process = Process("agent", [
             DYNAMOD, "agent", "--engine", *self.engine, "--host", self.address, "--cache-dir", self.folder / "cache",
-            "--max-lora-rank", "16", "--base-model", workers.BASE_MODEL, "--no-base-search"],  # a tiny model has that name
+            "--max-lora-rank", "16", "--base-model", workers.BASE_MODEL, "--agent-auth=false",
+            "--no-base-search"],  # a tiny model has that name
             self.folder / f"agent-{self.address}.log", environment)
         self.process.wait_until(self.ready, _LIMIT, "health")
 

@@ -58,6 +58,17 @@ def start_gateway(folder: Path, cluster: Cluster) -> Process:
     return Process("gateway", command, folder / "gateway.log")
 
 
+def test_an_agent_without_tokens_takes_loads_only_from_loopback(tmp_path, request):
+    command = [DYNAMOD, "agent", "--engine=mock", "--no-base-search", f"--cache-dir={tmp_path}/cache"]
+    agent = Process("agent", command, tmp_path / "agent.log")
+    request.addfinalizer(agent.kill)
+    agent.wait_until(lambda: call("/health") == (200, ""), 60, "health")
+    for path in ("/v1/loras", "/v1/ensure"):
+        assert call(path, LOAD) == (403, "forbidden_route")
+    assert call("/v1/loras") == (200, "")
+    assert workers.call("POST", "http://127.0.0.1:9090/v1/loras", LOAD, 60)[0] == 200
+
+
 def test_only_the_operator_and_the_gateway_are_served(cluster, installed, tmp_path, request):
     kubelet = Kubelet(cluster.api, TEAM)
     kubelet.prepare()

@@ -295,9 +295,13 @@ TEST(Inject, TakesOverTheClientsPortOrSaysWhyItStaysOpen) {
     std::string_view outcome;  // the port that is taken over, or a part of the warning
   } rows[] = {
       {"{name: e, command: [vllm, serve, org/base]}", "8000"},
-      {"{name: e, command: [vllm, serve, org/base, --host=0.0.0.0, --port=80]}", "80"},
+      {"{name: e, command: [vllm, serve, org/base, --host=0.0.0.0, --port=8080]}", "8080"},
+      {"{name: e, command: [vllm, serve, org/base, --port=80]}", "cannot take over --port 80"},
+      {"{name: e, command: [vllm, serve, org/base], "
+       "env: [{name: VLLM_PLUGINS, value: lora_filesystem_resolver}]}",
+       "a resolver"},
       {"{name: e, command: [sglang, serve, --model-path, org/base]}", "30000"},
-      {"{name: e, command: [sh, -c, 'vllm serve org/base --port 81 --max-lora-rank 8']}", "81"},
+      {"{name: e, command: [sh, -c, 'vllm serve org/base --port 8081 --max-lora-rank 8']}", "8081"},
       {"{name: e, command: [vllm, serve, org/base]}, {name: dynamod-agent, args: [agent, --probe]}",
        "8000"},
       {"{name: e, command: [vllm, serve, org/base, --config, c.yaml]}", "hides its flags"},
@@ -342,6 +346,42 @@ TEST(Inject, KeepsTheProbesThatPassThroughTheAgentUntilAGatewayClosesItsPort) {
   const std::string closed = inject_agent(injected->yaml, for_gateway).value().yaml;
   for (const char* gone : {"9091", "client-port", "CLIENT_PORT", "/v1/models"})
     EXPECT_FALSE(closed.contains(gone)) << gone;
+}
+
+TEST(Inject, JudgesAnEditedResultAgain) {
+  const std::string first = inject_agent(workload(kVllm), options()).value().yaml;
+
+  const struct {
+    std::vector<const char*> words;
+    std::string_view client_port;
+    std::string_view engine;
+  } rows[] = {{{"--port", "8001"}, "8001", R"("--port","9091")"},
+              {{"--port", "8002"}, "8002", R"("--port","9091")"},
+              {{"--ssl-certfile", "c"}, "", R"("--port","8001","--host","0.0.0.0")"}};
+
+  for (const auto& [words, client_port, engine] : rows) {
+    json::value edited = decode_yaml(first).value();
+    json::array& args = edited.at_pointer("/spec/template/spec/containers/0/args").as_array();
+    for (const char* word : words) args.emplace_back(word);
+    const json::object pod = pod_of(inject_agent(encode_json(edited), options()));
+    EXPECT_EQ(text_in(object_at(pod, "metadata.annotations"), "dynamod.dev/client-port"),
+              client_port);
+    EXPECT_THAT(encode_json(array_at(pod, "spec.containers")[0]), HasSubstr(engine));
+    EXPECT_EQ(encode_json(pod).contains("DYNAMOD_CLIENT_PORT"), !client_port.empty());
+  }
+}
+
+TEST(Inject, GivesNoEarlierAgentTheClientsPortWithoutAnImage) {
+  json::value earlier = decode_yaml(workload(kVllm)).value();
+  json::object& metadata = earlier.at_pointer("/spec/template/metadata").as_object();
+  metadata["annotations"] = json::object{{"dynamod.dev/engine-loopback", "false"}};
+  earlier = decode_yaml(inject_agent(encode_json(earlier), options()).value().yaml).value();
+  earlier.at_pointer("/spec/template/metadata/annotations")
+      .as_object()
+      .erase("dynamod.dev/engine-loopback");
+  EXPECT_THAT(error_of(encode_json(earlier), {}), HasSubstr("with --image"));
+  EXPECT_THAT(inject_agent(encode_json(earlier), options()).value().notes,
+              ElementsAre(HasSubstr("now serves the engine's clients")));
 }
 
 TEST(Inject, RefusesAPodThatUsesThePortToWhichTheEngineMoves) {

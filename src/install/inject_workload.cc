@@ -102,6 +102,11 @@ bool has_weights_label(const json::object& pod_template) {
   return text_in(object_at(pod_template, "metadata.labels"), weights::kPodLabel) == "true";
 }
 
+bool has_client_port(const json::object& workload) {
+  return object_at(pod_template_of(workload), "metadata.annotations")
+      .contains(kinds::kClientPortAnnotation);
+}
+
 // A flag that is left out undoes nothing, so that a second run cannot open an agent by accident.
 InjectOptions with_earlier_settings(InjectOptions options, const json::object& workload,
                                     const EarlierAgent& earlier) {
@@ -130,7 +135,8 @@ Result<> check_ports_are_free(const json::object& spec, bool has_moved_engine) {
       if (has_moved_engine && integer_in(fields, "containerPort") == graph::kMovedEnginePort) {
         return fail(Error::Kind::kInvalid,
                     fmt::format("container {} has port {}, to which the engine moves: give it "
-                                "another",
+                                "another, or annotate the pod with dynamod.dev/engine-loopback: "
+                                "\"false\"",
                                 lora::worker_text(name_of(container)), graph::kMovedEnginePort));
       }
       if (integer_in(fields, "containerPort") != engines::kSystemPort &&
@@ -267,6 +273,7 @@ Result<InjectedPod> inject_pod(json::object& pod_template, const PodTarget& pod,
   view["volumes"] = array_in(spec, "volumes");
   std::vector<graph::Addition> additions;
   if (pod.calls_engine) {
+    graph::move_engine_behind_agent(component);
     additions = graph::complete_worker(component, options.engine);
     warnings = graph::worker_warnings(component, options.engine);
   } else {
@@ -452,7 +459,16 @@ Result<WorkloadReport> inject_workload(json::object& workload, const InjectionTa
   const EarlierAgent earlier = earlier_agent(workload, leader, old_record);
   InjectOptions settings = with_earlier_settings(options, workload, earlier);
   settings.base_model = target.base_model;
-  TRY(const PodReport first, inject_template(workload, leader, settings, earlier));
+  const bool had_client_port = has_client_port(workload);
+  TRY(PodReport first, inject_template(workload, leader, settings, earlier));
+  if (!earlier.container.empty() && !had_client_port && has_client_port(workload)) {
+    if (options.image.empty() && settings.image != cli::default_image()) {
+      return fail(Error::Kind::kInvalid,
+                  "its agent now takes over the engine's port, which an older agent cannot do: "
+                  "name this release's image with --image");
+    }
+    first.note += "; the agent now serves the engine's clients";
+  }
   WorkloadReport report{
       .note = first.note, .warnings = first.warnings, .is_for_gateway = settings.for_gateway};
   InjectionRecord record{.model = target.model, .added = first.added};

@@ -151,6 +151,8 @@ SettingHashes infer_added(const json::object& agent, const json::object& engine)
   if (states_slots(engine)) names.insert({"DYNAMOD_HOST_SLOTS", "DYNAMOD_BATCH_SLOTS"});
   if (graph::named(array_in(agent, "volumeMounts"), "dynamod-api-access") != nullptr)
     names.insert({kOperatorAccountVariable, kGatewayAccountVariable});
+  if (graph::named(array_in(agent, "env"), "DYNAMOD_CLIENT_PORT") != nullptr)
+    names.insert({"DYNAMOD_CLIENT_PORT", "DYNAMOD_ENGINE_PORT"});
   SettingHashes added;
   for_each_setting(agent, [&](std::string_view field, const json::value& value) {
     const std::string name =

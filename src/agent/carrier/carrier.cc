@@ -227,7 +227,7 @@ Carrier::Carrier(Services services, CarrierOptions options)
       budget_(options_.limits),
       gateway_bodies_(services_, budget_, kBodyMemoryWaitLimit, inference::kRequestBytesLimitMax,
                       kGatewayBodyWaitersMax),
-      direct_bodies_(services_, budget_, kBodyMemoryWaitLimit, inference::kRequestBytesMax),
+      direct_bodies_(services_, budget_, kBodyMemoryWaitLimit, inference::kRequestBytesLimitMax),
       pages_(services_.engine, options_.engine, services_.next),
       background_(services_, pages_),
       preempted_metric_(

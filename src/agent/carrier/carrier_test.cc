@@ -324,12 +324,13 @@ TEST_F(CarrierTest, AnAgentThatWasNotSetUpForAGatewayNeverAddsTheKey) {
 }
 
 TEST_F(CarrierTest, AGatewaySetsItsOwnLimits) {
-  http::Headers declared{{"Content-Length", std::to_string(inference::kRequestBytesMax + 1)}};
-  EXPECT_THAT(read(post("{}", declared)), HasSubstr("32 MiB"));
-  declared.add("x-dynamod-model", "base");
-  answer(200, "{}");
+  http::Headers declared{{"Content-Length", std::to_string(inference::kRequestBytesLimitMax + 1)}};
+  EXPECT_THAT(read(post("{}", declared)), HasSubstr("256 MiB"));
   const std::string large = R"({"a":")" + std::string(inference::kRequestBytesMax - 7, 'a') + "\"}";
-  EXPECT_THAT(read(post(large, {})), HasSubstr("32 MiB"));
+  answer(200, "{}");
+  EXPECT_EQ(post(large, {}).status, 200);
+  declared = {{"Content-Length", std::to_string(large.size())}, {"x-dynamod-model", "base"}};
+  answer(200, "{}");
   EXPECT_EQ(post(large, declared).status, 200);
   EXPECT_EQ(sent_options.head_limit, inference::kAnswerLimitMax);
   declared.set("Content-Length", std::to_string(inference::kRequestBytesLimitMax + 1));

@@ -5,10 +5,9 @@
 // in the models, and the API server decides between gateways that race.
 //
 // A model stays however long it is quiet, because it has the last good version and the history. It
-// is deleted when another needs its room, when its source has been gone for a day, when a
-// declared model has its name, or when a tenant needs another reach (folder_reach.h). If the flags
-// no longer give its name this URI, it is only parked, because they may be mistyped. A request
-// under the earlier flags brings it back.
+// is deleted when another needs its room, when its source has been gone for a day, or when a
+// declared model has its name. If the flags no longer give its name this URI, it is only parked,
+// because they may be mistyped. A request under the earlier flags brings it back.
 #pragma once
 
 #include <chrono>

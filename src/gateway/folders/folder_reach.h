@@ -7,8 +7,8 @@
 // adapter's own. So a greater reach is a narrower one. The model's `within` states it, and agents
 // enforce that on each read. A tenant may use the model if ModelAccess::allows_reach() holds.
 //
-// A model's reach never changes, because its stored versions were read under it. If a tenant needs
-// a narrower one, and the files can be listed under that, the model is replaced.
+// If a tenant needs a narrower reach, the model gets it once its accepted files have been listed
+// under that reach.
 #pragma once
 
 #include <cstddef>

@@ -13,15 +13,6 @@ spec:
         - vllm
         - serve
         - org/m
-        volumeMounts:
-        - name: dynamod-adapters
-          mountPath: /dynamod/adapters
-        - name: dynamod-weights
-          mountPath: /dynamod/weights
-          readOnly: true
-        - name: dynamod-hub
-          mountPath: /dynamod/hub
-          readOnly: true
         args:
         - --port
         - "9091"
@@ -32,6 +23,15 @@ spec:
         - "16"
         - --served-model-name
         - org/m
+        volumeMounts:
+        - name: dynamod-adapters
+          mountPath: /dynamod/adapters
+        - name: dynamod-weights
+          mountPath: /dynamod/weights
+          readOnly: true
+        - name: dynamod-hub
+          mountPath: /dynamod/hub
+          readOnly: true
         env:
         - name: VLLM_ALLOW_RUNTIME_LORA_UPDATING
           value: "True"

@@ -329,7 +329,7 @@ TEST(InjectedAgent, WithoutAGatewayGetsOnlyTheStatedSlots) {
   EXPECT_EQ(variable_of(agent, "DYNAMOD_HOST_SLOTS"), "-");
   EXPECT_EQ(variable_of(agent, "DYNAMOD_VERSIONED_NAMES"), "-");
   EXPECT_FALSE(agent.contains("lifecycle"));
-  EXPECT_EQ(texts_in(container_at(pod, 0), "args").back(), "16");
+  EXPECT_EQ(texts_in(container_at(pod, 0), "args").back(), "127.0.0.1");
 }
 
 TEST(InjectedAgent, GetsTheFlagsThatDecideWhatSlotsCostAndHold) {

@@ -39,6 +39,7 @@ struct PlatformPod {
         render_component(worker, {.agent_image = "dynamod:1", .platform = platform});
     json::object result = object_at(objects.value().front().object, "spec.template.spec");
     const std::string once = encode_json(result);
+    move_engine_behind_agent(worker.spec);
     if (!platform.has_ipv6_pods) EXPECT_TRUE(add_agent(result, worker.spec, "dynamod:1"));
     EXPECT_EQ(encode_json(result), once);
     return result;
@@ -137,7 +138,7 @@ TEST(Platform, AnEngineListensOnThePodsFamilyAndItsAgentFollows) {
   const std::string sglang = "command: [sglang, serve], args: [m, --port, '81']";
   const Platform ipv6{.has_ipv6_pods = true};
   const std::tuple<PlatformPod, const char*, const char*> rows[] = {
-      {{.engine = sglang, .platform = ipv6}, "--host 127.0.0.1", ""},
+      {{.platform = ipv6}, "--host 127.0.0.1", ""},
       {{.annotation = kWithOwnPort, .platform = ipv6}, "--host ::", ""},
       {{.engine = sglang, .annotation = kWithOwnPort}, "--host 0.0.0.0", ""},
       {{.engine = sglang, .annotation = kWithOwnPort, .platform = ipv6},

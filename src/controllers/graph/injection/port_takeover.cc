@@ -1,7 +1,7 @@
 #include "controllers/graph/injection/port_takeover.h"
 
-#include <algorithm>
 #include <string_view>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -23,10 +23,32 @@ namespace {
 
 using engines::Option;
 
+// The agent has no capability to listen below this.
+constexpr std::int64_t kFirstUnprivilegedPort = 1024;
+
+engines::CommandLine line_of(const kinds::Component& component, engines::EngineKind engine) {
+  return engines::read_command_line(kinds::main_container(component.pod_template), engine);
+}
+
+bool set_flag(kinds::Component& component, engines::EngineKind engine, const engines::Flag& flag) {
+  const engines::CommandLine line = line_of(component, engine);
+  return engines::set_flag(make_main_container(component.pod_template), line, flag);
+}
+
+void move_back(kinds::Component& component, engines::EngineKind engine, std::int64_t port) {
+  erase_metadata(component.pod_template.get_object(), "annotations", kinds::kClientPortAnnotation);
+  const engines::Options options = line_of(component, engine).options;
+  if (const auto* written = options.find(Option::kPort);
+      written == nullptr || written->word.number() == kMovedEnginePort)
+    set_flag(component, engine, {"--port", std::to_string(port)});
+  const engines::OptionValue* host = options.find(Option::kHost);
+  if (host != nullptr && host->word.is("127.0.0.1") && !wants_loopback(component))
+    set_flag(component, engine, {"--host", "0.0.0.0"});
+}
+
 // A headless vLLM has no port.
 bool wants_takeover(const kinds::Component& component) {
-  const engines::CommandLine line = engines::read_command_line(
-      kinds::main_container(component.pod_template), engines::EngineKind::kVllm);
+  const engines::CommandLine line = line_of(component, engines::EngineKind::kVllm);
   return agent_role(component) == AgentRole::kLoader && !line.options.has(Option::kHeadless) &&
          kinds::is_setting_on(kinds::template_annotations(component.pod_template), kEngineLoopback);
 }
@@ -57,8 +79,12 @@ std::string obstacle(const json::value& pod_template, const engines::CommandLine
     return "a script, a file or a variable hides its flags: write them in the container's args";
   if (!listens_everywhere(line)) return "it listens on an address of its own: write --host 0.0.0.0";
   if (const auto port = options.number(Option::kPort);
-      port == engines::kSystemPort || port == kMovedEnginePort)
-    return fmt::format("the agent needs its --port {}: choose another", *port);
+      port &&
+      (port == engines::kSystemPort || port == kMovedEnginePort || port < kFirstUnprivilegedPort))
+    return fmt::format("the agent cannot take over --port {}: write one such as 8000", *port);
+  if (const engines::Word* plugins = line.variables.find("VLLM_PLUGINS");
+      plugins != nullptr && plugins->text.contains("resolver"))
+    return "a resolver in VLLM_PLUGINS loads adapters by itself: serve those as a folder instead";
   if (agent_has_engine_address(pod_template))
     return "the agent has your own --engine-url or --engine-port: remove that";
   if (options.has(Option::kCertificate) || options.has(Option::kUnixSocket) ||
@@ -81,25 +107,22 @@ std::optional<std::int64_t> client_port(const kinds::Component& component) {
 }
 
 void settle_engine_port(kinds::Component& component, engines::EngineKind engine) {
-  const auto line = [&] {
-    return engines::read_command_line(kinds::main_container(component.pod_template), engine);
-  };
-  const auto set = [&](std::string_view flag, const std::string& value) {
-    return engines::set_flag(make_main_container(component.pod_template), line(), {flag, value});
-  };
   const std::optional<std::int64_t> taken = client_port(component);
-  if (taken && !wants_takeover(component)) {
-    erase_metadata(component.pod_template.get_object(), "annotations",
-                   kinds::kClientPortAnnotation);
-    set("--port", std::to_string(*taken));
-    if (!wants_loopback(component)) set("--host", "0.0.0.0");
-  }
-  if (taken || !wants_takeover(component) || !obstacle(component.pod_template, line()).empty())
-    return;
+  // The user may have edited an earlier result, so it is judged as if it had not been moved.
+  kinds::Component unmoved = component;
+  if (taken) move_back(unmoved, engine, *taken);
+  const engines::CommandLine line = line_of(unmoved, engine);
+  const bool moves = wants_takeover(unmoved) && obstacle(unmoved.pod_template, line).empty();
   const std::int64_t port =
-      line().options.number(Option::kPort).value_or(engines::traits_of(engine).port);
-  if (set("--port", std::to_string(kMovedEnginePort)))
-    set_annotation(component.pod_template, kinds::kClientPortAnnotation, std::to_string(port));
+      line.options.number(Option::kPort).value_or(engines::traits_of(engine).port);
+  const engines::CommandLine written = line_of(component, engine);
+  const bool is_moved =
+      written.options.number(Option::kPort) == kMovedEnginePort && !listens_everywhere(written);
+  if (moves && taken == port && is_moved) return;
+  component = std::move(unmoved);
+  if (!moves || !set_flag(component, engine, {"--port", std::to_string(kMovedEnginePort)})) return;
+  set_flag(component, engine, {"--host", "127.0.0.1"});
+  set_annotation(component.pod_template, kinds::kClientPortAnnotation, std::to_string(port));
 }
 
 std::vector<std::string> open_port_warnings(const kinds::Component& component,
@@ -108,9 +131,8 @@ std::vector<std::string> open_port_warnings(const kinds::Component& component,
       line.is_complete() && !line.options.has(Option::kHost) && !listens_everywhere(line);
   if (!wants_takeover(component) || client_port(component) || is_unreachable) return {};
   const std::string cause = obstacle(component.pod_template, line);
-  return {fmt::format(
-      "whoever reaches the engine's port can load and unload adapters, because {}",
-      cause.empty() ? "its command cannot be edited: write it in the container's args" : cause)};
+  if (cause.empty()) return {};
+  return {"whoever reaches the engine's port can load and unload adapters, because " + cause};
 }
 
 }  // namespace dynamod::controllers::graph

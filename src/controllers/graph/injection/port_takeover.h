@@ -18,8 +18,8 @@ inline constexpr std::int64_t kMovedEnginePort = engines::kSystemPort + 1;
 // Returns the port that the component's agent has taken over, if any.
 [[nodiscard]] std::optional<std::int64_t> client_port(const kinds::Component& component);
 
-// Moves the engine's port if that is wanted and possible. It moves the port back if the component
-// has since got a gateway or opted out. A second call changes nothing.
+// Moves the engine's port if that is wanted and possible. It moves the port back if that no longer
+// holds, as after an edit. A second call changes nothing.
 void settle_engine_port(kinds::Component& component, engines::EngineKind engine);
 
 // Returns one sentence if clients can reach the engine's routes for loading, and otherwise none.

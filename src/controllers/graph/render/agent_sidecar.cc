@@ -176,7 +176,6 @@ AdapterServer adapter_server(const kinds::Component& component) {
 
 // Returns the flags that the plain engine in `main` has got, as text.
 std::string add_engine_flags(kinds::Component& component, const EngineTraits& engine) {
-  if (!has_agent_only_for_weights(component)) settle_engine_port(component, engine.kind);
   json::object& main = make_main_container(component.pod_template);
   const auto line = [&] { return engines::read_command_line(main, engine.kind); };
   std::vector<std::string> flags;
@@ -188,8 +187,7 @@ std::string add_engine_flags(kinds::Component& component, const EngineTraits& en
     return engines::set_flag(main, line(), {"--host", "0.0.0.0"}) ? "--host 0.0.0.0" : "";
   }
   if (client_port(component)) {
-    flags.push_back(listen_on_loopback(main, line()));
-    flags.push_back(fmt::format("--port {}", kMovedEnginePort));
+    flags.push_back(fmt::format("--host 127.0.0.1 --port {}", kMovedEnginePort));
   } else if (wants_loopback(component)) {
     // Clients may rely on the open port that released versions left to a single pod's shell.
     if (line().form == engines::CommandForm::kDirect || component.multinode)
@@ -308,6 +306,11 @@ void complete_engine_probes(json::object& engine, const kinds::ComponentDeployme
       engines::read_command_line(kinds::main_container(component.pod_template), *kind);
   set_engine_probes(engine, component, line,
                     written_port(line).value_or(engines::traits_of(*kind).port));
+}
+
+void move_engine_behind_agent(kinds::ComponentDeploymentSpec& component) {
+  if (!has_agent(component) || has_agent_only_for_weights(component)) return;
+  if (const Result<EngineKind> kind = plain_engine_of(component)) settle_engine_port(component, *kind);
 }
 
 void move_engine_to_ipv6(kinds::ComponentDeploymentSpec& component) {

@@ -50,6 +50,9 @@ bool share_cache(json::value& pod_template);
 // an agent.
 void complete_engine_probes(json::object& engine, const kinds::ComponentDeploymentSpec& component);
 
+// Applies injection/port_takeover.h. Only pods get that, so that no stored component changes.
+void move_engine_behind_agent(kinds::ComponentDeploymentSpec& component);
+
 // For a cluster whose pods have IPv6 addresses: makes a plain engine that the kubelet and clients
 // call directly listen there.
 void move_engine_to_ipv6(kinds::ComponentDeploymentSpec& component);

@@ -7,6 +7,7 @@
 #include "controllers/graph/injection/agent_auth.h"
 #include "controllers/graph/injection/dynamo_port.h"
 #include "controllers/graph/injection/engine_probes.h"
+#include "controllers/graph/injection/port_takeover.h"
 #include "controllers/graph/injection/trace_variables.h"
 #include "controllers/graph/injection/worker_drain.h"
 #include "controllers/graph/render/agent_sidecar.h"
@@ -18,6 +19,7 @@
 #include "controllers/graph/weights/weights_pod.h"
 #include "kinds/graph/pod_template.h"
 #include "kinds/settings/keys.h"
+#include "kinds/worker/client_port.h"
 #include "kube/encode.h"
 #include "protocol/engines/command_line.h"
 #include "protocol/engines/dynamo_namespace.h"
@@ -166,6 +168,7 @@ Result<json::object> render_pod_template(const kinds::DynamoComponentDeployment&
                                          const RenderOptions& options) {
   kinds::ComponentDeploymentSpec component = deployment.spec;
   state_runtime_version(component);
+  move_engine_behind_agent(component);
   if (options.platform.has_ipv6_pods) move_engine_to_ipv6(component);
   json::object pod_spec = kinds::template_spec(component.pod_template);
   const VolumeGroup group = pod_spec.contains("securityContext") || options.platform.assigns_ids
@@ -211,6 +214,8 @@ Result<json::object> render_pod_template(const kinds::DynamoComponentDeployment&
 
   json::object metadata{{"labels", kube::to_json(labels.pods)}};
   if (!labels.annotations.empty()) metadata["annotations"] = kube::to_json(labels.annotations);
+  if (const auto port = client_port(component))
+    make_object(metadata, "annotations")[kinds::kClientPortAnnotation] = std::to_string(*port);
   // A paced update counts the pods of the newest template by this.
   const std::string_view source = deployment.metadata.annotation(kSource);
   if (engines::is_minted_suffix(place.worker_suffix) ||

@@ -1,5 +1,5 @@
-# AgentInjected: Vllm has the annotation dynamod.dev/agent: inject: the container dynamod-agent loads adapters into vllm and serves its clients on port 8001, and the engine gets --host 127.0.0.1 --port 9091 --enable-lora --max-lora-rank 16; it runs one adapter per batch, so set --max-loras if it is to serve several
-# AgentInjected: Sglang has the annotation dynamod.dev/agent: inject: the container dynamod-agent loads adapters into sglang and serves its clients on port 30000, and the engine gets --host 127.0.0.1 --port 9091 --enable-lora --lora-target-modules all
+# AgentInjected: Vllm has the annotation dynamod.dev/agent: inject: the container dynamod-agent loads adapters into vllm, and the engine gets --enable-lora --max-lora-rank 16; it runs one adapter per batch, so set --max-loras if it is to serve several
+# AgentInjected: Sglang has the annotation dynamod.dev/agent: inject: the container dynamod-agent loads adapters into sglang, and the engine gets --host 0.0.0.0 --enable-lora --lora-target-modules all
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -58,12 +58,12 @@ spec:
       containers:
       - name: main
         image: "vllm/vllm-openai:v0.31.0"
-        args: [--model, Qwen/Qwen3-0.6B, --port, "9091", --host, 127.0.0.1, --enable-lora, --max-lora-rank, "16"]
+        args: [--model, Qwen/Qwen3-0.6B, --port, "8001", --enable-lora, --max-lora-rank, "16"]
         resources: {limits: {nvidia.com/gpu: "1"}}
         volumeMounts: [{name: dynamod-adapters, mountPath: /dynamod/adapters}]
         env: [{name: VLLM_ALLOW_RUNTIME_LORA_UPDATING, value: "True"}]
       volumes: [{name: dynamod-adapters, emptyDir: {}}]
-    metadata: {annotations: {dynamod.dev/agent: inject, dynamod.dev/client-port: "8001"}}
+    metadata: {annotations: {dynamod.dev/agent: inject}}
   replicas: 1
   modelRef: {name: Qwen/Qwen3-0.6B}
 ---
@@ -77,10 +77,7 @@ metadata:
     nvidia.com/dynamo-component: Vllm
     nvidia.com/dynamo-graph-deployment-name: agent
     nvidia.com/dynamo-namespace: demo-agent
-  annotations:
-    dynamod.dev/agent: inject
-    dynamod.dev/client-port: "8001"
-    nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B
+  annotations: {dynamod.dev/agent: inject, nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B}
 spec:
   selector: {matchLabels: {nvidia.com/selector: agent-vllm}}
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 25%, maxUnavailable: 25%}}
@@ -98,13 +95,13 @@ spec:
         nvidia.com/selector: agent-vllm
       annotations:
         dynamod.dev/agent: inject
-        dynamod.dev/client-port: "8001"
         nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B
+        dynamod.dev/client-port: "8001"
     spec:
       containers:
       - name: main
         image: "vllm/vllm-openai:v0.31.0"
-        args: [--model, Qwen/Qwen3-0.6B, --port, "9091", --host, 127.0.0.1, --enable-lora, --max-lora-rank, "16"]
+        args: [--model, Qwen/Qwen3-0.6B, --port, "9091", --enable-lora, --max-lora-rank, "16", --host, 127.0.0.1]
         resources: {limits: {nvidia.com/gpu: "1"}}
         volumeMounts: [{name: dynamod-adapters, mountPath: /dynamod/adapters}, {name: shared-memory, mountPath: /dev/shm}]
         env:
@@ -204,10 +201,7 @@ metadata:
     nvidia.com/dynamo-discovery-enabled: "true"
     nvidia.com/dynamo-graph-deployment-name: agent
     nvidia.com/dynamo-namespace: demo-agent
-  annotations:
-    dynamod.dev/agent: inject
-    dynamod.dev/client-port: "8001"
-    nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B
+  annotations: {dynamod.dev/agent: inject, nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B}
 spec:
   selector:
     nvidia.com/dynamo-component: Vllm
@@ -251,10 +245,8 @@ spec:
         - Qwen/Qwen3-0.6B
         - --max-lora-rank
         - "64"
-        - --port
-        - "9091"
         - --host
-        - 127.0.0.1
+        - 0.0.0.0
         - --enable-lora
         - --lora-target-modules
         - all
@@ -265,7 +257,7 @@ spec:
       - name: dynamod-agent
         image: "example.test/dynamod:0.1.0"
         envFrom: [{secretRef: {name: s3-credentials}}]
-    metadata: {annotations: {dynamod.dev/agent: inject, dynamod.dev/client-port: "30000"}}
+    metadata: {annotations: {dynamod.dev/agent: inject}}
   replicas: 1
   modelRef: {name: Qwen/Qwen3-0.6B}
 ---
@@ -279,10 +271,7 @@ metadata:
     nvidia.com/dynamo-component: Sglang
     nvidia.com/dynamo-graph-deployment-name: agent
     nvidia.com/dynamo-namespace: demo-agent
-  annotations:
-    dynamod.dev/agent: inject
-    dynamod.dev/client-port: "30000"
-    nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B
+  annotations: {dynamod.dev/agent: inject, nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B}
 spec:
   selector: {matchLabels: {nvidia.com/selector: agent-sglang}}
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 25%, maxUnavailable: 25%}}
@@ -300,8 +289,8 @@ spec:
         nvidia.com/selector: agent-sglang
       annotations:
         dynamod.dev/agent: inject
-        dynamod.dev/client-port: "30000"
         nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B
+        dynamod.dev/client-port: "30000"
     spec:
       volumes:
       - {name: dynamod-adapters, hostPath: {path: /var/cache/dynamod, type: DirectoryOrCreate}}
@@ -332,13 +321,13 @@ spec:
         - Qwen/Qwen3-0.6B
         - --max-lora-rank
         - "64"
-        - --port
-        - "9091"
         - --host
         - 127.0.0.1
         - --enable-lora
         - --lora-target-modules
         - all
+        - --port
+        - "9091"
         volumeMounts:
         - {name: dynamod-adapters, mountPath: /dynamod/adapters}
         - {name: dynamod-keys, mountPath: /dynamod/keys}
@@ -446,10 +435,7 @@ metadata:
     nvidia.com/dynamo-discovery-enabled: "true"
     nvidia.com/dynamo-graph-deployment-name: agent
     nvidia.com/dynamo-namespace: demo-agent
-  annotations:
-    dynamod.dev/agent: inject
-    dynamod.dev/client-port: "30000"
-    nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B
+  annotations: {dynamod.dev/agent: inject, nvidia.com/dynamo-base-model: Qwen/Qwen3-0.6B}
 spec:
   selector:
     nvidia.com/dynamo-component: Sglang

@@ -1,4 +1,4 @@
-# AgentInjected: Vllm has the annotation dynamod.dev/weights: the container dynamod-agent fetches the weights and loads adapters into vllm and serves its clients on port 8000, and the engine gets --host 127.0.0.1 --port 9091 --enable-lora --max-lora-rank 16; it runs one adapter per batch, so set --max-loras if it is to serve several
+# AgentInjected: Vllm has the annotation dynamod.dev/weights: the container dynamod-agent fetches the weights and loads adapters into vllm, and the engine gets --enable-lora --max-lora-rank 16; it runs one adapter per batch, so set --max-loras if it is to serve several
 # AgentInjected: Dynamo has the annotation dynamod.dev/weights: the container dynamod-agent fetches the weights for Dynamo's worker, whose system port is 9091
 # LoRAEnabled: Mock has a modelRef, so adapters may be loaded on it: it gets DYN_LORA_ENABLED=true (the annotation dynamod.dev/lora: "false" on it turns that off)
 ---
@@ -64,10 +64,6 @@ spec:
         - Qwen/Qwen3-8B
         - --revision
         - b968826d
-        - --port
-        - "9091"
-        - --host
-        - 127.0.0.1
         - --enable-lora
         - --max-lora-rank
         - "16"
@@ -76,8 +72,7 @@ spec:
         volumeMounts: [{name: dynamod-adapters, mountPath: /dynamod/adapters}]
         env: [{name: VLLM_ALLOW_RUNTIME_LORA_UPDATING, value: "True"}]
       volumes: [{name: dynamod-adapters, emptyDir: {}}]
-    metadata:
-      annotations: {dynamod.dev/weights: qwen3, dynamod.dev/weights-size: 20Gi, dynamod.dev/client-port: "8000"}
+    metadata: {annotations: {dynamod.dev/weights: qwen3, dynamod.dev/weights-size: 20Gi}}
   replicas: 1
   modelRef: {name: Qwen/Qwen3-8B}
 ---
@@ -91,11 +86,7 @@ metadata:
     nvidia.com/dynamo-component: Vllm
     nvidia.com/dynamo-graph-deployment-name: weights
     nvidia.com/dynamo-namespace: demo-weights
-  annotations:
-    dynamod.dev/client-port: "8000"
-    dynamod.dev/weights: qwen3
-    dynamod.dev/weights-size: 20Gi
-    nvidia.com/dynamo-base-model: Qwen/Qwen3-8B
+  annotations: {dynamod.dev/weights: qwen3, dynamod.dev/weights-size: 20Gi, nvidia.com/dynamo-base-model: Qwen/Qwen3-8B}
 spec:
   selector: {matchLabels: {nvidia.com/selector: weights-vllm}}
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 25%, maxUnavailable: 0}}
@@ -113,10 +104,10 @@ spec:
         nvidia.com/metrics-enabled: "true"
         nvidia.com/selector: weights-vllm
       annotations:
-        dynamod.dev/client-port: "8000"
         dynamod.dev/weights: qwen3
         dynamod.dev/weights-size: 20Gi
         nvidia.com/dynamo-base-model: Qwen/Qwen3-8B
+        dynamod.dev/client-port: "8000"
     spec:
       containers:
       - name: main
@@ -125,15 +116,15 @@ spec:
         - Qwen/Qwen3-8B
         - --revision
         - b968826d
-        - --port
-        - "9091"
-        - --host
-        - 127.0.0.1
         - --enable-lora
         - --max-lora-rank
         - "16"
         - --served-model-name
         - Qwen/Qwen3-8B
+        - --port
+        - "9091"
+        - --host
+        - 127.0.0.1
         volumeMounts:
         - {name: dynamod-adapters, mountPath: /dynamod/adapters}
         - {name: shared-memory, mountPath: /dev/shm}
@@ -257,11 +248,7 @@ metadata:
     nvidia.com/dynamo-discovery-enabled: "true"
     nvidia.com/dynamo-graph-deployment-name: weights
     nvidia.com/dynamo-namespace: demo-weights
-  annotations:
-    dynamod.dev/client-port: "8000"
-    dynamod.dev/weights: qwen3
-    dynamod.dev/weights-size: 20Gi
-    nvidia.com/dynamo-base-model: Qwen/Qwen3-8B
+  annotations: {dynamod.dev/weights: qwen3, dynamod.dev/weights-size: 20Gi, nvidia.com/dynamo-base-model: Qwen/Qwen3-8B}
 spec:
   selector:
     nvidia.com/dynamo-component: Vllm

@@ -45,7 +45,7 @@ FLAGS = {
 # What injection may set when the user has not.
 DEFAULTS = {
     "vllm": {"enable_lora": "True", "api_server_count": "1"},
-    "sglang": {"enable_lora": "True", "max_lora_rank": "16", "lora_target_modules": "['all']", "host": "0.0.0.0"},
+    "sglang": {"enable_lora": "True", "max_lora_rank": "16", "lora_target_modules": "['all']"},
 }
 # The host and batch slots, before and since 1.0.
 SGLANG_SLOTS = ["max_loaded_loras", "max_loras_per_batch", "max_host_loras", "max_device_loras"]
@@ -109,8 +109,10 @@ def check_line(engine: str, default: dict, before: dict, after: dict, pod: list[
         slots = {name: after[name] for name in SGLANG_SLOTS if name in after}
         host, batch = map(int, slots.values())
         assert batch <= host <= 2 * batch
+    agents_port = next(one["value"] for one in pod[1]["env"] if one["name"] == "DYNAMOD_CLIENT_PORT")
+    assert (agents_port, after["host"], after["port"]) == (before["port"], "127.0.0.1", "9091")
     for name, value in after.items():
-        if value != before[name]:
+        if value != before[name] and name not in ("host", "port"):
             assert (before[name], value) == (default[name], (DEFAULTS[engine] | slots).get(name)), name
     agent = dict(word.split("=", 1) for word in pod[1]["args"][1:])
     assert agent.get("--engine-port", default["port"]) == after["port"]

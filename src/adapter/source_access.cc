@@ -1,6 +1,7 @@
 #include "adapter/source_access.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include <fmt/format.h>
@@ -13,6 +14,7 @@
 #include "adapter/revision.h"
 #include "base/text/hash.h"
 #include "base/with_timeout.h"
+#include "protocol/lora/inner_prefix.h"
 
 namespace dynamod::adapter {
 namespace {
@@ -33,7 +35,10 @@ std::string bounds_of(lora::SourceScheme scheme, const SourceSet& set) {
   if (scheme == kS3 || scheme == kGs || scheme == kAz) return "";
   std::string text;
   for (const SourceGuard::AllowList& list : set.guard.lists()) {
-    text += fmt::format("{}\n\n", fmt::join(list.prefixes, "\n"));
+    // A gateway narrows a folder's model only for files that it has listed under the inner prefix,
+    // and the model must not lose its copies by that.
+    const auto outer = list.prefixes | std::views::transform(lora::outer_prefix);
+    text += fmt::format("{}\n\n", fmt::join(outer, "\n"));
   }
   if (set.secret) text += fmt::format("{}", fmt::join(set.secret->prefixes, "\n"));
   return text.empty() ? "" : sha256_hex(text);

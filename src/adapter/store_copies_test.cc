@@ -138,6 +138,17 @@ TEST_F(StoreCopiesTest, ARecordDoesNotStandInForASignatureOrAnotherAllowList) {
   }
 }
 
+TEST_F(StoreCopiesTest, AFoldersModelKeepsItsCopyWhenItsLinksAreConfined) {
+  serve("w.test/l/sales/a");
+  const std::string uri = "https://w.test/l/sales/a";
+  const std::string digest =
+      outcome({.owner = "uid", .terms = {.within = {"https://w.test/l"}}}, uri);
+  status = 503;
+  const lora::SourceTerms confined{.digest = digest, .within = {"https://w.test/l/./sales"}};
+  EXPECT_EQ(outcome({.owner = "uid", .terms = confined}, uri), digest);
+  EXPECT_EQ(outcome({.owner = "other", .terms = confined}, uri), "SourceUnavailable");
+}
+
 TEST_F(StoreCopiesTest, ACacheWithoutRecordsGetsThemFromItsPinnedRevisions) {
   const Pin pin{resolve(kUri).revision, "uid"};
   const std::string digest = outcome(pin);

@@ -67,7 +67,10 @@ std::size_t reach_of(std::string_view name, std::string_view uri,
 
 std::string prefix_with_reach(const kinds::Folder& folder, std::string_view name,
                               std::size_t reach) {
-  if (reach <= folder.name_prefix.size()) return folder.uri;
+  if (!may_have_links(folder.uri)) return folder.uri;
+  // This is lora::outer_prefix() of the narrower ones, so that agents keep the model's copies.
+  if (reach <= folder.name_prefix.size())
+    return fmt::format("{}{}", directory_part(folder.uri), revision_suffix(folder.uri));
   std::string_view inner = name.substr(0, reach).substr(folder.name_prefix.size());
   if (inner.ends_with('/')) inner.remove_suffix(1);
   return fmt::format("{}{}{}{}", directory_part(folder.uri), lora::kInnerMark, inner,

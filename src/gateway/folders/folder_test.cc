@@ -49,7 +49,7 @@ TEST(FolderReach, ALookupTriesTheNarrowestPrefixFirstAndNoneThatItsTenantLacks) 
       {"file:///l", "a/s/x", {"a/s/*"}, {"file:///l/./s/x"}},
       {"file:///l", "a/*x", {}, {"file:///l/./s/x"}},
       {"file:///l", "*", {"a/s/*", "a/s/x"}, {"file:///l/./s/x", "file:///l/./s", "file:///l"}},
-      {"https://h/l/", "a/s/*", {}, {"https://h/l/./s"}},
+      {"https://h/l/", "*", {"a/s/*"}, {"https://h/l/./s", "https://h/l"}},
       {"hf://org@v1", "a/s*", {}, {"hf://org/./s@v1"}},
       {"hf://org/repository", "a/s/x", {}, {"hf://org/repository"}},
       {"s3://b/l/", "a/s/x", {}, {"s3://b/l/"}},

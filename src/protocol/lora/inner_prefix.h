@@ -33,4 +33,12 @@ inline constexpr std::string_view kInnerMark = "/./";
   return prefix_root(prefix).append("/").append(prefix_inner(prefix));
 }
 
+// Returns the prefix that an inner one narrows, with the revision of an hf:// URI. Returns an
+// ordinary prefix as it is.
+[[nodiscard]] inline std::string outer_prefix(std::string_view prefix) {
+  const std::string_view inner = prefix_inner(prefix);
+  const bool has_revision = prefix.starts_with("hf://") && inner.contains('@');
+  return prefix_root(prefix).append(has_revision ? inner.substr(inner.find('@')) : "");
+}
+
 }  // namespace dynamod::lora

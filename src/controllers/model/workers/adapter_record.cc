@@ -24,8 +24,10 @@ void record_failure(Transition& next, Failure failure, const RecordTimes& times)
   const bool repeats = failed && failed->operation.update == record.current->update;
   const unsigned earlier = repeats ? failed->attempts : 0;
   Duration wait = times.retry.failed;
-  // An unanswered unload has already waited for its whole deadline.
-  if (failure.reason == lora::EndpointReason::kUnreachable || record.unload_may_run)
+  // An unanswered unload has already waited for its whole deadline. An engine that is starting gets
+  // its previous version back from its agent, and would serve that during the wait.
+  if (failure.reason == lora::EndpointReason::kUnreachable ||
+      failure.reason == lora::EndpointReason::kWorkerStarting || record.unload_may_run)
     wait = backoff(times.retry.unreachable_first, earlier, wait);
   failed = FailedOperation{*record.current, std::move(failure), times.now + wait, earlier + 1,
                            times.now};

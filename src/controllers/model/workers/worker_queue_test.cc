@@ -205,6 +205,13 @@ TEST_F(WorkerQueueTest, RetriesUnreachableSoonAndOthersAfterHalfAMinute) {
   EXPECT_EQ(view().failed->retry_at, now_ + 30s);
 }
 
+TEST_F(WorkerQueueTest, RetriesSoonOnAnEngineThatIsStarting) {
+  list({});
+  run(order(Operation::Kind::kLoad),
+      {.kind = Kind::kFailed, .reason = EndpointReason::kWorkerStarting, .message = "starting"});
+  EXPECT_EQ(view().failed->retry_at, now_ + 1s);
+}
+
 TEST_F(WorkerQueueTest, ALoadWithoutAnAnswerMayStillRunUntilItsDeadline) {
   list({});
   run(order(Operation::Kind::kLoad), kLost);

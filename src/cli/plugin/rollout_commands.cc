@@ -98,11 +98,12 @@ class RolloutCommand {
       CO_TRY(wanted.uri, co_await source_uri_of(session_, *wanted.uri));
     }
     CO_TRY(auto spec, rollout::set_model(model_, wanted));
-    if ((wanted.uri || wanted.digest) && spec.canary && spec.canary->weight > 0) {
+    const auto& canary = model_.status.canary;
+    if ((wanted.uri || wanted.digest) && spec.canary && canary && canary->weight > 0) {
       Session::note(
           fmt::format("Warning: the canary still takes {} % of the requests, which do not get this "
                       "change.\nTo remove it:\n  {}",
-                      spec.canary->weight, command({"canary", "abort"})));
+                      canary->weight, command({"canary", "abort"})));
     }
     const bool scales_to_zero = spec.placement && spec.placement->kept_copies() == 0 &&
                                 spec.placement->policy == kinds::PlacementPolicy::kReplicas;

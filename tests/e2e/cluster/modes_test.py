@@ -19,6 +19,7 @@ def test_models_only_with_an_injected_deployment(namespace, store_env, empty_clu
         pod["containers"][0]["args"] += ["--host", "::"]
     deployment = workloads.deployment(pod)
     inject = ("inject", "-f", "-", "--base-model", BASE_MODEL, "--image", installation.image())
+    inject += (f"--operator-account={namespace}/dynamo-operator",)
     injected = dynamod(*inject, stdin=json.dumps(deployment))
     variables = [f"{variable['name']}={variable['value']}" for variable in store_env]
     set_env = ("set", "env", "--local", "-f", "-", "--containers=dynamod-agent", "--output=json", *variables)

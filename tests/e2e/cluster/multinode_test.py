@@ -266,7 +266,8 @@ def test_an_injected_stateful_set(namespace, store_env):
     names = {"clusterIP": "None", "publishNotReadyAddresses": True, "selector": {"app": "vllm"}}
     service = {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "ranks"}, "spec": names}
     workloads.create(team.name, service, workloads.model())
-    kubectl("apply", "-n", team.name, "-f", "-", stdin=dynamod("inject", "-f", "-", stdin=json.dumps(ranks)))
+    inject = ("inject", "-f", "-", f"--operator-account={namespace}/dynamo-operator")
+    kubectl("apply", "-n", team.name, "-f", "-", stdin=dynamod(*inject, stdin=json.dumps(ranks)))
     team.kubectl("rollout", "status", "statefulset/vllm", TIMEOUT)
     team.kubectl("wait", "--for=condition=Ready", f"dynamomodel/{ADAPTER}", TIMEOUT)
     assert [endpoint["podName"] for endpoint in team.status()["endpoints"]] == ["vllm-0"]

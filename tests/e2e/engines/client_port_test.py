@@ -57,14 +57,14 @@ def test_clients_keep_their_port_and_cannot_load(kind, tmp_path, monkeypatch):
     try:
         agent.wait_until(lambda: ready(f"{agent_url}/health") and ready(f"{url}/health"), 120, "health")
         load(agent_url, "alpha")
-        check(kind, agent_url, url)
+        check(kind, engine.url, agent_url, url)
         print(f"\n{kind}: the hop adds {added_milliseconds(engine.port, client_port):.3f} ms to the median")
     finally:
         end(agent)
         end(engine.process)
 
 
-def check(kind, agent_url, url):
+def check(kind, engine_url, agent_url, url):
     client = Caller(url, API_KEY, {})
     answers = {name: client.chat(name) for name in (BASE, KEPT, OWN)}
     assert len(set(answers.values())) == 3
@@ -100,6 +100,12 @@ def check(kind, agent_url, url):
     page = urllib.request.urlopen(f"{url}/metrics", timeout=60).read().decode()
     series = [line.rpartition(" ")[0] for line in page.splitlines() if line.startswith("vllm:lora_requests_info")]
     assert any(KEPT in line for line in series) and "@" not in "".join(series) and len(set(series)) == len(series)
-    preflight = {"Origin": "https://example.com", "Access-Control-Request-Method": "POST"}
-    request = urllib.request.Request(f"{url}/v1/chat/completions", headers=preflight, method="OPTIONS")
-    assert urllib.request.urlopen(request, timeout=60).headers["Access-Control-Allow-Origin"] == "*"
+    assert preflight(url) == preflight(engine_url)
+
+
+def preflight(url):
+    connection = http.client.HTTPConnection(url.removeprefix("http://"))
+    headers = {"Origin": "http://localhost:3000", "Access-Control-Request-Method": "POST"}
+    connection.request("OPTIONS", "/v1/chat/completions", headers=headers)
+    answer = connection.getresponse()
+    return answer.status, answer.headers["Access-Control-Allow-Methods"], answer.read()

@@ -86,8 +86,8 @@ std::optional<ModelVersion> as_accepted_canary(const kinds::DynamoModel& model,
   std::optional<ModelVersion> files = with_canary_files(model, version);
   if (!files) return std::nullopt;
   const ModelVersion canary = from_status(*model.status.canary->accepted);
-  return has_same_source(canary, version) && canary.secret() == version.secret() ? files
-                                                                                 : std::nullopt;
+  if (!has_same_source(canary, version) || canary.secret() != version.secret()) files.reset();
+  return files;
 }
 
 }  // namespace dynamod::controllers::model

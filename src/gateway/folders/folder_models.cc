@@ -212,8 +212,8 @@ Async<> FolderModels::review() {
           !change.empty()) {
         context_.log.info("The model of a folder is kept, but no longer served",
                           {{"model", model->name}, {"cause", std::string(change)}});
-        std::string since = format_time(context_.clock.wall());
-        co_await annotate(model, kinds::kParkedAnnotation, std::move(since));
+        const std::string since = format_time(context_.clock.wall());
+        co_await annotate(model, kinds::kParkedAnnotation, since);
         co_await context_.clock.sleep_for(kDeletionPause);
       }
       if (why.empty() || deleted_.contains(model->version.uid)) continue;

@@ -293,7 +293,7 @@ Task<LookupResult> SourceLookups::request_update(ModelPtr model, std::string rev
 
 // If the write fails, the operator's next regular look finds the files.
 Task<> SourceLookups::request_look(ModelPtr model, std::string revision) {
-  std::string request = fmt::format("{} {}", format_time(context_.clock.wall()), revision);
+  const std::string request = fmt::format("{} {}", format_time(context_.clock.wall()), revision);
   co_await models_.annotate(std::move(model), kinds::kLookAnnotation, request);
 }
 

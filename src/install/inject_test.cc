@@ -382,6 +382,8 @@ TEST(Inject, GivesNoEarlierAgentTheClientsPortWithoutAnImage) {
   EXPECT_THAT(error_of(encode_json(earlier), {}), HasSubstr("with --image"));
   EXPECT_THAT(inject_agent(encode_json(earlier), options()).value().notes,
               ElementsAre(HasSubstr("now serves the engine's clients")));
+  const std::string own_agent = fmt::format("{}, {{name: dynamod-agent, image: ours}}", kVllm);
+  EXPECT_EQ(error_of(workload(own_agent), {}), "no error");
 }
 
 TEST(Inject, RefusesAPodThatUsesThePortToWhichTheEngineMoves) {

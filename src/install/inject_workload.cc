@@ -461,8 +461,9 @@ Result<WorkloadReport> inject_workload(json::object& workload, const InjectionTa
   settings.base_model = target.base_model;
   const bool had_client_port = has_client_port(workload);
   TRY(PodReport first, inject_template(workload, leader, settings, earlier));
-  if (!earlier.container.empty() && !had_client_port && has_client_port(workload)) {
-    if (options.image.empty() && settings.image != cli::default_image()) {
+  if (!earlier.added.empty() && !had_client_port && has_client_port(workload)) {
+    if (options.image.empty() && !earlier.own.contains("image") &&
+        settings.image != cli::default_image()) {
       return fail(Error::Kind::kInvalid,
                   "its agent now takes over the engine's port, which an older agent cannot do: "
                   "name this release's image with --image");

@@ -55,7 +55,7 @@ class RankedEngine(Engine):
     def post(self, path: str, body: Document) -> Reply:
         if path != "/v1/completions":
             return super().post(path, body)
-        name = body.get("lora_path") or body["model"]
+        name = body.get("lora_path") or (body["model"] if IS_VLLM else body["model"].partition(":")[2])
         text = read_on_all_ranks(self.adapters[name]) if name in self.adapters else "base"
         return 200, {"model": body["model"], "choices": [{"text": text}]}
 

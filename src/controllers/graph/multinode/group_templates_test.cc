@@ -89,7 +89,7 @@ TEST(GroupTemplates, AddsOnlyTheFlagsThatTheUserLeftOut) {
 TEST(GroupTemplates, PlainDataParallelismHasOneApiServer) {
   const GroupTemplates group = GroupWorker{"args: [m, -dp=2]", 0, kWithAgent}.templates().value();
   EXPECT_THAT(launch_of(group.leader),
-              AllOf(HasSubstr("--api-server-count 1 --data-parallel-size-local 1"),
+              AllOf(HasSubstr("--api-server-count 1 "), HasSubstr("--data-parallel-size-local 1"),
                     Not(HasSubstr("start-rank")), Not(HasSubstr("hybrid"))));
   EXPECT_THAT(launch_of(group.follower),
               AllOf(HasSubstr("--api-server-count 0"), EndsWith("--headless"),

@@ -204,9 +204,10 @@ EXCUSES = [
     ),
     Excuse(
         "guarantees.md",
-        "During an update of an adapter, each worker lacks it while it reloads.",
+        "During an update of an adapter, Dynamo's workers and engines whose port cannot be moved lack it while they "
+        "reload.",
         lambda it: (
-            it.has(Entry.NO_GATEWAY, (Event.UPDATE, Event.UNDO), (Asked.ALL, Asked.REPLICAS), (400, 404))
+            it.has(Entry.NO_GATEWAY, DYNAMO, (Event.UPDATE, Event.UNDO), (Asked.ALL, Asked.REPLICAS), (400, 404))
             and it.meets_command
         ),
     ),

@@ -188,7 +188,7 @@ def test_sglang_without_a_gateway(namespace, store_env):
     eventually(lambda: team.ask(LEADER) == SECOND.answer, "the adapter in the new group")
 
     team.kubectl("delete", "dynamomodel", ADAPTER, TIMEOUT)
-    assert team.ask(LEADER) == "base"
+    assert "model_not_found" in team.ask(LEADER)
     eventually(lambda: not team.holds(FOLLOWER), "the release of the files")
     eventually(lambda: not list(team.cache(FOLLOWER).glob("holds/*/links/*")), "the removal of the link")
     team.delete_graph()

@@ -1,8 +1,8 @@
 // Reads and writes a prefix of `within` that has the form ROOT/./INNER. Pure.
 //
 // It covers the same URIs as ROOT/INNER. An ordinary prefix is followed if it is a symbolic link
-// itself, so whoever can replace it can move it. Here only ROOT is followed, which suits an INNER
-// that a tenant can write to. Programs that do not know the form refuse it.
+// itself, so a user who can replace it can move it. Here only ROOT is followed, which suits an
+// INNER that a tenant can write to. Programs that do not know the form refuse it.
 #pragma once
 
 #include <string>

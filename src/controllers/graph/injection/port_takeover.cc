@@ -132,7 +132,8 @@ std::vector<std::string> open_port_warnings(const kinds::Component& component,
   if (!wants_takeover(component) || client_port(component) || is_unreachable) return {};
   const std::string cause = obstacle(component.pod_template, line);
   if (cause.empty()) return {};
-  return {"whoever reaches the engine's port can load and unload adapters, because " + cause};
+  return {"any caller that reaches the engine's port can load and unload adapters, because " +
+          cause};
 }
 
 }  // namespace dynamod::controllers::graph

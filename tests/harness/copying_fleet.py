@@ -40,9 +40,11 @@ class CountedStore(ThreadingHTTPServer):
         self._versions = 0
 
     def new_version(self) -> tuple[dict[str, bytes], str]:
-        """Returns files that differ from all before, and their digest."""
+        """Returns files whose weights differ from all before, and their digest."""
         self._versions += 1
-        files = self.files | {"adapter_config.json": self.files["adapter_config.json"] + b"\n" * self._versions}
+        weights = bytearray(self.files["adapter_model.safetensors"])
+        weights[-4] ^= self._versions  # This is the lowest byte of a number.
+        files = self.files | {"adapter_model.safetensors": bytes(weights)}
         lines = (f"{hashlib.sha256(files[name]).hexdigest()}  {name}\n" for name in sorted(files))
         return files, "sha256:" + hashlib.sha256("".join(lines).encode()).hexdigest()
 

@@ -54,6 +54,9 @@ def test_files_that_changed_meanwhile_answer_the_waking_request_of_a_model_with_
     fleet.kubectl("patch", "dm", "cold", "--type=merge", "-p", '{"spec":{"source":{"interval":"1h"}}}')
     eventually(lambda: fleet.get("dm", "cold")["status"]["observedGeneration"] == 2, "the edit")
     fleet.wait_idle()
+    # A wake gives the operator a listing with which it compares the new files.
+    assert fleet.post(BASE).status == 200
+    fleet.wait_idle()
     before = fleet.get("dm", "cold")["status"]["accepted"]["revision"]
     fleet.store.others["cold"], _ = fleet.store.new_version()
     assert fleet.post("cold").status == 200

@@ -78,7 +78,7 @@ def live(directory, record, seed, token_seconds=0.1, further_on_demand=0):
         finally:
             (directory / "pods.log").write_text(fleet.dynamod("logs", f"--data-dir={fleet.data}").stdout)
         _remove_models(fleet, models)
-        _remove_graph(fleet, objects)
+        _remove_graph(fleet, objects, models.trainer.unpublished)
 
 
 def run_steps(directory, record, seed, steps):
@@ -117,7 +117,7 @@ def _remove_models(fleet, models):
     fleet.record.expect(not files, f"no adapter's file is open: {files}")
 
 
-def _remove_graph(fleet, objects):
+def _remove_graph(fleet, objects, unpublished):
     record = fleet.record
     fleet.kubectl("delete", "dgd", "fleet", "--timeout=120s")
     fleet.wait("no pod is left", lambda: not fleet.pods())
@@ -126,7 +126,9 @@ def _remove_graph(fleet, objects):
     if not fleet.wait("no object is left", lambda: _objects(fleet) <= objects, 30):
         record.note(f"left over: {sorted(_objects(fleet) - objects)}")
     record.expect(fleet.dynamod("down", f"--data-dir={fleet.data}").returncode == 0, "`down` succeeds")
-    files = list(fleet.data.rglob("*.safetensors"))
+    # No model has named the files of a failed publishing call, so they stay for the 10 minutes that the manual states.
+    unnamed = {path.read_bytes() for directory in unpublished for path in directory.glob("*.safetensors")}
+    files = [path for path in fleet.data.rglob("*.safetensors") if path.read_bytes() not in unnamed]
     record.expect(not files, f"no weights are left: {files}")
     if fleet.nats:
         fleet.nats.stop()

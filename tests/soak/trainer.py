@@ -13,6 +13,7 @@ class Trainer:
         self._fleet, self._record = fleet, fleet.record
         self._numbers = itertools.count(1)
         self._steps = []
+        self.unpublished = []  # the directories of the calls that have failed
 
     def publish_step(self):
         """Gives each step a name of its own, samples from it at once, and unloads the earlier ones."""
@@ -28,7 +29,9 @@ class Trainer:
         """Returns the new version, or None if the call has failed."""
         version = self._fleet.versions.new()
         self._record.weights.allow(name, version, self._record.now())
-        if not publishing_call(self._fleet, "load", name, lora_path=str(self._fleet.versions.run_directory / version)):
+        directory = self._fleet.versions.run_directory / version
+        if not publishing_call(self._fleet, "load", name, lora_path=str(directory)):
+            self.unpublished.append(directory)
             return None
         delay = WATCH_DELAY_SECONDS if gateways_of(self._fleet.shape) > 1 else 0
         self._record.weights.allow_only(name, [version], self._record.now() + delay)

@@ -61,6 +61,14 @@ def test_suites_alongside_are_counted(project):
     assert (status, lines[-1]) == (1, "9 passed, 1 failed, 6 skipped")
 
 
+def test_an_undisturbed_target_ends_before_the_queues_start_and_its_failure_is_repeated_last(project):
+    with (project / "Makefile").open("a") as makefile:
+        makefile.write("\nalone:\n\t@sleep 0.2; touch ended; echo the cause; false\nlater:\n\t@test -e ended\n")
+    status, lines = run("run-suites", "--undisturbed=alone", "--alongside=later", "good", cwd=project)
+    assert (status, lines[-1]) == (1, "3 passed, 1 failed, 2 skipped")
+    assert lines[lines.index("== make alone failed, and ended with") + 1] == "the cause"
+
+
 def test_a_first_target_is_made_once_and_its_failure_ends_the_run(project):
     with (project / "Makefile").open("a") as makefile:
         makefile.write("\ngood: once\nonce:\n\t@mkdir made\n")

@@ -8,6 +8,9 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include "agent/carrier/engine_pages.h"
 #include "agent/carrier/rules.h"
 #include "agent/copies/engine_names.h"
@@ -89,10 +92,7 @@ std::string with_client_labels(std::string_view page) {
     if (is_new || sample_value(line) > sample_value(kept))
       kept = series->first + std::string(line.substr(labels_end));
   }
-  std::string text;
-  for (const std::string& line : lines) text.append(line).append("\n");
-  if (!text.empty()) text.pop_back();
-  return text;
+  return fmt::to_string(fmt::join(lines, "\n"));
 }
 
 ClientPort::ClientPort(Services services, Url engine)

@@ -144,7 +144,7 @@ Async<ComponentController::Rendered> ComponentController::render(ComponentPtr co
   if (auto warning = review_worker(completed.spec, completed.spec.backend_framework);
       warning && graph_of(*component) == nullptr)
     result.additions.push_back(*std::move(warning));
-  if (options_.agent_auth.operator_account.empty() && 
+  if (options_.agent_auth.operator_account.empty() &&
       agent_role(completed.spec) != AgentRole::kNone)
     result.additions.push_back(
         {.reason = "AgentAuthUnavailable",

@@ -2,6 +2,7 @@
 #include "local/node/shared_loopback.h"
 
 #include "base/text/ascii.h"
+#include "kinds/worker/client_port.h"
 
 namespace dynamod::node {
 
@@ -28,7 +29,7 @@ void replace_host_in_text(std::string& text, std::string_view flag, std::string_
 void separate_loopback(std::vector<std::string>& command, const kube::ObjectMeta& pod,
                        std::string_view pod_ip) {
   if (pod.annotation("dynamod.dev/gateway") != "true" &&
-      pod.annotation("dynamod.dev/client-port").empty())
+      pod.annotation(kinds::kClientPortAnnotation).empty())
     return;
   bool follows_flag = false;
   for (std::string& word : command) {

@@ -24,7 +24,8 @@ struct FrontendIngress {
 
 // Whose tokens the agents require.
 struct AgentAuthOptions {
-  std::string operator_account = {};  // NAMESPACE/NAME; "": the operator has no tokens, so none do
+  // It is NAMESPACE/NAME. Without it, agents take loads only from loopback.
+  std::string operator_account = {};
 };
 
 // What pods must respect on this cluster.

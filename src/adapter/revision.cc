@@ -24,7 +24,7 @@ std::string revision_of(lora::SourceScheme scheme, const Snapshot& snapshot) {
     if (version.empty()) return "";
     // The version of a local file ends with its inode, which differs between machines.
     if (scheme == lora::SourceScheme::kFile) version = version.substr(0, version.rfind('-'));
-    lines.push_back(fmt::format("{}\t{}\t{}\n", file.name, file.size, version));
+    lines.push_back(fmt::format("{}\t{}\t{}{}\n", file.name, file.size, version, file.sample));
   }
   std::ranges::sort(lines);
   std::string text;

@@ -1,7 +1,8 @@
 // Revisions and fingerprints. A revision names one version of a source; all workers compute the
 // same one, usually from a listing alone. Revisions are stored in the status of models, so their
-// values must not change between releases. A fingerprint is the key under which the cache finds
-// content before its digest is known. Pure.
+// values must not change between releases. Only an adapter's directory is exempt, because a load
+// takes it under any revision. A fingerprint is the key under which the cache finds content before
+// its digest is known. Pure.
 #pragma once
 
 #include <optional>
@@ -31,8 +32,8 @@ struct Pin {
 };
 
 // Returns the source's own revision, such as the hub's commit, or else a hash of the files' names,
-// sizes, and ETags or modification times. If there are none, it returns "", and the caller must
-// download the files and use content_revision().
+// sizes, and ETags or modification times and samples. If there are none, it returns "", and the
+// caller must download the files and use content_revision().
 [[nodiscard]] std::string revision_of(lora::SourceScheme scheme, const Snapshot& snapshot);
 [[nodiscard]] std::string content_revision(std::string_view digest);
 

@@ -1,6 +1,8 @@
 // Resolving a source, and fetching exactly the resolved revision, at every kind of source.
 #include "adapter/revision.h"
 
+#include <filesystem>
+
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -133,6 +135,23 @@ TEST_F(RevisionTest, OnlyTheFirstLoadOfADirectoryTakesFilesOfAnotherRevision) {
       .revision = revision, .owner = "another", .known_digest = "sha256:" + first->adapter.digest};
   EXPECT_THAT(answer(loop.await(store->fetch(uri, later, std::make_shared<Watch>()))),
               StartsWith("SourceChanged"));
+}
+
+TEST_F(RevisionTest, ADirectorysRevisionDependsOnItsBytesAlsoIfSizesAndTimesAreFixed) {
+  const auto revision_with = [this](const std::string& name, const TestAdapter& adapter) {
+    const std::string directory = folder.path() + "/" + name;
+    write_adapter(directory, adapter);
+    for (const auto& file : std::filesystem::directory_iterator(directory))
+      std::filesystem::last_write_time(file, std::filesystem::file_time_type());
+    return resolve("file://" + directory).value().revision;
+  };
+  for (const unsigned rank : {2U, 1'000U, 1'025U, 10'000U}) {
+    const std::string first = revision_with("a", {.rank = rank, .extra = R"(,"revision":"1")"});
+    EXPECT_EQ(revision_with("copy", {.rank = rank, .extra = R"(,"revision":"1")"}), first);
+    EXPECT_NE(revision_with("a", {.rank = rank, .extra = R"(,"revision":"2")"}), first);
+    EXPECT_NE(revision_with("a", {.rank = rank, .content = '\2', .extra = R"(,"revision":"1")"}),
+              first);
+  }
 }
 
 TEST_F(RevisionTest, ARequiredDigestIsFoundUnderAnyRevisionAndNothingElseIs) {

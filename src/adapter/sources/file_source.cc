@@ -14,6 +14,7 @@
 #include "adapter/sources/confined_tree.h"
 #include "adapter/verify/inspect.h"
 #include "adapter/verify/template_files.h"
+#include "base/text/hash.h"
 
 namespace dynamod::adapter {
 
@@ -39,6 +40,29 @@ Result<SourceFile> describe(const ConfinedTree& tree, const std::string& path,
                                            std::chrono::milliseconds(status.st_ctim.tv_nsec / 1'000'000))};
 }
 
+// Training changes every tensor, so four parts tell versions apart. They cover a small file whole.
+Result<std::string> sample_of(const ConfinedTree& tree, const SourceFile& file) {
+  constexpr std::uint64_t kSampleParts = 4;
+  constexpr std::uint64_t kSamplePartBytes = 16 << 10;
+  TRY(const DiskFile opened, tree.open(file.locator));
+  const std::uint64_t parts = file.size > kSampleParts * kSamplePartBytes ? kSampleParts : 1;
+  const std::uint64_t part_bytes = parts == 1 ? file.size : kSamplePartBytes;
+  std::string bytes;
+  for (std::uint64_t part = 1; part <= parts; ++part) {
+    TRY(const std::string read, opened.read((file.size * part / parts) - part_bytes, part_bytes));
+    bytes += read;
+  }
+  return sha256_hex(bytes);
+}
+
+// A file that cannot be read is still listed, so that it fails one update and not the whole source.
+Result<SourceFile> describe_with_sample(const ConfinedTree& tree, const std::string& path,
+                                        const std::string& name) {
+  TRY(SourceFile file, describe(tree, path, name));
+  file.sample = sample_of(tree, file).value_or("");
+  return file;
+}
+
 bool has_archive_content(const ConfinedTree& tree, const std::string& path) {
   const Result<DiskFile> file = tree.open(path);
   return file && starts_like_archive(file->read(0, kArchiveStartBytes).value_or(""));
@@ -51,11 +75,12 @@ Result<Snapshot> look_at(const ConfinedTree& tree, const std::string& folder) {
     return fail(Error::Kind::kNotFound, fmt::format("Local LoRA not found: file://{}", folder));
   }
   if (S_ISREG(found->st_mode) && is_archive_name(folder)) {
-    TRY(SourceFile archive, describe(tree, folder, folder.substr(folder.rfind('/') + 1)));
+    TRY(SourceFile archive,
+        describe_with_sample(tree, folder, folder.substr(folder.rfind('/') + 1)));
     return Snapshot{.form = Snapshot::Form::kArchive, .files = {std::move(archive)}};
   }
   if (S_ISREG(found->st_mode) && has_archive_content(tree, folder)) {
-    TRY(SourceFile archive, describe(tree, folder, std::string(kUnnamedArchive)));
+    TRY(SourceFile archive, describe_with_sample(tree, folder, std::string(kUnnamedArchive)));
     return Snapshot{.form = Snapshot::Form::kArchive, .files = {std::move(archive)}};
   }
   if (!S_ISDIR(found->st_mode)) {
@@ -73,7 +98,7 @@ Result<Snapshot> look_at(const ConfinedTree& tree, const std::string& folder) {
       if (auto file = describe(tree, folder + "/" + name, name)) snapshot.chat_template = *std::move(file);
     }
     if (!is_adapter_file(name)) continue;
-    TRY(snapshot.files.emplace_back(), describe(tree, folder + "/" + name, name));
+    TRY(snapshot.files.emplace_back(), describe_with_sample(tree, folder + "/" + name, name));
   }
   // The errors name no other file: a model's author reads them, and may not read this directory.
   if (!has_file(snapshot.files, kAdapterConfigFile)) {

@@ -48,6 +48,9 @@ struct SourceFile {
   // Of a local file: its ctime, which a writer cannot set back. Only the cache compares it, because
   // a change of owner or mode must not make another revision.
   std::string changed_at = {};
+  // Of an adapter's local file: a hash of some of its bytes. It is part of the revision, because
+  // build tools give different files the same modification time.
+  std::string sample = {};
   // When it was written, and when that was reported, both by the store's clock. Either may be
   // unknown. They only tell whether an upload has ended; see adapter/listing.h.
   std::optional<WallTime> written_at = {};

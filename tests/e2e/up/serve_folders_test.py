@@ -78,6 +78,22 @@ def test_a_link_gives_a_key_only_what_its_models_cover(served):  # noqa: F811
     assert served.ask("my/sales/borrowed", "all") == secret
 
 
+@pytest.mark.costly
+@pytest.mark.usefixtures("vllm_runtime")
+def test_a_link_that_moves_to_files_of_the_same_size_and_time_is_followed(served):  # noqa: F811
+    first, second = served.save("own/v1"), served.save("own/v2", seed=2)
+    for file in served.folder.glob("own/v?/*"):
+        os.utime(file, (1, 1))
+    link = served.folder / "own/latest"
+    link.symlink_to("v1")
+    served.serve("base", "--adapters-from=my/=own")
+    assert served.ask("my/latest") == first
+
+    link.with_name("next").symlink_to("v2")
+    link.with_name("next").replace(link)
+    eventually(lambda: served.ask("my/latest") == second, "the new weights")
+
+
 @pytest.mark.usefixtures("vllm_runtime")
 def test_the_engine_ends_and_a_name_in_a_folder_wakes_it_unless_serve_ends(served):  # noqa: F811
     served.before_engine("while [ -e slow ]; do touch waiting; sleep 0.1; done")

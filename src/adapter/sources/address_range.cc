@@ -28,6 +28,18 @@ constexpr auto kRestrictedRanges = std::to_array<std::string_view>({
     "fd00:c1::a9fe:a9fe",  // Oracle Cloud
 });
 
+// Clusters give these addresses to their nodes, pods and Services.
+constexpr auto kPrivateRanges = std::to_array<std::string_view>({
+    "10.0.0.0/8",
+    "172.16.0.0/12",
+    "192.168.0.0/16",
+    "100.64.0.0/10",
+    "198.18.0.0/15",
+    "240.0.0.0/4",
+    "fc00::/7",
+    "fec0::/10",
+});
+
 bool range_contains(const AddressRange& range, const AddressRange& address) {
   for (unsigned bit = 0; bit < range.bits; ++bit) {
     if (((range.bytes[bit / 8] ^ address.bytes[bit / 8]) & (0x80U >> (bit % 8))) != 0) return false;
@@ -66,7 +78,8 @@ Result<AddressRange> parse_address_range(std::string_view text) {
   return range;
 }
 
-bool is_permitted_address(std::string_view address, std::span<const AddressRange> allowed) {
+bool is_permitted_address(std::string_view address, std::span<const AddressRange> allowed,
+                          PrivateNetworks networks) {
   const auto parsed = parse_address_range(address);
   if (!parsed) return false;
   const AddressRange target = without_nat64(*parsed);
@@ -76,9 +89,13 @@ bool is_permitted_address(std::string_view address, std::span<const AddressRange
   const auto allows = [&](const AddressRange& range) {
     return has_target(range) || range_contains(range, *parsed);
   };
+  const auto is_outside = [&has_target](std::span<const std::string_view> ranges) {
+    return std::ranges::none_of(ranges, has_target,
+                                [](std::string_view text) { return *parse_address_range(text); });
+  };
   return std::ranges::any_of(allowed, allows) ||
-         std::ranges::none_of(kRestrictedRanges, has_target,
-                              [](std::string_view text) { return *parse_address_range(text); });
+         (is_outside(kRestrictedRanges) &&
+          (networks == PrivateNetworks::kPermitted || is_outside(kPrivateRanges)));
 }
 
 }  // namespace dynamod::adapter

@@ -22,9 +22,12 @@ struct AddressRange {
 // "10.0.0.0/8", "fe80::/10", or one address. Error kInvalid.
 [[nodiscard]] Result<AddressRange> parse_address_range(std::string_view text);
 
+enum class PrivateNetworks : std::uint8_t { kPermitted, kRestricted };
+
 // False for loopback, link-local, unspecified and cloud metadata addresses outside `allowed`, and
 // for text that is no address.
 [[nodiscard]] bool is_permitted_address(std::string_view address,
-                                        std::span<const AddressRange> allowed);
+                                        std::span<const AddressRange> allowed,
+                                        PrivateNetworks networks = PrivateNetworks::kPermitted);
 
 }  // namespace dynamod::adapter

@@ -44,6 +44,15 @@ TEST(AddressRange, PermitsPublicAndPrivateNetworks) {
   }
 }
 
+TEST(AddressRange, TellsPrivateNetworksFromTheirPublicNeighbours) {
+  for (const char* address : {"10.0.0.1", "172.16.0.1", "172.31.255.255", "192.168.1.1",
+                              "100.64.0.1", "fd00::1", "::ffff:10.0.0.1", "64:ff9b::10.0.0.1"})
+    EXPECT_FALSE(is_permitted_address(address, {}, PrivateNetworks::kRestricted)) << address;
+  for (const char* address : {"11.0.0.1", "172.15.255.255", "172.32.0.1", "192.169.0.1",
+                              "100.128.0.1", "2001:db8::1", "64:ff9b::192.0.2.1"})
+    EXPECT_TRUE(is_permitted_address(address, {}, PrivateNetworks::kRestricted)) << address;
+}
+
 TEST(AddressRange, AnAllowedRangeLiftsOnlyItself) {
   const std::vector allowed = {*parse_address_range("169.254.16.0/20"),
                                *parse_address_range("::1")};

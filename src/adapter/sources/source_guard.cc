@@ -21,6 +21,11 @@ constexpr std::string_view kAddressRefusal =
     "sources may not reach loopback, link-local or metadata addresses: use another host, or ask "
     "an administrator to set the agent's --allow-address";
 
+constexpr std::string_view kPrivateAddressRefusal =
+    "sources may not reach private, loopback, link-local or metadata addresses: use another host, "
+    "or ask an administrator to name a private one in the source policy, or to set the agent's "
+    "--allow-address";
+
 // Only the model's own list may have inner prefixes.
 constexpr std::string_view kWithinRule = "spec.source.within";
 
@@ -64,16 +69,20 @@ class SourceGuard::GuardedTransport final : public http::Transport {
     } else if (scheme_ == lora::SourceScheme::kHf) {
       CO_CHECK(check_repository(described_repository(peer.target)));
     }
+    const PrivateNetworks networks = private_networks(peer);
     if (is_restricted(peer)) {
-      options.permits_address = [allowed = guard_.allowed_addresses_](std::string_view address) {
-        return is_permitted_address(address, allowed);
+      options.permits_address = [networks,
+                                 allowed = guard_.allowed_addresses_](std::string_view address) {
+        return is_permitted_address(address, allowed, networks);
       };
     }
     auto response = co_await inner_.send(peer, std::move(request), std::move(options));
     if (response) {
       remember_redirect(peer, response->headers.get("Location"));
     } else if (response.error().kind == Error::Kind::kForbidden) {
-      response = fail_forbidden(Error::Cause::kRule, std::string(kAddressRefusal));
+      const bool is_stricter = networks == PrivateNetworks::kRestricted;
+      response = fail_forbidden(
+          Error::Cause::kRule, std::string(is_stricter ? kPrivateAddressRefusal : kAddressRefusal));
     }
     co_return response;
   }
@@ -99,6 +108,18 @@ class SourceGuard::GuardedTransport final : public http::Transport {
   [[nodiscard]] bool is_named_by_a_prefix(const Url& peer) const {
     return (peer.host == "localhost" || parse_address_range(peer.host)) &&
            std::ranges::count(guard_.named_servers_, lora::prefix_server(peer.origin())) > 0;
+  }
+
+  // A model's author writes spec.source.within, so that list names no server.
+  [[nodiscard]] PrivateNetworks private_networks(const Url& peer) const {
+    const auto names_peer = [server = lora::prefix_server(peer.origin())](const AllowList& list) {
+      return list.rule != kWithinRule &&
+             std::ranges::count(list.prefixes, server, lora::prefix_server) > 0;
+    };
+    return is_web() && guard_.restricts_private_networks_ &&
+                   std::ranges::none_of(guard_.lists_, names_peer)
+               ? PrivateNetworks::kRestricted
+               : PrivateNetworks::kPermitted;
   }
 
   [[nodiscard]] bool is_restricted(const Url& peer) const {
@@ -130,6 +151,10 @@ SourceGuard::SourceGuard(const SourceRestrictions& agent, const lora::SourceTerm
     : has_secret_(!terms.secret.empty()),
       restricts_addresses_(agent.any() || !terms.allowed.empty() || has_secret_),
       allowed_addresses_(agent.allowed_addresses) {
+  // An agent that may reach loopback runs on its user's own machine.
+  restricts_private_networks_ =
+      !terms.allowed.empty() ||
+      (agent.restrict_addresses && !is_permitted_address("127.0.0.1", allowed_addresses_));
   if (!agent.prefixes.empty()) lists_.push_back({"the agent's --allow-source", agent.prefixes});
   if (!terms.allowed.empty()) lists_.push_back({"the source policy", terms.allowed});
   if (!terms.within.empty()) lists_.push_back({kWithinRule, terms.within});

@@ -46,7 +46,8 @@ class SourceGuard {
   [[nodiscard]] Result<> check(std::string_view uri) const;
 
   // The transport for a source of `scheme`; `inner` outlives it, and it outlives its calls.
-  //   http, https         every request must pass check() and the address rule
+  //   http, https         every request must pass check() and the address rule, which on a cluster
+  //                       also covers the private addresses of servers that no list names
   //   oci, or a Secret    every request must pass the address rule
   //   otherwise           the endpoint is the agent's own; the rule binds where it redirects to
   // The agent's own requests for credentials, such as to a metadata service, must not use it.
@@ -62,6 +63,7 @@ class SourceGuard {
   std::vector<AllowList> lists_;
   bool has_secret_ = false;
   bool restricts_addresses_ = false;
+  bool restricts_private_networks_ = false;
   std::vector<AddressRange> allowed_addresses_;
   // Lists the servers of the prefixes that can lift the address rule.
   std::vector<std::string> named_servers_;

@@ -134,6 +134,51 @@ TEST_F(GuardedWeb, EachRestrictionTurnsOnTheAddressRule) {
   EXPECT_EQ(net_.calls(kMetadata) + net_.calls(kLoopback), 0);
 }
 
+TEST_F(GuardedWeb, AUrlReachesAPrivateAddressOnlyIfAnAdministratorNamesItsServer) {
+  using enum lora::SourceScheme;
+  net_.listen("10.0.0.5:80", server_);
+  net_.set_name("store.test", {"10.0.0.5"});
+  const SourceRestrictions cluster{.restrict_addresses = true};
+  const auto allowing = [](const char* range) {
+    return SourceRestrictions{.restrict_addresses = true,
+                              .allowed_addresses = {*parse_address_range(range)}};
+  };
+
+  struct Case {
+    const char* what;
+    SourceRestrictions agent;
+    lora::SourceTerms terms;
+    lora::SourceScheme scheme;
+    bool is_reached;
+  };
+
+  const std::vector<Case> cases = {
+      {"a scheme", cluster, {.allowed = {"http://"}}, kHttp, false},
+      {"no list", cluster, {}, kHttp, false},
+      {"another host", cluster, {.allowed = {"http://", "http://models.test"}}, kHttp, false},
+      {"another port", cluster, {.allowed = {"http://", "http://store.test:81"}}, kHttp, false},
+      {"the author", cluster, {.within = {"http://store.test", "http://models.test"}}, kHttp, false},
+      {"a Secret", cluster, {.secret = "s", .allowed = {"http://"}}, kHttp, false},
+      {"the policy", cluster, {.allowed = {"http://", "http://Store.test/a"}}, kHttp, true},
+      {"the agent", {.prefixes = {"http://", "http://store.test"}}, {.allowed = {"http://"}}, kHttp, true},
+      {"a range", allowing("10.0.0.0/24"), {.allowed = {"http://"}}, kHttp, true},
+      {"one machine", allowing("127.0.0.0/8"), {}, kHttp, true},
+      {"a policy there", allowing("127.0.0.0/8"), {.allowed = {"http://"}}, kHttp, false},
+      {"a bucket", cluster, {.allowed = {"s3://"}}, kS3, true},
+      {"a Secret's endpoint", cluster, {.secret = "s", .allowed = {"s3://"}}, kS3, true},
+      {"a registry", cluster, {.allowed = {"oci://"}}, kOci, true},
+      {"a mirror of the hub", cluster, {.allowed = {"hf://"}}, kHf, true}};
+  for (const Case& one : cases) {
+    guard(one.agent, one.terms, one.scheme);
+    EXPECT_EQ(get("http://models.test/a"), "") << one.what;
+    for (const char* url : {"http://store.test/a", "http://models.test/a?to=http://store.test/a"}) {
+      const std::string refusal = get(url);
+      EXPECT_EQ(refusal.empty(), one.is_reached) << one.what << ": " << url;
+      EXPECT_EQ(refusal.contains("in the source policy"), !one.is_reached) << refusal;
+    }
+  }
+}
+
 TEST_F(GuardedWeb, AnAllowedNameThatIsReboundIsRefused) {
   guard({}, {.allowed = {"http://models.test"}});
   EXPECT_EQ(get("http://models.test/a"), "");

@@ -57,7 +57,7 @@ struct TrainerCall {
   std::string digest = {};  // "" if the trainer requires none
 
   [[nodiscard]] std::string publisher() const {
-    return tenant ? tenant->name : std::string(kKeylessPublisher);
+    return tenant ? tenant->identity : std::string(kKeylessPublisher);
   }
 };
 

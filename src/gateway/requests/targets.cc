@@ -21,7 +21,7 @@ bool is_starting(BaseWorkers& base, SteadyTime now) {
 
 bool may_use(const Tenant* tenant, const Target& target) {
   if (tenant == nullptr || !tenant->is_named) return true;
-  if (target.model && tenant->publish && target.model->publisher == tenant->name) return true;
+  if (target.model && tenant->publish && target.model->publisher == tenant->identity) return true;
   if (const ModelPtr& model = target.model)
     return tenant->access.allows_reach(model->name, model->labels, model->reach);
   return tenant->access.allows_base(target.base->name());

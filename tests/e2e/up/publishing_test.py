@@ -210,6 +210,28 @@ def test_a_tenant_stays_within_its_names_and_prefixes(fleet, web):
     assert fleet.load("acme/3", own / "good", key="a").status == 200
 
 
+def test_a_new_tenant_does_not_inherit_the_models_of_a_deleted_one_of_its_name(fleet):
+    file = fleet.folder / "keys.yaml"
+    keys = json.loads(file.read_text())
+
+    def give_name_to(key):
+        rights = {"models": ["reused/*"], "from": [str(fleet.run)]}
+        tenant = {"name": "reused", "id": key, "keys": [key], "models": [BASE], "publish": rights}
+        file.with_suffix(".new").write_text(json.dumps(keys | {"tenants": [*keys["tenants"], tenant]}))
+        file.with_suffix(".new").replace(file)
+        eventually(lambda: fleet.served("none", key=key) == "404", "the new key")
+
+    digest = save(fleet.run / "reused", 1)
+    give_name_to("first")
+    assert fleet.load("reused/x", fleet.run / "reused", key="first").status == 200
+    assert fleet.served("reused/x", key="first") == digest
+    give_name_to("second")
+    assert fleet.served("reused/x", key="second") == "404"
+    assert code(fleet.load("reused/x", fleet.run / "reused", key="second")) == (409, "name_taken")
+    assert fleet.unload("reused/x", key="second").status == 404
+    assert fleet.served("reused/x") == digest
+
+
 def test_the_prefix_also_binds_the_operators_loads(fleet):
     save(fleet.run / "outside", 1)
     (fleet.run / "inside").mkdir()

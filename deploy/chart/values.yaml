@@ -44,6 +44,7 @@ networkPolicy:
   namespaces: []  # Each gets NetworkPolicies, and must exist.
   systemPorts: {first: 9090, last: 9091}
   # Peers that may reach the system ports beside the operator and the namespace's gateways and frontends.
+  # In every namespace, they may also reach the frontends of graphs with API keys.
   scrapers: []
   # Peers that may reach all other ports: by default every pod of the workers' namespace.
   clients: [{podSelector: {}}]

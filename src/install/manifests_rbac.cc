@@ -90,6 +90,7 @@ json::array graph_rules() {
       rule(graph::kInferencePools, {"create", "patch", "delete"}),
       rule(graph::kDisruptionBudgets, {"get", "list", "watch", "create", "patch", "delete"}),
       rule(graph::kIngresses, {"get", "list", "watch", "create", "patch", "delete"}),
+      rule(graph::kNetworkPolicies, {"get", "list", "watch", "create", "patch", "delete"}),
       // OwnerReferencesPermissionEnforcement requires "delete" to add an owner to a shared object.
       rule(graph::kServiceAccounts, {"get", "list", "watch", "create", "patch", "delete"}),
       rule(graph::kRoles, {"get", "list", "watch", "create", "patch", "delete"}),

@@ -66,6 +66,9 @@ spec:
         {{- if .Values.sourcePolicy }}
         - --source-policy=/dynamod/source-policy/policy.yaml
         {{- end }}
+        {{- with (.Values.networkPolicy | default dict).scrapers }}
+        - {{ print "--scrapers=" (toJson .) | quote }}
+        {{- end }}
         {{- range $name, $value := omit $operator "leaderElect" "metricsBindAddress" "healthProbeBindAddress"
           "agentImage" "webhookBindAddress" "drainDelay" "controllers" }}
         {{- if $value }}

@@ -1,6 +1,7 @@
 // The flags, one line each.
 #include "cli/services/operator_options.h"
 
+#include <algorithm>
 #include <charconv>
 
 #include "cli/framework/flags.h"
@@ -22,6 +23,21 @@ void add_port(Command& command, const std::string& flag, std::optional<std::uint
     return {};
   };
   add_flag(command, flag, std::move(set), help);
+}
+
+void add_scrapers_flag(Command& command, json::array& target) {
+  auto set = [&target](const std::string& text) -> Result<> {
+    const Result<json::value> peers = decode_json(text);
+    if (!peers || !peers->is_array() ||
+        !std::ranges::all_of(peers->get_array(), &json::value::is_object)) {
+      return fail(Error::Kind::kInvalid,
+                  R"(write a JSON list of a NetworkPolicy's peers, such as [{"podSelector":{}}])");
+    }
+    target = peers->get_array();
+    return {};
+  };
+  add_flag(command, "scrapers", std::move(set),
+           "JSON list of the NetworkPolicy peers that may call the frontend of a graph with keys");
 }
 
 void add_switch(Command& command, const std::string& flag, LeaderElect& target,
@@ -97,8 +113,8 @@ void add_operator_flags(Command& command, OperatorOptions& options) {
            "the host of such an Ingress is GRAPH.SUFFIX; default: GRAPH.local");
   add_flag(command, "ingress-tls-secret", options.ingress_tls_secret,
            "TLS Secret for such an Ingress, in the graph's namespace");
-  add_flag(command, "agent-image", options.agent_image,
-           "image of the agent that the annotation dynamod.dev/agent: inject adds");
+  add_scrapers_flag(command, options.scrapers);
+  add_flag(command, "agent-image", options.agent_image, "image of the agents and gateways of graphs");
   add_flag(command, "service-account", options.service_account,
            "the operator's own ServiceAccount, whose tokens it presents to agents");
   add_agent_auth_flag(command);

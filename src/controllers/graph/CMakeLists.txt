@@ -22,7 +22,7 @@ dynamod_layer(controllers/graph
     render/disruption_budget.cc render/dynamo_settings.cc status/outdated_pods.cc
     apply/extensions.cc picker/endpoint_picker.cc workload/leader_worker_set.cc workload/workload.cc
     weights/base_weights_change.cc weights/weights_choice.cc weights/weights_engine.cc weights/weights_pod.cc weights/weights_rollout.cc
-    idle/idle_review.cc
+    idle/idle_review.cc gateway/frontend_guard.cc generations/overlap.cc injection/default_agent.cc
   TESTS
     injection/injection_test.cc gateway/gateway_applier_test.cc gateway/render_gateway_test.cc
     graph_operator_test.cc operator_fixture.cc apply/documents_test.cc apply/restart_test.cc apply/upkeep_test.cc
@@ -32,7 +32,7 @@ dynamod_layer(controllers/graph
     admission/pod_rules_test.cc injection/platform_test.cc injection/planned_stop_test.cc
     multinode/group_templates_test.cc multinode/real_shell_test.cc
     workload/workload_test.cc render/dynamo_settings_test.cc day_two_test.cc weights/weights_test.cc weights/base_weights_change_test.cc
-    idle/idle_review_test.cc
+    idle/idle_review_test.cc gateway/frontend_guard_test.cc injection/default_agent_test.cc
     idle/demand_watch_test.cc idle/idle_step_test.cc idle/role_start_test.cc
   TEST_USES local/apiserver testing
   TEST_LIBRARIES rapidcheck)

@@ -10,6 +10,7 @@
 #include "controllers/graph/apply/ownership.h"
 #include "controllers/graph/generations/observed_workers.h"
 #include "controllers/graph/injection/agent_role.h"
+#include "controllers/graph/injection/default_agent.h"
 #include "controllers/graph/render/accounts.h"
 #include "controllers/graph/render/render_component.h"
 #include "controllers/graph/status/outdated_pods.h"
@@ -137,21 +138,6 @@ Async<ComponentController::Rendered> ComponentController::render(ComponentPtr co
     const kube::Verdict verdict = kinds::validate_component_deployment(*component);
     if (!verdict.ok()) co_return fail(Error::Kind::kInvalid, kube::problems_text(verdict.problems));
   }
-  DynamoComponentDeployment completed = *component;
-  inherit_weights(completed.spec, completed.metadata);
-  // A graph has completed its components already.
-  result.additions = complete_worker(completed.spec, completed.spec.backend_framework);
-  if (auto warning = review_worker(completed.spec, completed.spec.backend_framework);
-      warning && graph_of(*component) == nullptr)
-    result.additions.push_back(*std::move(warning));
-  if (options_.agent_auth.operator_account.empty() &&
-      agent_role(completed.spec) != AgentRole::kNone)
-    result.additions.push_back(
-        {.reason = "AgentAuthUnavailable",
-         .message = "its agents take loads only from loopback, because the operator has no "
-                    "--service-account: apply the current `dynamod manifests` or chart, then "
-                    "restart the graph",
-         .is_warning = true});
   RenderOptions options = options_;
   CO_TRY(options.platform, co_await find_platform());
   const PodSource source = source_of(*component);
@@ -159,6 +145,27 @@ Async<ComponentController::Rendered> ComponentController::render(ComponentPtr co
   if (component->spec.multinode) CO_CHECK(co_await children.watch_extension(kLeaderWorkerSets));
   result.workload = workload_key(*component, children.sets_of(component->metadata));
   const ChildPtr live = children.find(workload_type(component->spec), result.workload);
+  DynamoComponentDeployment completed = *component;
+  inherit_weights(completed.spec, completed.metadata);
+  // A graph has completed its components already.
+  result.additions = complete_worker(completed.spec, completed.spec.backend_framework);
+  // Pods that stay without an agent also keep their Service.
+  const bool keeps_pods = live && is_made_from(*live, source);
+  if (options_.agent_auth.has_tokens() &&
+      (!keeps_pods || live->metadata.annotations.contains(kAgent))) {
+    auto added = add_default_agent(completed.spec, completed.spec.backend_framework);
+    if (added && !keeps_pods) result.additions.push_back(*std::move(added));
+  }
+  if (auto warning = review_worker(completed.spec, completed.spec.backend_framework);
+      warning && graph_of(*component) == nullptr)
+    result.additions.push_back(*std::move(warning));
+  if (!options_.agent_auth.has_tokens() && agent_role(completed.spec) != AgentRole::kNone)
+    result.additions.push_back(
+        {.reason = "AgentAuthUnavailable",
+         .message = "its agents take loads only from loopback, because the operator has no "
+                    "--service-account: apply the current `dynamod manifests` or chart, then "
+                    "restart the graph",
+         .is_warning = true});
   // A workload without an owner comes from a backup, perhaps of another namespace.
   const bool pods_stay = live && live->metadata.annotation(kSource) == source.source &&
                          live->metadata.controller_owner() != nullptr;
@@ -202,6 +209,8 @@ Async<> ComponentController::apply_all(ComponentPtr component, Rendered rendered
   const auto& pods = component->spec.multinode ? children.group_pods : children.pods;
   const auto own_pods = pods.by_index(kByComponent, rendered.workload.text());
   outcome->trouble = pod_trouble(own_pods);
+  if (!agent_trouble(own_pods).empty() && asks_for_no_agent(component->spec))
+    outcome->trouble += "; to do without an agent, " + opt_out_text(component->spec);
   outcome->serving_suffix = serving_suffix(place_of(*component).worker_suffix, own_pods);
   outcome->progress = weights_progress(own_pods);
   if (outcome->deployment) outcome->trouble += stuck_update_remedy(*outcome->deployment, own_pods);

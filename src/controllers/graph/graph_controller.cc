@@ -9,8 +9,10 @@
 #include "controllers/graph/apply/finalizer.h"
 #include "controllers/graph/apply/ownership.h"
 #include "controllers/graph/apply/restart.h"
+#include "controllers/graph/gateway/render_gateway.h"
 #include "controllers/graph/generations/generation_plan.h"
 #include "controllers/graph/generations/handover.h"
+#include "controllers/graph/generations/overlap.h"
 #include "controllers/graph/idle/idle_review.h"
 #include "controllers/graph/picker/endpoint_picker.h"
 #include "controllers/graph/render/disruption_budget.h"
@@ -25,7 +27,7 @@ namespace {
 using kinds::DynamoGraphDeployment;
 
 constexpr Duration kWaitPeriod = std::chrono::seconds(1);  // for a name that is about to be free
-constexpr Duration kInstallationPoll = std::chrono::seconds(5);  // for a missing CRD or permission
+constexpr Duration kInstallationPoll = std::chrono::seconds(5);  // for a CRD, a permission or a name
 constexpr Duration kWarningCheckPeriod = std::chrono::minutes(10);  // for a warning that expires
 
 std::vector<kube::OwnerReference> account_owners(const Caches& caches, const std::string& ns,
@@ -81,6 +83,29 @@ GraphContext context_of(const Caches& caches, const DynamoGraphDeployment& graph
   return context;
 }
 
+// Returns whether a component is new, or gets other pods. Scaling and a takeover are no edits.
+bool is_edited(const GraphPast& past, const RenderedGraph& rendered) {
+  return std::ranges::any_of(rendered.components, [&past](const RenderedComponent& component) {
+    const auto stored = past.chosen.find(component.name);
+    if (stored == past.chosen.end()) return true;
+    const std::string_view source = stored->second->metadata.annotation(kSource);
+    return !source.empty() &&
+           source != text_in(object_at(component.object.object, "metadata.annotations"), kSource);
+  });
+}
+
+// Clients may still call the frontend of a graph that runs unguarded, so that waits for an edit.
+bool guards_frontends(const Caches& caches, const DynamoGraphDeployment& graph,
+                      const GraphPast& past, const GatewayPlan& gateway, bool has_edit) {
+  const ChildPtr live = caches.children.find(kDeployments, gateway.key);
+  const auto is_guarded = [](const auto& chosen) {
+    return chosen.second->metadata.annotations.contains(kBehindGateway);
+  };
+  return needs_frontend_guard(graph) &&
+         (has_edit || !live || !is_made_from(*live, gateway_source(gateway)) ||
+          std::ranges::any_of(past.chosen, is_guarded));
+}
+
 }  // namespace
 
 Async<runtime::Requeue> GraphController::reconcile(kube::ObjectKey key) {
@@ -108,8 +133,7 @@ Async<runtime::Requeue> GraphController::bring_about(GraphPtr graph) {
     const Result<> watched = co_await services_.caches.children.watch_extension(extension);
     if (watched) continue;
     GraphOutcome blocked{.error = watched.error().message};
-    CO_CHECK(co_await report(graph, std::move(blocked)));
-    co_return runtime::Requeue{kInstallationPoll};
+    co_return co_await report_and_poll(graph, std::move(blocked));
   }
   const GraphPast past = look_back(*graph, components_of(services_.caches, *graph));
   const RestartPlan restart = plan_restart(*graph, progress_of(*graph, past));
@@ -129,7 +153,21 @@ Async<runtime::Requeue> GraphController::bring_about(GraphPtr graph) {
     GraphOutcome refused{.invalid = rendered.gateway.error().message};
     co_return co_await report(graph, std::move(refused));
   }
+  const bool has_edit = is_edited(past, rendered);
+  if (observed.is_new && awaits_namesake(services_.caches, *graph))
+    co_return runtime::Requeue{kWaitPeriod};
+  if (has_edit) {
+    GraphOutcome refused{.invalid = find_overlap(services_.caches, *graph, observed, rendered,
+                                                 plan.generation.suffix)};
+    if (!refused.invalid.empty()) co_return co_await report_and_poll(graph, std::move(refused));
+  }
   std::optional<GatewayPlan> gateway = *std::move(rendered.gateway);
+  if (gateway && guards_frontends(services_.caches, *graph, past, *gateway, has_edit)) {
+    const Result<> watched = co_await services_.caches.children.watch_extension(kNetworkPolicies);
+    GraphOutcome blocked{.error = watched ? "" : watched.error().message};
+    if (!watched) co_return co_await report_and_poll(graph, std::move(blocked));
+    guard_frontends(*graph, frontend_callers_, rendered);
+  }
 
   GraphOutcome outcome{.restart = restart.status,
                        .awaits_frontends = plan.delay == GenerationPlan::Delay::kFrontends,
@@ -223,6 +261,10 @@ Async<> GraphController::remove_surplus(GraphPtr graph, const GraphPast* past,
             services_.caches.children.find_owned(kDisruptionBudgets, key, graph->metadata))
       CO_CHECK(co_await services_.applier.remove(kDisruptionBudgets, budget->metadata));
   }
+  const ChildPtr policy = services_.caches.children.find_owned(
+      kNetworkPolicies, frontend_policy_key(graph->metadata.key()), graph->metadata);
+  if (policy && !needs_frontend_guard(*graph))
+    CO_CHECK(co_await services_.applier.remove(kNetworkPolicies, policy->metadata));
   const ChildPtr pool = services_.caches.children.find_owned(
       kInferencePools, pool_key(graph->metadata.key()), graph->metadata);
   if (pool && !has_component_of(*graph, kinds::kEpp))
@@ -271,6 +313,12 @@ Async<runtime::Requeue> GraphController::report(GraphPtr graph, GraphOutcome out
   if (!outcome.foreign.empty())
     record(*graph, runtime::EventType::kWarning, "OwnershipConflict", outcome.foreign);
   co_return runtime::Requeue{};
+}
+
+// No event of the graph's own objects tells when such an obstacle has gone.
+Async<runtime::Requeue> GraphController::report_and_poll(GraphPtr graph, GraphOutcome outcome) {
+  CO_CHECK(co_await report(std::move(graph), std::move(outcome)));
+  co_return runtime::Requeue{kInstallationPoll};
 }
 
 void GraphController::record_idling(const DynamoGraphDeployment& graph, const IdlePlan& plan) {

@@ -5,6 +5,7 @@
 #include "base/context.h"
 #include "controllers/graph/apply/applier.h"
 #include "controllers/graph/apply/past.h"
+#include "controllers/graph/gateway/frontend_guard.h"
 #include "controllers/graph/gateway/gateway_applier.h"
 #include "controllers/graph/generations/observed_workers.h"
 #include "controllers/graph/idle/idle_gauges.h"
@@ -27,8 +28,10 @@ struct ReconcilerServices : Context {
 class GraphController final : public runtime::Reconciler {
  public:
   GraphController(ReconcilerServices services, std::string gateway_image,
-                  kinds::ServingFacts serving_facts, DemandWatch& demand)
+                  FrontendCallers frontend_callers, kinds::ServingFacts serving_facts,
+                  DemandWatch& demand)
       : services_(services),
+        frontend_callers_(std::move(frontend_callers)),
         serving_facts_(std::move(serving_facts)),
         demand_(demand),
         idle_gauges_(services.metrics),
@@ -46,11 +49,13 @@ class GraphController final : public runtime::Reconciler {
   Async<> toggle_marks(Pods pods);
   Async<> remove_surplus(GraphPtr graph, const GraphPast* past, const GraphOutcome* outcome);
   Async<runtime::Requeue> report(GraphPtr graph, GraphOutcome outcome);
+  Async<runtime::Requeue> report_and_poll(GraphPtr graph, GraphOutcome outcome);
   void record_idling(const kinds::DynamoGraphDeployment& graph, const IdlePlan& plan);
   void record(const kinds::DynamoGraphDeployment& graph, runtime::EventType type,
               std::string reason, std::string note);
 
   ReconcilerServices services_;
+  FrontendCallers frontend_callers_;
   kinds::ServingFacts serving_facts_;
   DemandWatch& demand_;
   IdleGauges idle_gauges_;

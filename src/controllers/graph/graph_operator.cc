@@ -35,7 +35,8 @@ GraphOperator::GraphOperator(Services services, GraphOperatorOptions options)
       demand_(services.context(), services.gateways,
               [this](const kube::ObjectKey& graph) { graphs_.queue().add(graph); }),
       graph_reconciler_({services.context(), services.client, services.events, caches_, applier_},
-                        options.agent_image, std::move(options.serving_facts), demand_),
+                        options.agent_image, std::move(options.frontend_callers),
+                        std::move(options.serving_facts), demand_),
       component_reconciler_(
           {services.context(), services.client, services.events, caches_, applier_},
           {.infrastructure = std::move(options.infrastructure),
@@ -101,7 +102,7 @@ Async<> GraphOperator::begin() {
   }
   caches_.children.start();
   for (const kube::ResourceType& extension :
-       {kLeaderWorkerSets, kInferencePools, kDisruptionBudgets})
+       {kLeaderWorkerSets, kInferencePools, kDisruptionBudgets, kNetworkPolicies})
     tasks_.spawn("find " + extension.resource_name(), watch_if_installed(extension));
   co_await caches_.components.wait_synced();
   co_await caches_.adapters.wait_synced();

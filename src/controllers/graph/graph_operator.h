@@ -18,6 +18,7 @@ struct GraphOperatorOptions {
   std::string name_space = {};  // "" is all of them
   InfrastructureEnv infrastructure = {};
   FrontendIngress ingress = {};
+  FrontendCallers frontend_callers = {};
   std::string agent_image = {};
   AgentAuthOptions agent_auth = {};
   bool has_ipv6_pods = false;

@@ -81,6 +81,8 @@ inline constexpr std::string_view kCustomType = "dynamod.dev/type";
 inline constexpr std::string_view kAdopted = "dynamod.dev/adopted-source";
 // On a component with a frontend: its NamespaceScope, unless that is kExact.
 inline constexpr std::string_view kNamespaceScope = "dynamod.dev/namespace-scope";
+// On a frontend's component deployment: the gateway's Service, to which its Ingress leads.
+inline constexpr std::string_view kBehindGateway = "dynamod.dev/behind-gateway";
 // On a worker's component deployment: the suffix of its Dynamo namespace. On a frontend's: a suffix
 // that its pods must see, even if that replaces them.
 inline constexpr std::string_view kWorkerSuffix = "dynamod.dev/worker-suffix";

@@ -45,6 +45,7 @@ GraphOperatorOptions graph_options(const OperatorOptions& flags, ModelOperator& 
   return {.name_space = flags.name_space,
           .infrastructure = render.infrastructure,
           .ingress = render.ingress,
+          .frontend_callers = {flags.operator_namespace, flags.scrapers},
           .agent_image = render.agent_image,
           .agent_auth = render.agent_auth,
           .has_ipv6_pods = flags.has_ipv6_pods,

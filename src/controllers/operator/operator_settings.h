@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "base/document/json.h"
 #include "base/log.h"
 #include "install/install_names.h"
 #include "install/version.h"
@@ -39,6 +40,7 @@ struct OperatorOptions {
   std::string ingress_class;
   std::string ingress_host_suffix;
   std::string ingress_tls_secret;
+  json::array scrapers;          // These peers may call a frontend behind a gateway with keys.
   bool has_ipv6_pods = false;    // no flag: the Service `kubernetes` has the primary IP family
   bool paces_background = true;  // See WorkQueueOptions::background_period. No flag sets it.
   std::string agent_image = default_image();  // beside plain engines in graphs

@@ -65,8 +65,8 @@ struct KeyTable {
        "worker for one](engines.md#what-injection-adds).",
        kSwitch, "false"},
       {"agent", kGraphOrWorker,
-       "`inject` [adds an agent](../plain-engines.md#in-a-graph) to a plain engine; `\"false\"` "
-       "excludes a worker.",
+       "`\"false\"` excludes a worker from [the default agent](engines.md#which-workers-get-an-agent), "
+       "and `inject` adds one to a plain engine that has none.",
        kInject},
       {"weights", kGraphOrWorker,
        "The base DynamoModels that the engine [starts from](../base-weights.md), separated by "
@@ -118,7 +118,8 @@ struct KeyTable {
       {"parked", kState, "Since when `serve` keeps a model without serving it."},
       {"look", kState, "A gateway asks for a look at a followed source."},
       {"publisher", kState,
-       "On a model, the tenant that [published](../publishing.md) it, or `(no key)`."},
+       "On a model, the tenant that [published](../publishing.md) it, as `NAME` or `NAME/ID`, or "
+       "`(no key)`."},
       {"used-at", kState,
        "When a model was last published or, with `--publish-expiry` or in a folder, last used."},
       {"last-call", kState,
@@ -190,6 +191,9 @@ struct KeyTable {
       {"awaits-generations", kState,
        "On a component deployment: its graph gets worker generations once its workers run "
        "Dynamo's own programs."},
+      {"behind-gateway", kState,
+       "On a frontend's component deployment: the Service of the gateway with keys, to which its "
+       "Ingress leads."},
       {"namespace-scope", kState,
        "On a frontend's pod: that it needs [a namespace "
        "prefix](dynamographdeployment.md#dynamos-settings)."},

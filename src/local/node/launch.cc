@@ -8,11 +8,13 @@
 
 #include "base/document/json_fields.h"
 #include "base/text/url.h"
+#include "kinds/names.h"
 #include "kube/quantity.h"
 #include "local/node/engine_hook.h"
 #include "local/node/gpu_pool.h"
 #include "local/node/shared_loopback.h"
 #include "local/node/shared_ports.h"
+#include "protocol/engines/engine_environment.h"
 #include "protocol/placement/agent_token.h"
 #include "protocol/weights/pod_contract.h"
 
@@ -203,6 +205,13 @@ Variables Launcher::given_variables(const PodObject& pod, const ContainerSpec& c
                                     const std::string& gpus) const {
   Variables variables = image_variables(
       find_mapping(options_.images, container.image, services_.files), options_.machine_variables);
+  // An image map gives a worker its store's settings, which a manifest would share with the agent.
+  const ImageMapping* worker =
+      find_mapping(options_.images, string_at(pod.spec, "containers[0].image"), services_.files);
+  if (container.name == kinds::kAgentContainer && worker != nullptr) {
+    for (const auto& [name, value] : worker->variables)
+      variables.emplace(std::string(engines::kEngineVariablePrefix) + name, value);
+  }
   const std::string port = std::to_string(options_.api_port);
   const std::string address = "tcp://" + join_host_port(options_.api_host, options_.api_port);
   variables["HOSTNAME"] = pod.metadata.name;

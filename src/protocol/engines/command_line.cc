@@ -234,6 +234,7 @@ void read_image_version(std::string_view image, CommandLine& line) {
   const std::string_view name = image.substr(0, image.find('@'));
   const std::size_t colon = name.find(':', name.rfind('/') + 1);
   if (history.image.empty() || !name.substr(0, colon).ends_with(history.image)) return;
+  line.has_own_image = true;
   const std::string_view tag = colon == std::string_view::npos ? "" : name.substr(colon + 1);
   line.version = parse_engine_version(tag);
   line.is_version_pinned = line.version.has_value();

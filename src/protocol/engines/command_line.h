@@ -45,6 +45,7 @@ struct CommandLine {
   // the newest known version, and is not pinned.
   std::optional<EngineVersion> version = {};
   bool is_version_pinned = false;
+  bool has_own_image = false;  // The image is the engine's official one, whatever its tag.
 
   // Whether an option that is not given has its default.
   [[nodiscard]] bool is_complete() const {

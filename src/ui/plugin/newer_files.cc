@@ -89,7 +89,12 @@ Task<std::set<std::string>> find_newer_files(adapter::Source* directories,
     const Result<adapter::Snapshot> listed = co_await directories->look(*uri);
     if (!listed || were_proposed(model, *listed)) continue;
     const std::string last_read = kinds::last_seen(model).revision;
-    if (adapter::revision_of(uri->scheme, *listed) == last_read) continue;
+    // Stored revisions of format 6 and earlier cover no samples.
+    adapter::Snapshot unsampled = *listed;
+    for (adapter::SourceFile& file : unsampled.files) file.sample.clear();
+    if (adapter::revision_of(uri->scheme, *listed) == last_read ||
+        adapter::revision_of(uri->scheme, unsampled) == last_read)
+      continue;
     std::uint64_t size_bytes = 0;
     for (const adapter::SourceFile& file : listed->files) size_bytes += file.size;
     if (listed->form != adapter::Snapshot::Form::kFiles || size_bytes > hashed_bytes_max) {

@@ -67,8 +67,8 @@ class Fleet(CopyingFleet):
 
     def is_on_a_disk(self, files):
         with suppress(FileNotFoundError):
-            configs = self.data.glob("node/**/adapter_config.json")
-            return any(path.read_bytes() == files["adapter_config.json"] for path in configs)
+            copies = self.data.glob("node/**/adapter_model.safetensors")
+            return any(path.read_bytes() == files["adapter_model.safetensors"] for path in copies)
         return True  # A copy has just been removed, so the caller must look again.
 
     def has_replaced(self, old):

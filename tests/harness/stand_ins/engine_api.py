@@ -5,6 +5,7 @@ The scripts beside this file run in pods and images, so it imports only the stan
 
 import itertools
 import json
+import os
 import socket
 import sys
 from collections.abc import Iterable
@@ -99,7 +100,10 @@ class _Handler(BaseHTTPRequestHandler):
         if self.path == "/v1/realtime":
             return self._echo()
         body = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))) or "{}")
-        if (reply := self.server.respond(self.command, self.path, body)) is None:
+        key = os.environ.get("VLLM_API_KEY")
+        if key and self.path.startswith("/v1/") and self.headers["Authorization"] != f"Bearer {key}":
+            reply: Reply = 401, {"error": "Unauthorized"}
+        elif (reply := self.server.respond(self.command, self.path, body)) is None:
             self.close_connection = True
             return
         status, content = reply

@@ -15,6 +15,7 @@
 #include "controllers/graph/gateway/render_gateway.h"
 #include "controllers/graph/generations/edit_review.h"
 #include "controllers/graph/idle/idle_review.h"
+#include "controllers/graph/injection/default_agent.h"
 #include "controllers/graph/picker/endpoint_picker.h"
 #include "controllers/graph/render/engine.h"
 #include "controllers/graph/render/render_component.h"
@@ -56,6 +57,8 @@ Result<std::vector<Wanted>> render_workload(DynamoComponentDeployment component,
   component.spec.replicas.reset();
   inherit_weights(component.spec, component.metadata);
   (void)complete_worker(component.spec, component.spec.backend_framework);
+  if (options.agent_auth.has_tokens())
+    (void)add_default_agent(component.spec, component.spec.backend_framework);
   TRY(std::vector<Wanted> objects, render_component(std::move(component), options));
   for (const std::string_view path : pod_template_paths(objects.front().type))
     CHECK_OK(check_pod_rules(object_at(objects.front().object, path)));

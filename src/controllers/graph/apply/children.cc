@@ -36,7 +36,8 @@ Children::Children(const runtime::InformerServices& services, const std::string&
       bindings_(services, labelled(name_space, kAccountLabel)),
       sets_(services, labelled(name_space, kComponentLabel)),
       pools_(services, labelled(name_space, kComponentLabel)),
-      budgets_(services, labelled(name_space, kComponentLabel)) {
+      budgets_(services, labelled(name_space, kComponentLabel)),
+      policies_(services, labelled(name_space, kComponentLabel)) {
   sets_.add_index(kByOwner, owner_uid<Child>);
   group_pods.add_index(kByComponent, [](const kube::Pod& pod) {
     return std::vector{set_of_pod(pod.metadata).text()};
@@ -57,6 +58,7 @@ void Children::for_each(const auto& visit) {
   visit(sets_);
   visit(pools_);
   visit(budgets_);
+  visit(policies_);
 }
 
 void Children::on_change(const OnChange& handler) {
@@ -91,6 +93,7 @@ Async<> Children::watch_on_demand(runtime::Informer<T>* informer) {
 Async<> Children::watch_extension(kube::ResourceType type) {
   DYN_ASSERT(is_extension(type));
   if (type == kDisruptionBudgets) return watch_on_demand(&budgets_);
+  if (type == kNetworkPolicies) return watch_on_demand(&policies_);
   return type == kLeaderWorkerSets ? watch_on_demand(&sets_) : watch_on_demand(&pools_);
 }
 
@@ -104,6 +107,7 @@ Task<> Children::stop() {
   co_await sets_.stop();
   co_await pools_.stop();
   co_await budgets_.stop();
+  co_await policies_.stop();
   co_await pods.stop();
   co_await group_pods.stop();
 }
@@ -128,6 +132,7 @@ ChildPtr Children::find(const kube::ResourceType& type, const kube::ObjectKey& k
   if (type == kLeaderWorkerSets) return sets_.find(key);
   if (type == kInferencePools) return pools_.find(key);
   if (type == kDisruptionBudgets) return budgets_.find(key);
+  if (type == kNetworkPolicies) return policies_.find(key);
   return nullptr;
 }
 

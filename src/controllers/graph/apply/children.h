@@ -88,6 +88,7 @@ class Children {
   runtime::Informer<ChildOf<kLeaderWorkerSets>> sets_;
   runtime::Informer<ChildOf<kInferencePools>> pools_;
   runtime::Informer<ChildOf<kDisruptionBudgets>> budgets_;
+  runtime::Informer<ChildOf<kNetworkPolicies>> policies_;
 };
 
 // Index of pods. Values: "<namespace>/<workload>".

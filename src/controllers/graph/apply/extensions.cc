@@ -29,6 +29,9 @@ bool has_groups(const kinds::DynamoGraphDeployment& graph) {
 constexpr Extension kExtensions[] = {
     {kDisruptionBudgets, wants_budgets, kinds::kDisruptionBudgetAnnotation,
      "remove the annotation"},
+    // The graph's controller asks for it, because the need depends on what already runs.
+    {kNetworkPolicies, [](const kinds::DynamoGraphDeployment& /*graph*/) { return false; },
+     "a frontend behind API keys", "enable that API"},
     {kLeaderWorkerSets, has_groups, "multinode",
      "install the LeaderWorkerSet controller (https://lws.sigs.k8s.io)"},
     {kInferencePools,

@@ -99,10 +99,7 @@ kube::Labels frontend_variables(const kinds::DynamoGraphDeployment& graph,
     variables.emplace("DYNAMOD_FRONTEND_ROUTER_MODE", router.mode.text);
   if (const auto version = oldest_dynamo(members))
     variables.emplace("DYNAMOD_FRONTEND_VERSION", version->text());
-  const auto may_reach_others = [](const kinds::Component& component) {
-    return component.global_dynamo_namespace || names_namespace(component);
-  };
-  if (std::ranges::none_of(members, may_reach_others, &GraphMember::component))
+  if (std::ranges::none_of(members, may_reach_other_graphs, &GraphMember::component))
     variables.emplace("DYNAMOD_GRAPH", graph.metadata.name);
   if (!kinds::is_setting_on(graph.metadata.annotations, kFairQueue))
     variables.emplace("DYNAMOD_NO_FAIR_QUEUE", "true");

@@ -250,13 +250,6 @@ class GenerationPlanner {
                engines::suffixed_namespace(
                    dynamo_namespace(graph_.metadata.ns, graph_.metadata.name, {}), suffix))});
     }
-    if (!observed_.seen_by.empty()) {
-      found.push_back({.reason = "OverlappingNamespace",
-                       .message = fmt::format("The frontend of graph {0} may also use this graph's "
-                                              "workers: choose a name that does not start with {0}",
-                                              observed_.seen_by),
-                       .is_warning = true});
-    }
     return found;
   }
 

@@ -444,12 +444,57 @@ TEST_F(GenerationsTest, AGraphThatAnotherResemblesStartsWithoutAPrefix) {
   EXPECT_EQ(suffix() + variable("frontend", "DYN_NAMESPACE_PREFIX"), "");
 }
 
-TEST_F(GenerationsTest, OnlyANameThatAFrontendMatchesGetsAWarning) {
+constexpr const char* kOwnNamespace = "--namespace default-g";
+
+TEST_F(GenerationsTest, GraphsWhoseNamesStartAlikeRunSideBySide) {
   create({});
   store({.name = "g-staging"});
   store({.version = "latest", .name = "g-20260101"});
-  EXPECT_THAT(events(),
-              ::testing::Contains(::testing::StartsWith("OverlappingNamespace")).Times(1));
+  store({.decode_flags = "--x"});
+  EXPECT_THAT(encode_json(spec("decode")), ::testing::HasSubstr("--x"));
+  EXPECT_TRUE(exists(deployment_path("g-staging-decode")));
+  EXPECT_TRUE(exists(deployment_path("g-20260101-decode")));
+}
+
+TEST_F(GenerationsTest, AGraphThatAFrontendWouldUseIsRefusedUntilThatGraphIsGone) {
+  store({.decode_flags = kOwnNamespace});
+  store({.name = "g-staging"});
+  EXPECT_THAT(encode_json(get(graph_path("g-staging"))),
+              ::testing::HasSubstr("the frontend of graph g would also use this graph's workers"));
+  EXPECT_FALSE(exists(component_path("g-staging-decode")));
+  store({.decode_flags = std::string(kOwnNamespace) + " --x"});
+  EXPECT_THAT(encode_json(spec("decode")), ::testing::HasSubstr("--x"));
+
+  ask("DELETE", graph_path("g"));
+  run(std::chrono::seconds(10));
+  EXPECT_TRUE(exists(deployment_path("g-staging-decode")));
+}
+
+TEST_F(GenerationsTest, AFrontendThatWouldUseAnotherGraphIsRefusedAlsoInAnEdit) {
+  store({.name = "g-staging"});
+  store({.decode_flags = kOwnNamespace});
+  const auto is_refused = [this] {
+    return encode_json(get(graph_path("g"))).contains("also use the workers of graph g-staging");
+  };
+  EXPECT_TRUE(is_refused());
+  EXPECT_FALSE(exists(component_path("g-frontend")));
+  store({});
+  EXPECT_FALSE(is_refused());
+  const json::object frontend = spec("frontend");
+  store({.decode_flags = kOwnNamespace});
+  run(std::chrono::seconds(10));
+  EXPECT_TRUE(is_refused());
+  EXPECT_EQ(spec("frontend"), frontend);
+}
+
+TEST_F(GenerationsTest, OfTwoOverlappingGraphsThatArriveTogetherOnlyOneRuns) {
+  constexpr const char* kEndpoint = "--endpoint dyn://$(DYN_NAMESPACE).backend.generate";
+  stop();
+  apply(TwoRoles{.decode_flags = kEndpoint}.yaml());
+  apply(TwoRoles{.decode_flags = kEndpoint, .name = "g-staging"}.yaml());
+  start();
+  run(std::chrono::seconds(20));
+  EXPECT_NE(exists(component_path("g-decode")), exists(component_path("g-staging-decode")));
 }
 
 TEST_F(GenerationsTest, TheRolesAgreeAfterADeathAtAnyWrite) {

@@ -72,22 +72,6 @@ std::string find_bound_graph(const Caches& caches, const kinds::DynamoGraphDeplo
   return "";
 }
 
-std::string find_seeing_graph(const Caches& caches, const kinds::DynamoGraphDeployment& graph) {
-  const auto [ns, name] = graph.metadata.key();
-  for (std::size_t size = 1; size < name.size(); ++size) {
-    const GraphPtr other = caches.graphs.find({ns, name.substr(0, size)});
-    if (!other) continue;
-    for (const ComponentPtr& one : caches.components.by_index(kByOwner, other->metadata.uid)) {
-      const ChildPtr live = caches.children.find(kDeployments, one->metadata.key());
-      const json::value* pods = live ? find_json(live->spec, "template") : nullptr;
-      if (one->spec.type == kinds::kFrontend && pods != nullptr &&
-          engines::frontend_sees(kinds::main_container(*pods), own_namespace(graph)))
-        return other->metadata.name;
-    }
-  }
-  return "";
-}
-
 }  // namespace
 
 ObservedGraph observe_graph(const Caches& caches, const kinds::DynamoGraphDeployment& graph,
@@ -121,9 +105,7 @@ ObservedGraph observe_graph(const Caches& caches, const kinds::DynamoGraphDeploy
     state.is_edited = state.stored && is_edited(graph, component, state);
     state.workload = std::move(workload);
   }
-  if (!observed.is_new) return observed;
-  observed.bound_to = find_bound_graph(caches, graph);
-  observed.seen_by = find_seeing_graph(caches, graph);
+  if (observed.is_new) observed.bound_to = find_bound_graph(caches, graph);
   return observed;
 }
 

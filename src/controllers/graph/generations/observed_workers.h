@@ -27,9 +27,8 @@ struct ObservedGraph {
   std::vector<kinds::Component> components = {};
   std::vector<ObservedComponent> states = {};  // states[i] describes components[i].
   bool is_new = true;
-  // Only a new graph has these two. They name another graph, or are empty.
-  std::string bound_to = {};  // It names this graph's namespace, or looks like a generation of it.
-  std::string seen_by = {};   // Its frontend would use this graph's workers.
+  // This other graph names the new graph's namespace, or looks like a generation of it.
+  std::string bound_to = {};
 };
 
 [[nodiscard]] ObservedGraph observe_graph(const Caches& caches,

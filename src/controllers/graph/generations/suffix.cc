@@ -27,7 +27,7 @@ bool began_without_generations(const SuffixHistory& history) {
 // These two return the obstacle that one component is, or nothing.
 std::string why_unusable(const kinds::DynamoGraphDeployment& graph,
                          const kinds::Component& component, const SuffixHistory& history) {
-  if (component.global_dynamo_namespace || names_namespace(component))
+  if (may_reach_other_graphs(component))
     return "chooses its own Dynamo namespace: let the graph choose it";
   if (!follows_suffix(graph, component) && !history.presumed_stock.contains(component.name))
     return "is not one of Dynamo's own frontends, workers or planners: create a second graph";
@@ -61,8 +61,7 @@ bool follows_suffix(const kinds::DynamoGraphDeployment& graph, kinds::Component 
 }
 
 bool is_stock_frontend(const kinds::Component& component) {
-  return runs_dynamo_frontend(component) && !component.global_dynamo_namespace &&
-         !names_namespace(component);
+  return runs_dynamo_frontend(component) && !may_reach_other_graphs(component);
 }
 
 bool runs_dynamo_frontend(const kinds::Component& component) {

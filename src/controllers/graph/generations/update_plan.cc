@@ -10,12 +10,15 @@
 #include "base/text/timestamp.h"
 #include "controllers/graph/generations/frontend_evidence.h"
 #include "controllers/graph/generations/handover.h"
+#include "controllers/graph/injection/default_agent.h"
 #include "controllers/graph/render/dynamo_settings.h"
 #include "controllers/graph/render/pod_parts.h"
+#include "controllers/graph/status/pod_trouble.h"
 #include "controllers/graph/weights/base_weights_change.h"
 #include "controllers/graph/workload/workload.h"
 #include "kinds/graph/pause_reasons.h"
 #include "kinds/graph/pod_template.h"
+#include "kinds/worker/container_reading.h"
 #include "kinds/worker/next_to_stop.h"
 #include "protocol/lora/base_model.h"
 
@@ -71,6 +74,16 @@ bool loses_pods_at_once(const UpdatedRole& role) {
   return !role.has_newest_template && !next_to_stop(role, 0).empty();
 }
 
+// Returns whether this update brings the role an agent that its user has not asked for.
+bool gains_default_agent(const UpdatedRole& role) {
+  const auto has_agent_container = [](const auto& pod) {
+    return std::ranges::count(pod->spec.containers, kinds::kAgentContainer,
+                              &kube::Container::name) > 0;
+  };
+  return role.is_updating() && std::ranges::any_of(role.new_pods, has_agent_container) &&
+         std::ranges::none_of(role.old_pods, has_agent_container) && asks_for_no_agent(role.wanted);
+}
+
 std::string names_text(const ServedAdapter& first, std::size_t count) {
   return count == 1 ? first.name : fmt::format("{} and {} more", first.name, count - 1);
 }
@@ -122,6 +135,7 @@ class UpdatePlanner {
     progress.reserve(scene_.roles.size());
     for (const UpdatedRole& role : scene_.roles) progress.push_back(progress_of(role));
     if (!refused_.empty()) pause_for_refused();
+    blame_default_agent();
     const std::vector<std::int32_t> limits = release_limits(progress, scene_.coupling);
     const Handover handover = hand_over(limits);
     const std::vector<RolePace> paces = pace_update(progress, scene_.coupling, handover);
@@ -246,6 +260,20 @@ class UpdatePlanner {
     for (const auto& entry : refused_) {
       if (pause.models.size() < kPausedByMax) pause.models.push_back(entry.first);
     }
+  }
+
+  void blame_default_agent() {
+    const auto role = std::ranges::find_if(scene_.roles, gains_default_agent);
+    if (role == scene_.roles.end()) return;
+    std::optional<UpdatePause>& pause = plan_.report.pause;
+    if (const std::string trouble = agent_trouble(role->new_pods); !trouble.empty()) {
+      pause = {"AgentFailing", fmt::format("The agent cannot start in {}.", trouble)};
+    } else if (refused_.empty()) {
+      return;
+    }
+    pause->message +=
+        fmt::format(" Only the new workers have an agent. To do without it, {}.",
+                    opt_out_text(role->wanted));
   }
 
   [[nodiscard]] Handover hand_over(std::span<const std::int32_t> limits) {

@@ -143,6 +143,31 @@ TEST_F(PlanUpdate, PausesForAnAdapterThatANewPodCannotServe) {
   EXPECT_THAT(paused.report.pause.value().models, ElementsAre("big"));
 }
 
+TEST_F(PlanUpdate, APauseThatADefaultAgentMayCauseNamesTheWayOut) {
+  UpdatedRole& role = add_role("w", 2);
+  const PodPtr pod = add_new_pod(role, "new");
+  pod->spec.containers.emplace_back().name = "dynamod-agent";
+  pod->status.conditions.clear();
+  kube::ContainerStatus& agent = pod->status.container_statuses.emplace_back();
+  agent.name = "dynamod-agent";
+  agent.state.waiting.emplace().reason = "ContainerCreating";
+  EXPECT_FALSE(plan().report.pause);
+
+  agent.state.waiting->reason = "ErrImagePull";
+  EXPECT_EQ(released(), 0);
+  EXPECT_EQ(plan().report.pause.value().message,
+            "The agent cannot start in pod new: container dynamod-agent waits: ErrImagePull. "
+            "Only the new workers have an agent. To do without it, give "
+            "the graph or the podTemplate of w the annotation dynamod.dev/agent: \"false\".");
+
+  agent.state.waiting.reset();
+  add_adapter("a", {"w0"}).missing["new"] = {Cause::kWorker, "SourceDenied"};
+  EXPECT_EQ(plan().report.pause.value().reason, "ModelNotServed");
+  EXPECT_THAT(plan().report.pause.value().message, HasSubstr("dynamod.dev/agent"));
+  pods_.at("w1")->spec.containers.emplace_back().name = "dynamod-agent";
+  EXPECT_THAT(plan().report.pause.value().message, ::testing::EndsWith("suspend that model."));
+}
+
 TEST_F(PlanUpdate, ACrashOfTheOldHolderDoesNotEndAPause) {
   add_new_pod(add_role("w", 2), "new");
   kinds::ServedAdapter& adapter = add_adapter("big", {});

@@ -35,9 +35,10 @@ AgentRole agent_role(const kinds::Component& component) {
                            pod.annotation(kAgent) != "false" && takes_adapters(component);
   if (!has_gateway && has_managed_weights(component))
     return role_for_weights(kinds::main_container(component.pod_template), says_inject);
-  if (!has_gateway) return says_inject ? AgentRole::kLoader : AgentRole::kNone;
+  if (!has_gateway && !says_inject) return AgentRole::kNone;
 
   const json::object& main = kinds::main_container(component.pod_template);
+  if (!has_gateway) return runs_dynamo(main) ? AgentRole::kDynamoLoader : AgentRole::kLoader;
   if (is_agent_container(main)) return AgentRole::kMain;
   if (says_inject) return runs_dynamo(main) ? AgentRole::kBesideDynamo : AgentRole::kCarrier;
   // Without `inject` a worker is Dynamo's, unless its command shows otherwise.

@@ -10,7 +10,7 @@ namespace dynamod::controllers::graph {
 enum class AgentRole : std::uint8_t {
   kNone,
   kLoader,        // loads adapters into a plain engine, which clients call directly
-  kDynamoLoader,  // beside Dynamo's worker, because that has managed weights
+  kDynamoLoader,  // loads adapters into Dynamo's worker
   // The others are behind a gateway.
   kCarrier,       // It also forwards all requests to the plain engine.
   kBesideDynamo,  // loads adapters into Dynamo's worker, which the frontend calls

@@ -49,6 +49,10 @@ bool names_namespace(const kinds::Component& component) {
          mentions(main, "dyn://");
 }
 
+bool may_reach_other_graphs(const kinds::Component& component) {
+  return component.global_dynamo_namespace || names_namespace(component);
+}
+
 NamespaceScope scope_needed_by(const kinds::Component& component, bool is_adopted) {
   if (component.type == kinds::kFrontend || component.type == kinds::kPlanner)
     return NamespaceScope::kExact;

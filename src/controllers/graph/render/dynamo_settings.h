@@ -23,6 +23,8 @@ enum class NamespaceScope : std::uint8_t {
 
 // Whether its user may have chosen a Dynamo namespace for it, which other graphs can share.
 [[nodiscard]] bool names_namespace(const kinds::Component& component);
+// Returns whether it has such a namespace, or the global one.
+[[nodiscard]] bool may_reach_other_graphs(const kinds::Component& component);
 
 // What a frontend needs to find this component, which has inherited from its graph.
 [[nodiscard]] NamespaceScope scope_needed_by(const kinds::Component& component, bool is_adopted);

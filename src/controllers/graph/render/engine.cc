@@ -42,7 +42,9 @@ std::vector<Addition> complete_stock_worker(kinds::Component& component,
   const std::vector<std::string> args = texts_in(main, "args");
   const bool only_options =
       array_in(main, "command").empty() && !args.empty() && args.front().starts_with('-');
-  if (only_options && !framework.empty()) {
+  const bool has_plain_image =
+      engines::read_command_line(main, engines::EngineKind::kVllm).has_own_image;
+  if (only_options && !framework.empty() && !has_plain_image) {
     const std::string module = fmt::format("dynamo.{}", framework);
     main["command"] = json::array{"python3", "-m", module};
     additions.push_back(

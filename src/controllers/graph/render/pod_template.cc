@@ -138,7 +138,7 @@ void disable_service_links(json::object& pod_spec, const kinds::Component& compo
 
 Result<> authenticate_callers(json::object& pod_spec, const kube::Labels& annotations,
                               const AgentAuthOptions& auth) {
-  if (auth.operator_account.empty() || find_agent(pod_spec) == nullptr) return {};
+  if (!auth.has_tokens() || find_agent(pod_spec) == nullptr) return {};
   AgentCallers callers{auth.operator_account, std::string(kChartGatewayAccount)};
   if (const auto written = annotations.find(kGatewayAccounts); written != annotations.end())
     callers.gateway_accounts = written->second;

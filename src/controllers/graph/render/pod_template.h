@@ -26,6 +26,8 @@ struct FrontendIngress {
 struct AgentAuthOptions {
   // It is NAMESPACE/NAME. Without it, agents take loads only from loopback.
   std::string operator_account = {};
+
+  [[nodiscard]] bool has_tokens() const { return !operator_account.empty(); }
 };
 
 // What pods must respect on this cluster.

@@ -192,7 +192,10 @@ std::optional<Wanted> render_ingress(const kinds::DynamoComponentDeployment& com
   const MainPort port = main_port(component.spec.type);
   if (port.name.empty()) return std::nullopt;
   const std::string host = ingress_host(written);
-  json::object backend{{"service", json::object{{"name", service_name(place.object)},
+  // The gateway's Service has the same port.
+  std::string service(component.metadata.annotation(kBehindGateway));
+  if (service.empty()) service = service_name(place.object);
+  json::object backend{{"service", json::object{{"name", service},
                                                 {"port", json::object{{"number", port.number}}}}}};
   json::object path{{"path", "/"}, {"pathType", "Prefix"}, {"backend", std::move(backend)}};
   json::object rule{{"host", host},

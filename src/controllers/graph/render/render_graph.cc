@@ -10,6 +10,7 @@
 #include "base/document/json_fields.h"
 #include "controllers/graph/apply/documents.h"
 #include "controllers/graph/gateway/dynamo_gateway.h"
+#include "controllers/graph/injection/default_agent.h"
 #include "controllers/graph/picker/endpoint_picker.h"
 #include "controllers/graph/render/accounts.h"
 #include "controllers/graph/render/disruption_budget.h"
@@ -162,7 +163,9 @@ RenderedComponent render_one(const Component& written, const Shared& shared,
 
   result.additions = beside_adapters ? complete_frontend(spec)
                                      : complete_worker(spec, graph.spec.backend_framework);
-  if (auto warning = review_worker(spec, shared.framework))
+  kinds::Component with_agent = spec;
+  (void)add_default_agent(with_agent, shared.framework);
+  if (auto warning = review_worker(with_agent, shared.framework))
     result.additions.push_back(*std::move(warning));
   if (auto warning = review_runtime(spec)) result.additions.push_back(*std::move(warning));
   if (auto warning = review_dynamo_worker(graph, spec))

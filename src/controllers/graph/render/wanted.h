@@ -36,6 +36,8 @@ struct Wanted {
 using kube::kDeployments;
 inline constexpr kube::ResourceType kServices{"", "v1", "services", "Service"};
 inline constexpr kube::ResourceType kIngresses{"networking.k8s.io", "v1", "ingresses", "Ingress"};
+inline constexpr kube::ResourceType kNetworkPolicies{"networking.k8s.io", "v1", "networkpolicies",
+                                                     "NetworkPolicy"};
 inline constexpr kube::ResourceType kServiceAccounts{"", "v1", "serviceaccounts", "ServiceAccount"};
 inline constexpr kube::ResourceType kRoles{"rbac.authorization.k8s.io", "v1", "roles", "Role"};
 inline constexpr kube::ResourceType kRoleBindings{"rbac.authorization.k8s.io", "v1", "rolebindings",

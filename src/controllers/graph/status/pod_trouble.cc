@@ -10,6 +10,7 @@
 #include "controllers/graph/render/pod_parts.h"
 #include "controllers/graph/workload/workload.h"
 #include "kinds/weights_pod.h"
+#include "kinds/worker/container_reading.h"
 #include "protocol/lora/log_excerpt.h"
 #include "protocol/lora/worker_text.h"
 
@@ -87,6 +88,18 @@ std::string trouble_of(const kube::Pod& pod) {
 std::string pod_trouble(const std::vector<PodPtr>& pods) {
   for (const PodPtr& pod : newest_pods_first(pods)) {
     if (const std::string text = trouble_of(*pod); !text.empty())
+      return fmt::format("pod {}: {}", pod->metadata.name, text);
+  }
+  return "";
+}
+
+std::string agent_trouble(const std::vector<PodPtr>& pods) {
+  for (const PodPtr& pod : newest_pods_first(pods)) {
+    const auto& containers = pod->status.container_statuses;
+    const auto agent =
+        std::ranges::find(containers, kinds::kAgentContainer, &kube::ContainerStatus::name);
+    if (agent == containers.end() || pod->metadata.deleting() || kube::is_ready(*pod)) continue;
+    if (const std::string text = container_trouble(*agent); !text.empty())
       return fmt::format("pod {}: {}", pod->metadata.name, text);
   }
   return "";

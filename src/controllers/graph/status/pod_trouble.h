@@ -12,6 +12,9 @@ namespace dynamod::controllers::graph {
 // that waiting alone will not help; "" when there is none: pods that are starting are no trouble.
 [[nodiscard]] std::string pod_trouble(const std::vector<std::shared_ptr<const kube::Pod>>& pods);
 
+// Returns the same for the agents' containers alone.
+[[nodiscard]] std::string agent_trouble(const std::vector<std::shared_ptr<const kube::Pod>>& pods);
+
 // "pod x waits for its weights: Downloading: ...", for the newest such pod without a failure; ""
 // when there is none.
 [[nodiscard]] std::string weights_progress(const std::vector<std::shared_ptr<const kube::Pod>>& pods);

@@ -236,12 +236,15 @@ void ServedAdapters::rule_out(std::span<const Worker> workers, Finding& finding)
 
 // If the pods of one template can read none of several sources of one kind, they lack credentials
 // or a mount, or the store is down. That is no model's own fault, and going on would lose them all.
+// One source is enough if an agent cannot read what only stock workers hold, because it may lack
+// the files or the credentials in their image.
 class ServedAdapters::SourceReads {
  public:
   SourceReads(std::span<const Finding> findings, std::span<const Worker> workers) {
     for (const Worker& worker : workers) {
       const kube::OwnerReference* owner = worker.pod.metadata.controller_owner();
       sets_[worker.pod.metadata.name] = owner == nullptr ? worker.pod.metadata.uid : owner->uid;
+      if (worker.contact.traits.has_agent) agents_.insert(worker.pod.metadata.name);
     }
     for (const Finding& finding : findings) {
       const std::string access = access_of(finding.model);
@@ -255,7 +258,13 @@ class ServedAdapters::SourceReads {
     }
   }
 
-  [[nodiscard]] bool is_fault_of(const std::string& pod, const kinds::DynamoModel& model) const {
+  [[nodiscard]] bool is_fault_of(const std::string& pod, const Finding& finding) const {
+    const kinds::DynamoModel& model = finding.model;
+    const auto has_agent = [this](const std::string& name) { return agents_.contains(name); };
+    const auto& holders = finding.adapter.holders;
+    if (has_agent(pod) && finding.adapter.missing.at(pod).cause == Cause::kSource &&
+        !holders.empty() && std::ranges::none_of(holders, has_agent))
+      return true;
     const auto reads = reads_.find({sets_.at(pod), access_of(model)});
     return reads != reads_.end() && !reads->second.works && reads->second.stuck.size() > 1 &&
            reads->second.stuck.contains(&model);
@@ -267,6 +276,7 @@ class ServedAdapters::SourceReads {
     std::set<const kinds::DynamoModel*> stuck = {};
   };
 
+  std::set<std::string> agents_;             // These pods have one.
   std::map<std::string, std::string> sets_;  // The key is a pod, and the value its ReplicaSet.
   std::map<std::pair<std::string, std::string>, Reads> reads_;  // The key is a set and an access.
 };
@@ -300,7 +310,7 @@ void ServedAdapters::add_findings(std::vector<Finding> findings, std::span<const
         is_stuck &&
         now >= std::max(*known.stuck_since, fails ? SteadyTime::min() : progress_at) + kSourceLimit;
     for (auto& [pod, copy] : missing) {
-      if (!reads.is_fault_of(pod, finding.model) || (copy.cause == Cause::kLoading && !is_overdue))
+      if (!reads.is_fault_of(pod, finding) || (copy.cause == Cause::kLoading && !is_overdue))
         continue;
       copy.cause = Cause::kWorker;
       if (copy.message.empty()) copy.message = "no download has ended for 5 minutes";

@@ -25,6 +25,7 @@ class Row:
     part: str
     port: str  # It is a number, or "any" for every port that no other row of the part has.
     is_on_loopback: bool
+    has_http: bool
     may_ask: str
     may_load: str
 
@@ -55,13 +56,14 @@ def rows_of(shape: str) -> list[Row]:
         first, part, port, may_ask, may_load = (cell.strip(" `") for cell in line.split("|"))
         current = first or current
         if current == shape:
-            rows.append(Row(part, port.split()[0].rstrip(","), "loopback" in port, may_ask, may_load))
+            number = port.split()[0].rstrip(",")
+            rows.append(Row(part, number, "loopback" in port, "without HTTP" not in port, may_ask, may_load))
     assert rows, f"the table has no shape {shape!r}"
     return rows
 
 
-def credentials(kubectl: Callable[..., str], namespace: str, gateway: str, key: str) -> dict[str, dict[str, str]]:
-    """Returns the headers of each caller, for workers in `namespace` and an operator in dynamo-system."""
+def credentials(kubectl: Callable[..., str], namespace: str, gateway: str, key: str, operator_namespace: str = "dynamo-system") -> dict[str, dict[str, str]]:
+    """Returns the headers of each caller, for workers in `namespace`. `gateway` is an account, or "" for none."""
 
     def token(account: str, place: str = namespace) -> dict[str, str]:
         text = kubectl("create", "token", account, "-n", place, f"--audience=dynamod.dev/agent/{namespace}")
@@ -73,7 +75,7 @@ def credentials(kubectl: Callable[..., str], namespace: str, gateway: str, key: 
         CLIENT: client,
         POD: token("default"),
         **({GATEWAY: token(gateway) | client} if gateway else {}),  # It passes a client's key on.
-        OPERATOR: token("dynamo-operator", "dynamo-system"),
+        OPERATOR: token("dynamo-operator", operator_namespace),
     }
 
 
@@ -116,7 +118,7 @@ def check(
         row = own.get(str(usual_ports.get(listener.port, listener.port)), own.get("any"))
         assert row, f"the table of {shape} does not know {listener}"
         seen.add(row)
-        if (row.is_on_loopback and not pod_addresses) or row.may_load == "anyone":
+        if (row.is_on_loopback and not pod_addresses) or row.may_load == "anyone" or not row.has_http:
             continue
         host = pod_addresses[listener.part] if pod_addresses else listener.host
         found = _admitted(host, listener.port, probe)

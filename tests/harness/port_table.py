@@ -62,7 +62,9 @@ def rows_of(shape: str) -> list[Row]:
     return rows
 
 
-def credentials(kubectl: Callable[..., str], namespace: str, gateway: str, key: str, operator_namespace: str = "dynamo-system") -> dict[str, dict[str, str]]:
+def credentials(
+    kubectl: Callable[..., str], namespace: str, gateway: str, key: str, operator_namespace: str = "dynamo-system"
+) -> dict[str, dict[str, str]]:
     """Returns the headers of each caller, for workers in `namespace`. `gateway` is an account, or "" for none."""
 
     def token(account: str, place: str = namespace) -> dict[str, str]:

@@ -65,7 +65,8 @@ struct KeyTable {
        "worker for one](engines.md#what-injection-adds).",
        kSwitch, "false"},
       {"agent", kGraphOrWorker,
-       "`\"false\"` excludes a worker from [the default agent](engines.md#which-workers-get-an-agent), "
+       "`\"false\"` excludes a worker from [the default "
+       "agent](engines.md#which-workers-get-an-agent), "
        "and `inject` adds one to a plain engine that has none.",
        kInject},
       {"weights", kGraphOrWorker,

@@ -209,8 +209,11 @@ Variables Launcher::given_variables(const PodObject& pod, const ContainerSpec& c
   const ImageMapping* worker =
       find_mapping(options_.images, string_at(pod.spec, "containers[0].image"), services_.files);
   if (container.name == kinds::kAgentContainer && worker != nullptr) {
-    for (const auto& [name, value] : worker->variables)
-      variables.emplace(std::string(engines::kEngineVariablePrefix) + name, value);
+    for (const auto& [name, value] : worker->variables) {
+      // A mock engine's cache has a stand-in for the base model, which real adapters do not fit.
+      if (name != engines::kHubCacheVariable)
+        variables.emplace(std::string(engines::kEngineVariablePrefix) + name, value);
+    }
   }
   const std::string port = std::to_string(options_.api_port);
   const std::string address = "tcp://" + join_host_port(options_.api_host, options_.api_port);

@@ -37,7 +37,12 @@ def wait_ready(machine, *objects):
 
 
 def engine(model):
-    return {"name": "main", "image": "vllm/vllm-openai", "args": [model], "env": [{"name": "VLLM_API_KEY", "value": KEY}]}
+    return {
+        "name": "main",
+        "image": "vllm/vllm-openai",
+        "args": [model],
+        "env": [{"name": "VLLM_API_KEY", "value": KEY}],
+    }
 
 
 def graph(name, annotations):
@@ -67,7 +72,9 @@ def test_plain_engines_in_graphs_and_after_inject(machine):
     port_table.check("a plain engine", listeners(machine, "app=alone"), probe(machine, "alone"))
     shape = "a plain engine with a gateway"
     port_table.check(shape, of_graph(machine, "closed"), probe(machine, "closed", "closed-gateway"))
-    port_table.check(shape, listeners(machine, "app=behind"), probe(machine, "behind", "closed-gateway"), without="gateway")
+    port_table.check(
+        shape, listeners(machine, "app=behind"), probe(machine, "behind", "closed-gateway"), without="gateway"
+    )
     port_table.check("one machine", listeners_of([machine.process.pid]), probe(machine, "open"))
 
 

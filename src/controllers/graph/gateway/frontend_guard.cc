@@ -23,10 +23,10 @@ Wanted render_frontend_policy(const kinds::DynamoGraphDeployment& graph,
   frontends.emplace(kinds::kComponentTypeLabel, kinds::kFrontend);
   json::array peers = callers.scrapers;
   peers.push_back(json::object{{"podSelector", pods_with(own)}});
-  peers.push_back(json::object{
-      {"namespaceSelector",
-       pods_with({{"kubernetes.io/metadata.name", callers.operator_namespace}})},
-      {"podSelector", pods_with({{"app.kubernetes.io/name", "dynamo-operator"}})}});
+  peers.push_back(
+      json::object{{"namespaceSelector",
+                    pods_with({{"kubernetes.io/metadata.name", callers.operator_namespace}})},
+                   {"podSelector", pods_with({{"app.kubernetes.io/name", "dynamo-operator"}})}});
   // A worker connects to the frontend to send its answer.
   if (std::ranges::any_of(inherited_components(graph), may_reach_other_graphs)) {
     const json::object is_worker{

@@ -27,7 +27,8 @@ class FrontendGuardTest : public GraphOperatorTest {
   }
 
   void store(const std::string& annotations, const std::string& flags = "") {
-    apply(TwoRoles{.annotations = annotations, .decode_flags = flags, .takes_adapters = true}.yaml());
+    apply(
+        TwoRoles{.annotations = annotations, .decode_flags = flags, .takes_adapters = true}.yaml());
     run();
   }
 
@@ -61,7 +62,8 @@ TEST_F(FrontendGuardTest, KeysCloseTheFrontendAndTheirRemovalOpensIt) {
   const json::value pods = object_at(get(deployment_path("g-frontend")), "spec.template");
 
   for (const char* keys :
-       {kWithKeys, R"(dynamod.dev/gateway: "true", dynamod.dev/gateway-args: --api-keys-file=/k)"}) {
+       {kWithKeys,
+        R"(dynamod.dev/gateway: "true", dynamod.dev/gateway-args: --api-keys-file=/k)"}) {
     store(keys);
     EXPECT_EQ(backend(), "g-gateway");
     const json::object spec = object_in(get(policy_), "spec");

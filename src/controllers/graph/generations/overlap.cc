@@ -158,7 +158,7 @@ std::string find_overlap(const Caches& caches, const DynamoGraphDeployment& grap
   if (const GraphPtr other = find_seen_graph(caches, graph, rendered)) {
     return fmt::format(
         "its frontend would also use the workers of graph {}, whose name starts with its own: "
-        "create one of them with another name",
+        "create one of them with another name, or set no Dynamo namespace in this one",
         other->metadata.name);
   }
   return "";

@@ -74,14 +74,11 @@ bool loses_pods_at_once(const UpdatedRole& role) {
   return !role.has_newest_template && !next_to_stop(role, 0).empty();
 }
 
-// Returns whether this update brings the role an agent that its user has not asked for.
-bool gains_default_agent(const UpdatedRole& role) {
-  const auto has_agent_container = [](const auto& pod) {
+bool includes_agent(const Pods& pods) {
+  return std::ranges::any_of(pods, [](const auto& pod) {
     return std::ranges::count(pod->spec.containers, kinds::kAgentContainer,
                               &kube::Container::name) > 0;
-  };
-  return role.is_updating() && std::ranges::any_of(role.new_pods, has_agent_container) &&
-         std::ranges::none_of(role.old_pods, has_agent_container) && asks_for_no_agent(role.wanted);
+  });
 }
 
 std::string names_text(const ServedAdapter& first, std::size_t count) {
@@ -135,7 +132,7 @@ class UpdatePlanner {
     progress.reserve(scene_.roles.size());
     for (const UpdatedRole& role : scene_.roles) progress.push_back(progress_of(role));
     if (!refused_.empty()) pause_for_refused();
-    blame_default_agent();
+    for (const UpdatedRole& role : scene_.roles) blame_default_agent(role);
     const std::vector<std::int32_t> limits = release_limits(progress, scene_.coupling);
     const Handover handover = hand_over(limits);
     const std::vector<RolePace> paces = pace_update(progress, scene_.coupling, handover);
@@ -262,18 +259,19 @@ class UpdatePlanner {
     }
   }
 
-  void blame_default_agent() {
-    const auto role = std::ranges::find_if(scene_.roles, gains_default_agent);
-    if (role == scene_.roles.end()) return;
+  // The user has not asked for such an agent, and so may not suspect it.
+  void blame_default_agent(const UpdatedRole& role) {
+    if (!role.is_updating() || !includes_agent(role.new_pods) || !asks_for_no_agent(role.wanted))
+      return;
     std::optional<UpdatePause>& pause = plan_.report.pause;
-    if (const std::string trouble = agent_trouble(role->new_pods); !trouble.empty()) {
+    if (const std::string trouble = agent_trouble(role.new_pods); !trouble.empty()) {
       pause = {"AgentFailing", fmt::format("The agent cannot start in {}.", trouble)};
-    } else if (refused_.empty()) {
+    } else if (!refused_.empty() && !includes_agent(role.old_pods)) {
+      pause->message += " Only the new workers have an agent.";
+    } else {
       return;
     }
-    pause->message +=
-        fmt::format(" Only the new workers have an agent. To do without it, {}.",
-                    opt_out_text(role->wanted));
+    pause->message += fmt::format(" To do without it, {}.", opt_out_text(role.wanted));
   }
 
   [[nodiscard]] Handover hand_over(std::span<const std::int32_t> limits) {

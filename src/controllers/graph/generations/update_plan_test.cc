@@ -157,7 +157,7 @@ TEST_F(PlanUpdate, APauseThatADefaultAgentMayCauseNamesTheWayOut) {
   EXPECT_EQ(released(), 0);
   EXPECT_EQ(plan().report.pause.value().message,
             "The agent cannot start in pod new: container dynamod-agent waits: ErrImagePull. "
-            "Only the new workers have an agent. To do without it, give "
+            "To do without it, give "
             "the graph or the podTemplate of w the annotation dynamod.dev/agent: \"false\".");
 
   agent.state.waiting.reset();
@@ -166,6 +166,8 @@ TEST_F(PlanUpdate, APauseThatADefaultAgentMayCauseNamesTheWayOut) {
   EXPECT_THAT(plan().report.pause.value().message, HasSubstr("dynamod.dev/agent"));
   pods_.at("w1")->spec.containers.emplace_back().name = "dynamod-agent";
   EXPECT_THAT(plan().report.pause.value().message, ::testing::EndsWith("suspend that model."));
+  agent.state.waiting.emplace().reason = "ErrImagePull";
+  EXPECT_EQ(plan().report.pause.value().reason, "AgentFailing");
 }
 
 TEST_F(PlanUpdate, ACrashOfTheOldHolderDoesNotEndAPause) {

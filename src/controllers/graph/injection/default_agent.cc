@@ -75,7 +75,8 @@ std::string opt_out_text(const kinds::Component& worker) {
 }
 
 std::optional<Addition> add_default_agent(kinds::Component& worker, std::string_view framework) {
-  if (!takes_adapters(worker) || kinds::template_annotations(worker.pod_template).contains(kAgent) ||
+  if (!takes_adapters(worker) ||
+      kinds::template_annotations(worker.pod_template).contains(kAgent) ||
       !asks_for_no_agent(worker) || !runs_engine_with_lora(worker) || !has_room_for_agent(worker))
     return std::nullopt;
   set_annotation(worker.pod_template, kAgent, "inject");

@@ -57,7 +57,8 @@ spec:
 };
 
 TEST_F(DefaultAgentTest, GoesToTheWorkersThatItCanDrive) {
-  const auto dynamo = [](std::string_view module, std::string_view tag, std::string_view more = "") {
+  const auto dynamo = [](std::string_view module, std::string_view tag,
+                         std::string_view more = "") {
     return fmt::format(
         "image: nvcr.io/nvidia/ai-dynamo/x-runtime:{}, command: [python3, -m, dynamo.{}], {}", tag,
         module, more);

@@ -4,6 +4,7 @@
 
 #include "controllers/graph/generations/graph_fixture.h"
 #include "controllers/graph/operator_fixture.h"
+#include "controllers/graph/render/pod_parts.h"
 
 namespace dynamod::controllers::graph {
 namespace {

@@ -67,8 +67,9 @@ class Observer:
                 raise Fault(describe())
             self.fleet.sleep(_POLL_SECONDS)
 
-    def check_erased(self, model: Expectation, limit: float) -> None:
+    def check_erased(self, model: Expectation, limit: float, keep_awake: Callable[[], None] = lambda: None) -> None:
         def unerased() -> set[Version]:
+            keep_awake()
             self.refresh()
             return find_unerased(model, list(self.models.values()), self.world)
 

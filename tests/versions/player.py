@@ -250,9 +250,9 @@ class Player:
             self.observer.note_command(model)
             model.is_deleted, model.is_quiet = True, model.way == "folder"
             self._run(model, self.fleet.unload if model.way == "published" else self.fleet.delete, lambda one: [one])
-            if self.fleet.setting.fleet == "simulation" and self.fleet.setting.idling == "idling":
-                self._wake()  # On a cluster, only a running worker can erase a lasting volume.
-            self.observer.check_erased(model, _ERASE_SECONDS)
+            # On a cluster, only a running worker can erase a lasting volume.
+            may_idle = self.fleet.setting.fleet == "simulation" and self.fleet.setting.idling == "idling"
+            self.observer.check_erased(model, _ERASE_SECONDS, self._wake if may_idle else lambda: None)
 
     def on_miss(self, model: Expectation) -> None:
         """The model is deleted while no worker runs, and the operator restarts before they return.

@@ -63,6 +63,7 @@ std::vector<testing::ScriptedType> graph_types() {
           {"apps", "v1", "deployments", "Deployment"},
           {"", "v1", "serviceaccounts", "ServiceAccount"},
           {"networking.k8s.io", "v1", "ingresses", "Ingress"},
+          {"networking.k8s.io", "v1", "networkpolicies", "NetworkPolicy"},
           {"policy", "v1", "poddisruptionbudgets", "PodDisruptionBudget"},
           {"rbac.authorization.k8s.io", "v1", "roles", "Role"},
           {"rbac.authorization.k8s.io", "v1", "rolebindings", "RoleBinding"}};

@@ -1,5 +1,5 @@
 dynamod_layer(local/node
-  USES base http kinds kube kube/client kube/runtime local/shim protocol/engines protocol/lora protocol/placement protocol/weights
+  USES base http kinds kinds/worker kube kube/client kube/runtime local/shim protocol/engines protocol/lora protocol/placement protocol/weights
   SOURCES
     environment.cc gpu_pool.cc grpc_health.cc image_map.cc launch.cc leftover_pods.cc log_reader.cc node.cc
     node_registration.cc node_streams.cc pod_addresses.cc pod_containers.cc pod_plan.cc pod_probes.cc

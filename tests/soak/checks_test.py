@@ -102,6 +102,14 @@ def test_status_must_be_calm_unless_something_was_broken_lately(time, rules):
     assert broken_rules(statuses=[status(time, "m")]) == set(rules)
 
 
+def test_a_gateway_may_miss_one_reading_but_not_two():
+    first, second = status(50), status(55)
+    first.attention.append({"subject": "gateway"})
+    assert broken_rules(statuses=[first, second]) == set()
+    second.attention.append({"subject": "gateway"})
+    assert broken_rules(statuses=[first, second, status(60)]) == {Rule.ALARM}
+
+
 @pytest.mark.parametrize(
     ("exit_code", "should_succeed", "is_right"),
     [

@@ -1,5 +1,6 @@
 """Applies the four rules to a record. It is the same for every fleet and event; excuses.py has the exceptions."""
 
+import itertools
 from dataclasses import dataclass
 from enum import StrEnum
 
@@ -150,7 +151,7 @@ def _judge_commands(record):
 
 def _judge_statuses(record):
     calm_at = 0
-    for status in record.statuses:
+    for status, following in itertools.zip_longest(record.statuses, record.statuses[1:]):
         since = status.began - REQUEST_MEMORY_SECONDS
         recent = [one for one in record.requests if one.ended >= since and one.began <= status.ended]
         for asked, model in _failing_models(recent, status.began):
@@ -165,6 +166,9 @@ def _judge_statuses(record):
         subjects = {item["subject"] for item in status.attention}
         if any(one.reply.end == End.GAVE_UP for one in recent):
             subjects &= {"worker", "gateway"}
+        # While many workers start on few cores, a healthy gateway can miss one reading's time limit.
+        if following and all(item["subject"] != "gateway" for item in following.attention):
+            subjects.discard("gateway")
         if subjects and not had_fault and not any(map(has_failed, recent)):
             yield Rule.ALARM, min(subjects), status
 

@@ -232,6 +232,23 @@ def test_a_canary_needs_a_stable_version_with_other_files(user):
         assert "canary" not in user.spec(name)
 
 
+@pytest.mark.parametrize("directory", ["output", "next"])
+def test_a_canary_goes_on_serving_when_its_new_files_are_refused(user, directory):
+    user.train("output")
+    user.serve("support=output")
+    canary = user.train(directory)
+    user.do("canary", "set", "support", directory, "--weight=100")
+    user.train(directory)
+    os.truncate(user.folder / directory / WEIGHTS, 100)
+    refused = user.run("canary", "set", "support", directory)
+    assert refused.returncode == 1 and "keeps its canary, because the new files are refused" in refused.stderr
+    assert user.weights("support") == canary
+
+    corrected = user.train(directory)
+    user.do("canary", "set", "support", directory)
+    user.await_weights("support", corrected)
+
+
 def test_base_directories_of_one_name_are_told_apart(user):
     digests = {name: user.train(name) for name in ("a", "b")}
     for run in ("run1", "run2"):

@@ -121,6 +121,16 @@ Resolution Resolver::find(const kinds::DynamoModel& model, Track track,
   return job ? job->resolution : Resolution{};
 }
 
+void Resolver::refuse(const kube::ObjectKey& model, Track track, const Failure& failure) {
+  const auto job = jobs_.find({model, track});
+  if (job == jobs_.end()) return;
+  Resolution& resolution = job->second->resolution;
+  resolution.revision.clear();
+  resolution.digest.clear();
+  resolution.failure = failure;
+  on_change_(model);
+}
+
 void Resolver::forget(const kube::ObjectKey& model, std::span<const Track> kept) {
   auto job = jobs_.lower_bound({model, Track::kWanted});
   while (job != jobs_.end() && job->first.first == model)

@@ -50,6 +50,9 @@ class Resolver {
   // whose result is then ignored.
   void submit(const std::string& fleet, const kinds::DynamoModel& model, const ResolveCall& call);
 
+  // Replaces the files that were found on this track with the cause for which they cannot be used.
+  void refuse(const kube::ObjectKey& model, Track track, const Failure& failure);
+
   // Drops the model's results and queued calls, except on the tracks in `kept`.
   void forget(const kube::ObjectKey& model, std::span<const Track> kept = {});
 

@@ -188,6 +188,8 @@ void Placer::resolve(const kinds::DynamoModel& model, const ModelPlan& plan) {
     frontend_lists_.ask(model.metadata.key(), pod);
   // Forgetting a track also takes its call out of the queue.
   resolver_.forget(model.metadata.key(), plan.agenda.resolutions);
+  if (const auto& failure = plan.agenda.canary_refusal)
+    resolver_.refuse(model.metadata.key(), Track::kCanary, *failure);
   if (plan.agenda.wants_look) follower_.look_soon(model.metadata.key());
   for (const ResolveCall& call : plan.agenda.resolves)
     resolver_.submit(base_of(model).id, model, call);

@@ -71,11 +71,15 @@ struct ActiveCanary {
   std::optional<ModelVersion> chosen = {};  // Its files, also if the spec has other terms now.
   ModelVersion tried = {};                  // its revision is "" until the source is resolved
   Resolution resolution = {};
+
+  [[nodiscard]] bool tries_successor() const {
+    return stored && compare(*stored, tried) != Match::kSame;
+  }
 };
 
 CanaryResult active_result(const ModelWorld& world, const ModelPlan& plan,
                            const ActiveCanary& canary, const TrialTally& tally) {
-  const bool is_lost = tally.none_can_load() && tally.failed > 0;
+  const bool is_lost = tally.has_failed() && !canary.tries_successor();
   if (tally.loaded > 0 || (canary.stored && !is_lost)) {
     kinds::CanaryStatus status = canary.stored ? *world.status().canary : kinds::CanaryStatus();
     ModelVersion serving = tally.loaded > 0 ? canary.tried : *canary.stored;
@@ -194,8 +198,9 @@ CanaryResult plan_active_canary(const ModelWorld& world, const ModelPlan& plan, 
   result.load_failure = tally.failure;
   result.resolve_failure = resolution.failure;
   result.is_active = true;
-  result.owes_answer = is_unanswered || (!request.empty() && !resolution.failure &&
-                                         tally.loaded == 0 && !tally.none_can_load());
+  if (tally.has_failed() && canary.tries_successor()) agenda.canary_refusal = tally.failure;
+  const bool is_tried = tally.loaded > 0 || (tally.none_can_load() && !agenda.canary_refusal);
+  result.owes_answer = is_unanswered || (!request.empty() && !resolution.failure && !is_tried);
 
   // The source is resolved again until the canary is accepted, so corrected files are found. After
   // that, only a request reads it, also if the accepted files are lost.
@@ -213,8 +218,8 @@ CanaryResult plan_active_canary(const ModelWorld& world, const ModelPlan& plan, 
   } else if (is_retried && tally.asked > 0) {
     wake_at(agenda.recheck_at, resolution.next_at);
   }
-  const bool loads = !resolves && !resolution.is_running && !canary.tried.revision.empty() &&
-                     (!resolution.failure || is_accepted);
+  const bool loads = !resolves && !agenda.canary_refusal && !resolution.is_running &&
+                     !canary.tried.revision.empty() && (!resolution.failure || is_accepted);
   const TrialRound::Period period = [](const auto& /*worker*/, const auto& /*copy*/) {
     return kCanaryRoundPeriod;
   };

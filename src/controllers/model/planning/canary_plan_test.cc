@@ -234,8 +234,20 @@ TEST(PlanCanary, StaysAcceptedUntilItsSourceChanges) {
          for (const auto& one : s.workers) s.answer(one.pod_name.str(), Ensured::kFailed);
          s.wait(kCanaryRoundPeriod);
        },
-       kFailed, "RankTooHigh 0% 0/3 @r1 w-0 w-1 w-2"},
+       kServing, "Loaded 10% 0/3 @r1"},
       {"aborted", [](S& s) { s.accept(); s.model.spec.canary.reset(); }, kNone, "none"}});
+}
+
+TEST(PlanCanary, RefusesASuccessorThatNoWorkerLoads) {
+  CanaryScene scene;
+  scene.accept();
+  scene.resolve("r2");
+  scene.answer("w-0", Ensured::kFailed);
+  EXPECT_FALSE(scene.plan().agenda.canary_refusal);
+  for (const auto& one : scene.workers) scene.answer(one.pod_name.str(), Ensured::kFailed);
+  EXPECT_EQ(scene.plan().agenda.canary_refusal.value().reason, EndpointReason::kRankTooHigh);
+  scene.fail_resolve(EndpointReason::kRankTooHigh);
+  EXPECT_EQ(scene.summary(), "Loaded 10% 0/2 @r1 w-0 w-1");
 }
 
 TEST(PlanCanary, KeepsItsShareUntilThePromotedVersionIsTheStableOne) {

@@ -44,7 +44,9 @@ struct Deletion {
 struct Agenda {
   std::vector<ResolveCall> resolves = {};
   std::vector<Track> resolutions = {};  // The resolver forgets the model's other tracks.
-  bool wants_look = false;              // The follower must list the source now.
+  // No worker can load the files that are proposed in place of the canary, for this cause.
+  std::optional<Failure> canary_refusal = {};
+  bool wants_look = false;  // The follower must list the source now.
   std::vector<TrialPlan> trials = {};
   std::optional<SteadyTime> recheck_at = {};  // The earliest deadline that no event will announce.
 };

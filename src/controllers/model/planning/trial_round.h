@@ -42,6 +42,8 @@ struct TrialTally {
   std::optional<Failure> failure = {};       // the first failed load, or else the first refusal
 
   [[nodiscard]] bool none_can_load() const { return asked > 0 && asked == failed + refused; }
+
+  [[nodiscard]] bool has_failed() const { return none_can_load() && failed > 0; }
 };
 
 class TrialRound {

@@ -51,7 +51,7 @@ UpdateTrial plan_update_trial(const ModelWorld& world, const Versions& versions,
     if (!update.listing.holds_back()) update.state = State::kNone;
   } else if (tally.asked > 0 && tally.without_room == tally.asked) {
     update.state = State::kNone;
-  } else if (tally.none_can_load() && tally.failed > 0) {
+  } else if (tally.has_failed()) {
     update = {State::kFailed, tally.failure};
   }
   round.finish(agenda, update.holds_back() ? TrialRound::Period(retry_period) : nullptr);

@@ -30,7 +30,7 @@ Obstacle explain_progress(const CanaryResult& canary) {
   if (const auto& failure = canary.load_failure)
     message += fmt::format("; {} on {}", to_string(failure->reason), message_with_pod(*failure));
   if (const auto& failure = canary.resolve_failure)
-    message += "; the source could not be resolved again: " + failure->message;
+    message += "; its source's present files cannot be used: " + failure->message;
   return {word_of(kinds::Reason::kLoaded), message};
 }
 

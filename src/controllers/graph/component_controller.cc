@@ -209,7 +209,7 @@ Async<> ComponentController::apply_all(ComponentPtr component, Rendered rendered
   const auto& pods = component->spec.multinode ? children.group_pods : children.pods;
   const auto own_pods = pods.by_index(kByComponent, rendered.workload.text());
   outcome->trouble = pod_trouble(own_pods);
-  if (!agent_trouble(own_pods).empty() && asks_for_no_agent(component->spec))
+  if (!agent_trouble(own_pods).empty() && leaves_agent_to_default(component->spec))
     outcome->trouble += "; to do without an agent, " + opt_out_text(component->spec);
   outcome->serving_suffix = serving_suffix(place_of(*component).worker_suffix, own_pods);
   outcome->progress = weights_progress(own_pods);

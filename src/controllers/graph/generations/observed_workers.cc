@@ -14,10 +14,6 @@
 namespace dynamod::controllers::graph {
 namespace {
 
-std::string own_namespace(const kinds::DynamoGraphDeployment& graph) {
-  return dynamo_namespace(graph.metadata.ns, graph.metadata.name, {});
-}
-
 std::string suffix_in_workload(const Child& workload) {
   for (const std::string_view path :
        {"template.spec.containers", "leaderWorkerTemplate.workerTemplate.spec.containers"}) {
@@ -118,6 +114,10 @@ std::vector<std::string> other_namespaces(const kinds::DynamoGraphDeployment& gr
   if (const std::string_view other = engines::unsuffixed_namespace(own); other != own)
     values.emplace_back(other);
   return values;
+}
+
+std::string own_namespace(const kinds::DynamoGraphDeployment& graph) {
+  return dynamo_namespace(graph.metadata.ns, graph.metadata.name, {});
 }
 
 std::string serving_suffix(const std::string& wanted, const Pods& pods) {

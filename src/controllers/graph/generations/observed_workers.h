@@ -41,4 +41,7 @@ struct ObservedGraph {
 // Returns the suffix of an older generation while one of its pods is ready, and otherwise `wanted`.
 [[nodiscard]] std::string serving_suffix(const std::string& wanted, const Pods& pods);
 
+// Returns the graph's Dynamo namespace, without the suffix of a generation.
+[[nodiscard]] std::string own_namespace(const kinds::DynamoGraphDeployment& graph);
+
 }  // namespace dynamod::controllers::graph

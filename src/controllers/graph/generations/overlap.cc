@@ -26,13 +26,12 @@ bool is_frontend_with_our_prefix(const kinds::Component& component) {
 }
 
 std::string workers_namespace(const DynamoGraphDeployment& graph, std::string_view suffix) {
-  return engines::suffixed_namespace(dynamo_namespace(graph.metadata.ns, graph.metadata.name, {}),
-                                     suffix);
+  return engines::suffixed_namespace(own_namespace(graph), suffix);
 }
 
 // A worker that its user has put into another namespace is meant to be shared.
 bool has_worker_in_own_namespace(const DynamoGraphDeployment& graph) {
-  const std::string own = workers_namespace(graph, "");
+  const std::string own = own_namespace(graph);
   return std::ranges::any_of(inherited_components(graph), [&own](const kinds::Component& one) {
     const json::object& main = kinds::main_container(one.pod_template);
     const std::optional<engines::Word> flag = engines::read_flag(main, {"--namespace"});
@@ -112,7 +111,7 @@ std::optional<std::string> namespace_in_use(const Caches& caches,
       return workers_namespace(graph, one->metadata.annotation(kWorkerSuffix));
   }
   if (!graph.status.conditions.empty()) return std::nullopt;
-  return workers_namespace(graph, "");
+  return own_namespace(graph);
 }
 
 // Returns the graph whose workers this graph's frontend would begin to use.

@@ -261,7 +261,8 @@ class UpdatePlanner {
 
   // The user has not asked for such an agent, and so may not suspect it.
   void blame_default_agent(const UpdatedRole& role) {
-    if (!role.is_updating() || !includes_agent(role.new_pods) || !asks_for_no_agent(role.wanted))
+    if (!role.is_updating() || !includes_agent(role.new_pods) ||
+        !leaves_agent_to_default(role.wanted))
       return;
     std::optional<UpdatePause>& pause = plan_.report.pause;
     if (const std::string trouble = agent_trouble(role.new_pods); !trouble.empty()) {

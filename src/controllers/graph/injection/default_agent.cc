@@ -62,7 +62,7 @@ bool has_room_for_agent(const kinds::Component& worker) {
 
 }  // namespace
 
-bool asks_for_no_agent(const kinds::Component& worker) {
+bool leaves_agent_to_default(const kinds::Component& worker) {
   json::object spec = kinds::template_spec(worker.pod_template);
   // A container without a command only gives settings to the agent.
   const json::object* own = find_agent(spec);
@@ -77,7 +77,8 @@ std::string opt_out_text(const kinds::Component& worker) {
 std::optional<Addition> add_default_agent(kinds::Component& worker, std::string_view framework) {
   if (!takes_adapters(worker) ||
       kinds::template_annotations(worker.pod_template).contains(kAgent) ||
-      !asks_for_no_agent(worker) || !runs_engine_with_lora(worker) || !has_room_for_agent(worker))
+      !leaves_agent_to_default(worker) || !runs_engine_with_lora(worker) ||
+      !has_room_for_agent(worker))
     return std::nullopt;
   set_annotation(worker.pod_template, kAgent, "inject");
   (void)complete_worker(worker, framework);

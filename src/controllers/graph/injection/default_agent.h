@@ -16,7 +16,7 @@ namespace dynamod::controllers::graph {
 std::optional<Addition> add_default_agent(kinds::Component& worker, std::string_view framework);
 
 // Returns whether an agent in this worker's pods is one that add_default_agent() has added.
-[[nodiscard]] bool asks_for_no_agent(const kinds::Component& worker);
+[[nodiscard]] bool leaves_agent_to_default(const kinds::Component& worker);
 
 // Returns the words "give ... the annotation ...", which end a sentence about doing without it.
 [[nodiscard]] std::string opt_out_text(const kinds::Component& worker);

@@ -189,9 +189,12 @@ void migrate_past(kinds::PastSource& past, const Snapshots& snapshots,
 }
 
 // A restart must not release the files of a canary, or those that were rolled back.
-void migrate_seen(kinds::DynamoModel& model, const Snapshots& snapshots) {
+// The entries of `followed_uri` are older than its interval, and say nothing about its files.
+void migrate_seen(kinds::DynamoModel& model, const Snapshots& snapshots,
+                  std::string_view followed_uri) {
   std::vector<kinds::SeenFiles> seen;
   for (const Snapshot& one : snapshots.entries) {
+    if (one.uri == followed_uri) continue;
     const std::string source = sha256_hex(one.uri);
     if (std::ranges::count(seen, source, &kinds::SeenFiles::source) == 0)
       seen.push_back({.source = source, .digest = one.digest});
@@ -212,11 +215,13 @@ void migrate_snapshots(serve::RememberedModel& stored, const adapter::ModelRecor
   Snapshots snapshots = read_snapshots(model);
   snapshots.lacks_entries |= writer == WrittenBy::kRelease4 && stored.is_from_command_line;
   for (kinds::SourceRevision& past : stored.history) migrate_past(past.data, snapshots, record);
+  const kinds::ModelSource source = *model.spec.source;
+  const bool is_followed = !source.interval.empty() && source.digest.empty();
   adopt_loaded_digest(model, snapshots, record);
   migrate_stable(model, snapshots);
   if (model.status.accepted) label_accepted(*model.status.accepted);
   migrate_canary(model, snapshots);
-  migrate_seen(model, snapshots);
+  migrate_seen(model, snapshots, is_followed ? std::string_view(source.uri) : "");
   if (model.metadata.annotations.erase(kSnapshotsAnnotation) > 0 || stored.is_from_command_line)
     annotate(model, kinds::kIfLostAnnotation, std::string(kinds::kIfLostFails));
 }

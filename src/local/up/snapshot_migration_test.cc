@@ -88,6 +88,14 @@ TEST(SnapshotMigration, LeavesTheUsersDigest) {
   EXPECT_EQ(model.status.accepted, accepted_pin('a'));
 }
 
+TEST(SnapshotMigration, DoesNotTakeAFollowedSourceForRolledBack) {
+  serve::RememberedModel old = left_by_release("b");
+  old.model.spec.source = {.uri = kPinnedUri};
+  EXPECT_THAT(kinds::seen_of(migrated(old).model), ::testing::SizeIs(1));
+  old.model.spec.source->interval = "30s";
+  EXPECT_THAT(kinds::seen_of(migrated(old).model), ::testing::IsEmpty());
+}
+
 TEST(SnapshotMigration, RecognisesPinsWithoutAnEntry) {
   EXPECT_EQ(migrated(left_by_release("0123456789bcdeff")).model.spec.source->digest, "");
   serve::RememberedModel watched = left_by_release("");

@@ -5,6 +5,7 @@ import json
 import os
 import shutil
 import socket
+import struct
 import subprocess
 import sys
 import tarfile
@@ -239,7 +240,8 @@ def test_a_canary_goes_on_serving_when_its_new_files_are_refused(user, directory
     canary = user.train(directory)
     user.do("canary", "set", "support", directory, "--weight=100")
     user.train(directory)
-    os.truncate(user.folder / directory / WEIGHTS, 100)
+    weights = user.folder / directory / WEIGHTS
+    weights.write_bytes(weights.read_bytes()[:-4] + struct.pack("<f", float("nan")))  # The header is sound.
     refused = user.run("canary", "set", "support", directory)
     assert refused.returncode == 1 and "keeps its canary, because the new files are refused" in refused.stderr
     assert user.weights("support") == canary

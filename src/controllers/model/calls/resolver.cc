@@ -127,6 +127,7 @@ void Resolver::refuse(const kube::ObjectKey& model, Track track, const Failure& 
   Resolution& resolution = job->second->resolution;
   resolution.revision.clear();
   resolution.digest.clear();
+  resolution.summary = {};
   resolution.failure = failure;
   on_change_(model);
 }

@@ -198,7 +198,7 @@ CanaryResult plan_active_canary(const ModelWorld& world, const ModelPlan& plan, 
   result.load_failure = tally.failure;
   result.resolve_failure = resolution.failure;
   result.is_active = true;
-  if (tally.has_failed() && canary.tries_successor()) agenda.canary_refusal = tally.failure;
+  if (tally.none_can_load() && canary.tries_successor()) agenda.canary_refusal = tally.failure;
   const bool is_tried = tally.loaded > 0 || (tally.none_can_load() && !agenda.canary_refusal);
   result.owes_answer = is_unanswered || (!request.empty() && !resolution.failure && !is_tried);
 

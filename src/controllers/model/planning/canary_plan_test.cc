@@ -239,15 +239,17 @@ TEST(PlanCanary, StaysAcceptedUntilItsSourceChanges) {
 }
 
 TEST(PlanCanary, RefusesASuccessorThatNoWorkerLoads) {
-  CanaryScene scene;
-  scene.accept();
-  scene.resolve("r2");
-  scene.answer("w-0", Ensured::kFailed);
-  EXPECT_FALSE(scene.plan().agenda.canary_refusal);
-  for (const auto& one : scene.workers) scene.answer(one.pod_name.str(), Ensured::kFailed);
-  EXPECT_EQ(scene.plan().agenda.canary_refusal.value().reason, EndpointReason::kRankTooHigh);
-  scene.fail_resolve(EndpointReason::kRankTooHigh);
-  EXPECT_EQ(scene.summary(), "Loaded 10% 0/2 @r1 w-0 w-1");
+  for (const Ensured outcome : {Ensured::kFailed, Ensured::kRefused}) {
+    CanaryScene scene;
+    scene.accept();
+    scene.resolve("r2");
+    scene.answer("w-0", outcome);
+    EXPECT_FALSE(scene.plan().agenda.canary_refusal);
+    for (const auto& one : scene.workers) scene.answer(one.pod_name.str(), outcome);
+    EXPECT_TRUE(scene.plan().agenda.canary_refusal);
+    scene.fail_resolve(EndpointReason::kRankTooHigh);
+    EXPECT_EQ(scene.summary(), "Loaded 10% 0/2 @r1 w-0 w-1");
+  }
 }
 
 TEST(PlanCanary, KeepsItsShareUntilThePromotedVersionIsTheStableOne) {

@@ -248,7 +248,7 @@ class Site(ExitStack):
         flags = [f"--kubeconfig={self.kubeconfig}", f"--namespace={BENCH}"]
         flags += ["--host=127.0.0.1", f"--port={self.gateway_port}", f"--metrics-port={self.metrics_port}"]
         flags += ["--agent-token-file=token", "--drain-delay=1s", "--api-keys-file=keys"]
-        (self.directory / "keys").write_text(TENANTS if self.program == DYNAMOD else f"{API_KEY}\n")
+        (self.directory / "keys").write_text(TENANTS)
         return self.serve("gateway", f"http://127.0.0.1:{self.metrics_port}/readyz", self.program, "gateway", *flags)
 
     def start_operator(self) -> Process:

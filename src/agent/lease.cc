@@ -51,8 +51,22 @@ std::uint32_t weight_in(const http::Headers& headers) {
   return weight;
 }
 
+// Most requests have no other term, and decoding it as JSON is 2 % of the agent's work for them.
+std::optional<std::string_view> sole_digest_in(std::string_view terms) {
+  constexpr std::string_view kStart = R"({"digest":")";
+  constexpr std::string_view kEnd = R"("})";
+  if (!terms.starts_with(kStart)) return std::nullopt;
+  terms.remove_prefix(kStart.size());
+  if (!terms.ends_with(kEnd)) return std::nullopt;
+  terms.remove_suffix(kEnd.size());
+  return lora::is_content_digest(terms) ? std::optional(terms) : std::nullopt;
+}
+
 Result<lora::SourceTerms> terms_in(const http::Headers& headers) {
-  if (!headers.find(placement::kTermsHeader)) return lora::SourceTerms();
+  const std::optional<std::string_view> header = headers.find(placement::kTermsHeader);
+  if (!header) return lora::SourceTerms();
+  if (const auto digest = sole_digest_in(*header))
+    return lora::SourceTerms{.digest = std::string(*digest)};
   TRY(const std::string text,
       decoded_header(headers, placement::kTermsHeader, kCarriedTermsSizeMax));
   const Result<json::value> value = decode_json(text);

@@ -59,7 +59,9 @@ char lower(char c) {
 }
 
 bool same_name(std::string_view a, std::string_view b) {
-  return std::ranges::equal(a, b, [](char x, char y) { return lower(x) == lower(y); });
+  // Many names differ only at their ends, and most that match have the same case.
+  if (a.size() != b.size() || (!a.empty() && lower(a.back()) != lower(b.back()))) return false;
+  return a == b || std::ranges::equal(a, b, [](char x, char y) { return lower(x) == lower(y); });
 }
 
 class TextBody final : public Body {

@@ -5,9 +5,10 @@
 #include <algorithm>
 #include <charconv>
 #include <cmath>
-#include <deque>
+#include <list>
 #include <utility>
 
+#include <boost/container/small_vector.hpp>
 #include <boost/json/basic_parser_impl.hpp>
 #include <boost/json/monotonic_resource.hpp>
 
@@ -43,11 +44,7 @@ class Builder {
   // NOLINTEND(readability-identifier-naming)
 
   Builder(std::string_view text, json::storage_ptr storage)
-      : text_(text), storage_(std::move(storage)) {
-    values_.reserve(kUsualWidth);
-    keys_.reserve(kUsualWidth);
-    frames_.reserve(kUsualWidth);
-  }
+      : text_(text), storage_(std::move(storage)) {}
 
   bool on_document_begin(ErrorCode&) { return true; }
 
@@ -190,10 +187,10 @@ class Builder {
   std::string_view text_;
   json::storage_ptr storage_;
   std::string parts_;  // of a string or key that has escapes
-  std::vector<json::value> values_;
-  std::vector<json::string_view> keys_;
-  std::deque<std::string> escaped_keys_;
-  std::vector<Frame> frames_;
+  boost::container::small_vector<json::value, kUsualWidth> values_;
+  boost::container::small_vector<json::string_view, kUsualWidth> keys_;
+  std::list<std::string> escaped_keys_;
+  boost::container::small_vector<Frame, kUsualWidth> frames_;
   std::vector<std::string> duplicates_;
 };
 

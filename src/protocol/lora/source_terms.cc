@@ -97,8 +97,9 @@ std::string integrity_hash(const SourceTerms& terms) {
 }
 
 bool is_content_digest(std::string_view text) {
+  const auto is_hex = [](char c) { return base::is_digit(c) || (c >= 'a' && c <= 'f'); };
   return text.starts_with(kDigestPrefix) && text.size() == kDigestPrefix.size() + kDigestDigits &&
-         text.find_first_not_of("0123456789abcdef", kDigestPrefix.size()) == std::string_view::npos;
+         std::ranges::all_of(text.substr(kDigestPrefix.size()), is_hex);
 }
 
 }  // namespace dynamod::lora

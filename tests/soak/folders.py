@@ -8,12 +8,13 @@ from calls import ask, complete
 from judge import WATCH_DELAY_SECONDS
 from manifests import FOLDER_PREFIX
 from record import End
-from table import Asked
+from table import Asked, Entry
 
 NEW_PREFIX = FOLDER_PREFIX + "new-"
 NEW_PER_STEP = 4
 INTERVAL_SECONDS = 30  # The operator reads each directory this often.
 OVERWRITE_SECONDS = 2 * INTERVAL_SECONDS
+UNDATED_SETTLE_SECONDS = 60  # The previous release's agents do not say which files are new.
 DELETION_SECONDS = 4 * INTERVAL_SECONDS
 MISS_MEMORY_SECONDS = 2
 
@@ -23,12 +24,15 @@ class Folders:
         self._fleet, self._record, self._store = fleet, fleet.record, fleet.versions.store
         self._numbers = itertools.count(1)
         self._new = []
+        self._overwrite_seconds = OVERWRITE_SECONDS
+        if fleet.shape.entry == Entry.OLD_AGENTS:
+            self._overwrite_seconds += UNDATED_SETTLE_SECONDS
 
     def copy(self, name):
         """Returns the new version. Earlier ones may answer until the operator has had time to notice it."""
         version, now = self._fleet.versions.new(), self._record.now()
         self._record.weights.allow(name, version, now)
-        self._record.weights.allow_only(name, [version], now + OVERWRITE_SECONDS)
+        self._record.weights.allow_only(name, [version], now + self._overwrite_seconds)
         self._store.publish(_directory(name), self._store.latest[version])
         return version
 
@@ -61,13 +65,13 @@ class Folders:
             return self._record.weights.version_in(complete(self._fleet, name).text) == version
 
         version = self.copy(name)
-        if self._fleet.wait("overwritten files answer", answers, OVERWRITE_SECONDS):
+        if self._fleet.wait("overwritten files answer", answers, self._overwrite_seconds):
             self._record.weights.allow_only(name, [version], self._record.now() + WATCH_DELAY_SECONDS)
 
     def spoil_for_a_while(self, name):
         good = self._store.latest[_directory(name)]
         self._store.publish(_directory(name), good | {"adapter_model.safetensors": b"cut"})
-        time.sleep(OVERWRITE_SECONDS)
+        time.sleep(self._overwrite_seconds)
         self.overwrite_and_wait(name)
 
     def delete_and_wait(self, name):

@@ -17,7 +17,7 @@ from judge import FLOOD_ONSET_SECONDS, NO_FILES_OF_CUT_LOADS, is_calm_awaited
 from models import Models
 from pods import processes
 from record import Period
-from table import Base, Clients, Engine
+from table import Base, Clients, Engine, Entry
 from versions import Versions
 
 # Clients are at work for this long before an event.
@@ -111,10 +111,19 @@ def _remove_models(fleet, models):
     if fleet.shape.engine == Engine.SGLANG or (fleet.shape.engine == Engine.VLLM and fleet.shape.has_gateway):
         log = fleet.dynamod("logs", f"--data-dir={fleet.data}").stdout
         cut_loads = len(re.findall(r" agent \|.*Failed to add LoRA.*the connection broke", log))
-        if fleet.wait("no cache holds a file", lambda: len(list(fleet.data.glob(_HOLDS))) <= cut_loads, 90):
-            fleet.record.expect(not any(fleet.data.glob(_HOLDS)), NO_FILES_OF_CUT_LOADS)
+        if fleet.wait("no cache holds a file", lambda: len(_holds(fleet)) <= cut_loads, 90):
+            fleet.record.expect(not _holds(fleet), NO_FILES_OF_CUT_LOADS)
+        else:
+            fleet.record.note(f"left over: {_holds(fleet)}")
     files = [path for path in _open_files() if "adapter_" in path]
     fleet.record.expect(not files, f"no adapter's file is open: {files}")
+
+
+def _holds(fleet):
+    """The previous release's agents do not end the holds of pods that are gone. `down` does that here."""
+    holds = [f"{path.parent.name}/{path.name}" for path in fleet.data.glob(_HOLDS)]
+    running = tuple(pod.name for pod in fleet.pods())
+    return [hold for hold in holds if fleet.shape.entry != Entry.OLD_AGENTS or hold.startswith(running)]
 
 
 def _remove_graph(fleet, objects, unpublished):

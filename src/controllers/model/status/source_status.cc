@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "controllers/model/status/status_parts.h"
+#include "kinds/model/folder_model.h"
 #include "kinds/model/reasons.h"
 
 namespace dynamod::controllers::model {
@@ -34,6 +35,16 @@ std::optional<Failure> canary_refusal(const ModelWorld& world, const CanaryResul
   return canary.resolve_failure;
 }
 
+// A gateway that does not read status.gone stops serving a folder's adapter for this condition.
+std::optional<Obstacle> missing_directory(const ModelWorld& world) {
+  const SourceLook& look = world.source.look;
+  if (!kinds::is_folder_model(world.model->metadata) || look.state != SourceState::kGone ||
+      !look.failure)
+    return std::nullopt;
+  return Obstacle{std::string(to_string(look.failure->reason)),
+                  "The source cannot be used: " + look.failure->message};
+}
+
 // A first digest counts, because it shows that the source's files have been loaded after all.
 bool accepts_other_version(const ModelWorld& world, const ModelPlan& plan) {
   const auto& stored = world.status().accepted;
@@ -47,8 +58,8 @@ bool accepts_other_version(const ModelWorld& world, const ModelPlan& plan) {
 std::optional<Obstacle> fetch_failure(const ModelWorld& world, const ModelPlan& plan) {
   const SourceView& view = world.source;
   const Versions& versions = plan.goal.versions;
-  if (plan.goal.mode == Mode::kDeleting || plan.goal.mode == Mode::kParked || stall(world))
-    return std::nullopt;
+  if (plan.goal.mode == Mode::kDeleting || stall(world)) return std::nullopt;
+  if (plan.goal.mode == Mode::kParked) return missing_directory(world);
   std::optional<Failure> failure = read_failure(world, plan);
   if (!failure) failure = canary_refusal(world, plan.canary);
   // While the model waits for the source, Ready or Degraded reports its failure instead.
@@ -62,7 +73,7 @@ std::optional<Obstacle> fetch_failure(const ModelWorld& world, const ModelPlan& 
         fmt::format("The source cannot be used, so what is loaded stays{}: {}",
                     view.interval ? "" : " until its files are proposed again", failure->message)};
   }
-  if (accepts_other_version(world, plan)) return std::nullopt;
+  if (accepts_other_version(world, plan) || world.status().gone) return std::nullopt;
   // The stored condition holds until the source has been tried again.
   const bool is_reading =
       !versions.read_request.empty() && view.read.answered_request != versions.read_request;

@@ -136,6 +136,9 @@ class LeaseSource {
     return false;
   }
 
+  // Returns true if the pod is being deleted, so that the operator may have taken its adapters.
+  [[nodiscard]] virtual bool is_terminating() const { return false; }
+
   // Checks a lease that has waited in the queue. Returns a refusal if the engine can no longer take
   // its request.
   [[nodiscard]] virtual std::optional<placement::Refusal> confirm(const Lease& /*lease*/) const {

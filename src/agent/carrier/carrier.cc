@@ -419,6 +419,10 @@ Task<std::expected<Carrier::Turn, http::Response>> Carrier::take_turn(Call* call
       call->queued += call->waiting->waited() - waited_before;
       call->answer_end = clock.now() + call->answer_limit();
     }
+    // Clients do not retry a 404, although other workers have the adapter.
+    if (!lease && lease.error().kind == placement::Refusal::Kind::kUnknown &&
+        services_.leases.is_terminating())
+      lease = std::unexpected(elsewhere(call->wanted, "it is terminating"));
     if (!lease) co_return std::unexpected(refusal_response(call->route.api, lease.error()));
     const std::string& adapter = lease->engine_name();
     if (!adapter.empty() && !applies_adapters(options_.kind, call->route)) {

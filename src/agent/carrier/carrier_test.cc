@@ -84,6 +84,8 @@ class CarrierTest : public ::testing::Test,
     results.append(to_string(reason)).append(" ");
   }
 
+  [[nodiscard]] bool is_terminating() const override { return is_pod_deleted; }
+
   Task<bool> recheck(Lease /*lease*/) override { co_return has_restarted; }
 
   Async<http::Response> send(Url /*peer*/, http::Request request,
@@ -167,6 +169,7 @@ class CarrierTest : public ::testing::Test,
   Log log{loop, LogLevel::kError, [](std::string_view) {}};
   Metrics metrics;
   std::optional<placement::Refusal> refusal;
+  bool is_pod_deleted = false;
   bool has_restarted = false;
   Duration engine_delay = {};
   int acquired = 0;
@@ -241,6 +244,14 @@ TEST_F(CarrierTest, SglangGetsItsPrefixAndNoRequestThatItWouldAnswerWithTheBase)
   answer(200, R"({"model":"base:pirate@1"})");
   EXPECT_EQ(read(post(R"({"model":"q:pirate"})", {})), R"(200 - {"model":"q:pirate"})");
   EXPECT_EQ(post(R"({"model":"q:"})", {}).status, 404);
+}
+
+TEST_F(CarrierTest, ATerminatingWorkerSendsClientsElsewhereForAnAdapterThatItLacks) {
+  start(EngineKind::kSglang);
+  is_pod_deleted = true;
+  EXPECT_EQ(post(R"({"model":"base:moved"})", {}).status, 503);
+  answer(200, "{}");
+  EXPECT_EQ(post(R"({"model":"base:pirate"})", {}).status, 200);
 }
 
 TEST_F(CarrierTest, RefusalsHaveTheirWordAndTheirRetryHint) {

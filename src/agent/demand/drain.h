@@ -44,6 +44,8 @@ class Drain {
   // A caller that may use the worker has seen its pod being deleted.
   void note_termination() { is_terminating_ = true; }
 
+  [[nodiscard]] bool is_terminating() const { return is_terminating_; }
+
   // The operator wants a terminating pod to stay for this long, because other workers may still
   // need its files. Each call replaces the last one.
   void delay_stop(Duration delay) { files_needed_until_ = clock_.now() + delay; }

@@ -69,6 +69,8 @@ class Leases final : public LeaseSource {
     return services_.adapters.base_name_for(name);
   }
 
+  [[nodiscard]] bool is_terminating() const override { return services_.drain.is_terminating(); }
+
   [[nodiscard]] WorkTracker* work() override { return &services_.adapters.work(); }
 
   // Works like acquire(), for a request that will reach the engine without passing the agent. The

@@ -87,10 +87,12 @@ Async<http::Response> PlacementServer::handle(http::Request request) {
       Route{placement::kDrainPath, "GET", &PlacementServer::drain},
       Route{placement::kEngineLivePath, "GET", &PlacementServer::engine_live},
       Route{placement::kEngineReadyPath, "GET", &PlacementServer::engine_ready}};
+  const bool is_unload =
+      request.method == "DELETE" && worker::name_of_unload_target(request.path());
   // Only on these routes does the guard vouch for the caller.
   if (request.headers.find(placement::kTerminatingHeader) &&
       (request.path() == placement::kHoldingsPath || request.path() == worker::kLorasPath ||
-       request.path() == placement::kRevocationsPath))
+       request.path() == placement::kRevocationsPath || is_unload))
     services_.drain.note_termination();
   const auto* route = std::ranges::find(kRoutes, request.path(), &Route::path);
   if (route == kRoutes.end()) co_return co_await services_.next.handle(std::move(request));

@@ -51,6 +51,7 @@ Task<Outcome> WorkerClient::unload(WorkerAddress worker, std::string name) {
   http::Request request;
   request.method = "DELETE";
   request.target = unload_target(name);
+  if (worker.is_terminating) request.headers.set(placement::kTerminatingHeader, "true");
   Result<Answer> answer = co_await call(worker, std::move(request), limits_.unload);
   Outcome outcome = co_await outcome_of(worker, question, std::move(answer));
   co_return outcome;

@@ -83,7 +83,10 @@ class Folders:
 
     def _is_gone(self, name):
         items = json.loads(self._fleet.kubectl("get", "dynamomodels", "--output=json"))["items"]
-        return all("gone" in one.get("status", {}) for one in items if one["spec"]["modelName"] == name)
+        models = [one for one in items if one["spec"]["modelName"] == name]
+        if self._fleet.shape.entry == Entry.OLD_GATEWAY:
+            return not models  # That gateway serves the model until it has deleted the object.
+        return all("gone" in one.get("status", {}) for one in models)
 
     def _unlink(self, name):
         del self._store.latest[_directory(name)]

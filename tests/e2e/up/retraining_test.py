@@ -248,7 +248,7 @@ def test_a_canary_goes_on_serving_when_its_new_files_are_refused(user, directory
 
     corrected = user.train(directory)
     user.do("canary", "set", "support", directory)
-    user.await_weights("support", corrected)
+    user.await_weights("support", corrected, **CANARY)
 
 
 def test_base_directories_of_one_name_are_told_apart(user):

@@ -7,6 +7,7 @@
 #include <gmock/gmock.h>
 
 #include "base/task_group.h"
+#include "base/text/hash.h"
 #include "protocol/inference/request_body.h"
 #include "testing/sim_loop.h"
 

@@ -158,6 +158,12 @@ def test_the_cache_stands_in_for_a_failing_hub(compare):
     assert_same(*run_both(compare, hub()))
 
 
+def test_a_profile_is_ignored(compare):
+    _, ours = run_both(compare, hub({"HF_PROFILE": "other", "HF_TOKEN": "t"}))
+    assert ours.error == ""
+    assert ours.requests[0].headers["authorization"] == "Bearer t"
+
+
 def test_oidc_is_refused_by_name(compare):
     theirs, ours = run_both(compare, hub({"HF_OIDC_RESOURCE": "org/model", "HF_TOKEN": "t"}))
     assert "HF_OIDC_RESOURCE" in theirs.error

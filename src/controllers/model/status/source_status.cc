@@ -38,11 +38,11 @@ std::optional<Failure> canary_refusal(const ModelWorld& world, const CanaryResul
 // A gateway that does not read status.gone stops serving a folder's adapter for this condition.
 std::optional<Obstacle> missing_directory(const ModelWorld& world) {
   const SourceLook& look = world.source.look;
-  if (!kinds::is_folder_model(world.model->metadata) || look.state != SourceState::kGone ||
-      !look.failure)
-    return std::nullopt;
-  return Obstacle{std::string(to_string(look.failure->reason)),
-                  "The source cannot be used: " + look.failure->message};
+  if (!kinds::is_folder_model(world.model->metadata)) return std::nullopt;
+  if (look.state == SourceState::kUnknown && world.status().gone)
+    return current_cause(world, kinds::kFetchFailedCondition);
+  if (look.state != SourceState::kGone) return std::nullopt;
+  return Obstacle{word_of(kinds::Reason::kSourceNotFound), "The source is gone"};
 }
 
 // A first digest counts, because it shows that the source's files have been loaded after all.

@@ -28,6 +28,17 @@ std::vector<std::string> named_hexes(const ModelRecord& record) {
   return digests;
 }
 
+// The operator's messages skip a version that has served only for a moment. Such a version was
+// read before the one that has replaced it, whereas an update that is under way was read after it.
+void retire_reads_before(ModelRecord& record, const std::string& accepted) {
+  std::set<std::string> seen(record.retired.begin(), record.retired.end());
+  bool is_earlier = false;
+  for (const ContentRead& read : record.reads) {
+    if (seen.insert(read.digest).second && is_earlier) record.retired.push_back(read.digest);
+    is_earlier |= read.digest == accepted;
+  }
+}
+
 }  // namespace
 
 bool matches(const ContentRead& read, const ContentRead& like) {
@@ -91,6 +102,9 @@ void set_names(ModelRecord& record, placement::NamedDigests names, WallTime at) 
   for (const std::vector<std::string>* list : {&names.serving, &names.previous}) {
     if (!list->empty()) record.served.push_back(hex_of_digest(list->front()));
   }
+  if (record.names && !names.serving.empty() &&
+      std::ranges::count(record.names->serving, names.serving.front()) == 0)
+    retire_reads_before(record, record.served.front());
   record.names = std::move(names);
   record.loaded_for.clear();
   record.named_at = std::chrono::floor<std::chrono::milliseconds>(at);

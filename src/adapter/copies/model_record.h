@@ -48,7 +48,7 @@ struct ModelRecord {
   std::vector<std::string> served = {};  // the digests of the current and the previous version
   std::optional<placement::NamedDigests> names = {};
   WallTime named_at = {};                 // The operator sent those names then.
-  std::vector<std::string> retired = {};  // These digests were named, and not read since.
+  std::vector<std::string> retired = {};  // These were named or replaced, and not read since.
   std::string loaded_for = {};  // This is the model's UID, from add_load() until it has names.
   RecordOwner owner = {};       // It is empty until an operator has called the cache.
 

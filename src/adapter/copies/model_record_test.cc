@@ -85,6 +85,20 @@ TEST(ModelRecord, ADigestIsRetiredUntilItIsReadOrNamedAgain) {
   EXPECT_THAT(record.retired, ::testing::ElementsAre(numbered_read(0, 2).digest));
 }
 
+TEST(ModelRecord, AVersionThatTheNamesSkipIsRetiredButAnUpdateUnderWayIsNot) {
+  ModelRecord record;
+  set_names(record, naming(1, 0), WallTime());
+  for (std::size_t content = 2; content <= 5; ++content) add_read(record, numbered_read(0, content));
+  set_names(record, naming(4, 3), WallTime());
+  EXPECT_THAT(record.retired, ::testing::UnorderedElementsAre(numbered_read(0, 0).digest,
+                                                              numbered_read(0, 1).digest,
+                                                              numbered_read(0, 2).digest));
+  // A new worker reads the accepted version again, and the model's history changes.
+  add_read(record, numbered_read(1, 4));
+  set_names(record, naming(4, 2), WallTime());
+  EXPECT_THAT(record.retired, ::testing::Not(::testing::Contains(numbered_read(0, 5).digest)));
+}
+
 TEST(ModelRecord, DamagedTextAndOtherFormatsAreEmpty) {
   std::string text = encode_record({{numbered_read(0, 0)}});
   EXPECT_EQ(decode_record(text.substr(0, 40)), ModelRecord());

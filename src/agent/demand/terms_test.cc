@@ -163,6 +163,16 @@ TEST(CarriedTerms, GiveTheVersionItsDigestOrAreRefused) {
   const CarriedRequest request = read(R"({"secret":"s","digest":")" + digest + "\"}").value();
   EXPECT_EQ(request.terms, (lora::SourceTerms{"s", digest}));
   EXPECT_EQ(request.version.digest, digest);
+  const auto unescaped = [](const std::string& terms) {
+    return read_carried_request({{"x-dynamod-model", "a"},
+                                 {"x-dynamod-uid", "u"},
+                                 {"x-dynamod-source", "s"},
+                                 {"x-dynamod-terms", terms}});
+  };
+  EXPECT_EQ(unescaped(R"({"digest":")" + digest + "\"}").value().version.digest, digest);
+  EXPECT_EQ(unescaped(R"({"digest":")" + digest + R"(","secret":"s"})").value(), request);
+  EXPECT_FALSE(unescaped(R"({"digest":"})"));
+  EXPECT_FALSE(unescaped(R"({"digest":"sha256:a"})"));
   for (const char* terms : {"", "{", R"({"new":1})", R"({"trust":["pem"]})"}) {
     EXPECT_EQ(read(terms).error().kind, Error::Kind::kBadRequest) << terms;
   }

@@ -79,6 +79,7 @@ ServeGuide::ServeGuide(const ServeOptions& options, ServeSetup& setup, Instance&
       options_(options),
       setup_(setup),
       doors_(&instance.doors),
+      instance_(instance),
       machine_(instance.machine),
       screen_(screen),
       suggested_(setup.plan.base_name) {
@@ -151,7 +152,7 @@ Async<> ServeGuide::await_models() {
     const SteadyTime started = clock.now();
     CO_TRY(std::vector<DynamoModel> models, co_await machine_.client().list<DynamoModel>(query));
     std::vector<std::string> restored;
-    bool is_waiting = false;
+    ObjectKeys awaited;
     if (const auto outcomes = std::ranges::count_if(models, has_outcome);
         outcomes > most_outcomes) {
       most_outcomes = outcomes;
@@ -162,14 +163,14 @@ Async<> ServeGuide::await_models() {
                                 ? started - begun < options_.up.ready_timeout
                                 : started - progressed < kKeptModelLimit;
       if (!is_inactive(model) && !has_outcome(model) && has_time) {
-        is_waiting = true;
+        awaited.emplace(DynamoModel::kType.kind, model.metadata.key());
       } else if (!model.metadata.annotation(kinds::kRestoringAnnotation).empty()) {
         restored.push_back(model.metadata.name);
       }
     }
     co_await end_restoring(std::move(restored));
-    if (is_waiting) {
-      co_await clock.sleep_for(poll_pause(clock.now() - started));
+    if (!awaited.empty()) {
+      co_await pause_for(std::move(awaited), poll_pause(clock.now() - started));
       continue;
     }
     std::erase_if(models, is_inactive);
@@ -189,6 +190,20 @@ Async<> ServeGuide::await_models() {
     warnings_ = answer_warning_lines(models);
     co_return Result<>();
   }
+}
+
+// A long list needs a long pause, which ends early when the watch sees the last model settle.
+Task<> ServeGuide::pause_for(ObjectKeys models, Duration limit) {
+  const auto is_any_waiting = [&models, &objects = instance_.watch().objects()] {
+    return std::ranges::any_of(models, [&objects](const ObjectWatch::Key& model) {
+      return progress_of(objects, {model}) == Progress::kWaiting;
+    });
+  };
+  Clock& clock = *doors_->clock;
+  const bool was_waiting = is_any_waiting();
+  const SteadyTime end = clock.now() + limit;
+  while (clock.now() < end && is_any_waiting() == was_waiting)
+    co_await clock.sleep_for(poll_pause(Duration::zero()));
 }
 
 // On a full disk this is repeated, because /health fails until it succeeds.

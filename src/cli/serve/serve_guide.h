@@ -32,6 +32,7 @@ class ServeGuide {
 
  private:
   Async<> await_models();
+  Task<> pause_for(ObjectKeys models, Duration limit);
   Task<> end_restoring(std::vector<std::string> objects);
   Async<> await_address();
   [[nodiscard]] Url origin() const;
@@ -39,6 +40,7 @@ class ServeGuide {
   const ServeOptions& options_;
   ServeSetup& setup_;
   MachineDoors* doors_;
+  const Instance& instance_;
   OneMachine& machine_;
   InstanceScreen& screen_;
   std::unique_ptr<CheckpointFollower> follower_;  // It exists only with --watch.

@@ -40,6 +40,7 @@ std::string files_proposal(const CheckedModel& model, WallTime now) {
                                 format_micro_time(now));
 }
 
+// Returns an empty object if the model stays as it is, as most do at a restart.
 json::object update_patch(const DynamoModel& stored, const CheckedModel& model, WallTime now) {
   kinds::DynamoModelSpec spec = stored.spec;
   const bool moves = !model.keeps_source && (!spec.source || spec.source->uri != model.adapter.uri);
@@ -55,9 +56,15 @@ json::object update_patch(const DynamoModel& stored, const CheckedModel& model, 
   annotations[kinds::kParkedAnnotation] = nullptr;
   if (moves || (!model.keeps_source && !model.digest.empty()))
     annotations[kinds::kReconcileAnnotation] = files_proposal(model, now);
-  return {{"metadata", json::object{{"annotations", std::move(annotations)}}},
-          {"spec", kube::merge_difference(kube::to_json(stored.spec).get_object(),
-                                          kube::to_json(spec).get_object())}};
+  json::object changes;
+  for (const auto& [name, value] : annotations) {
+    if (text_in(annotations, name) != stored.metadata.annotation(name)) changes[name] = value;
+  }
+  json::object difference = kube::merge_difference(kube::to_json(stored.spec).get_object(),
+                                                   kube::to_json(spec).get_object());
+  if (changes.empty() && difference.empty()) return {};
+  return {{"metadata", json::object{{"annotations", std::move(changes)}}},
+          {"spec", std::move(difference)}};
 }
 
 }  // namespace
@@ -77,8 +84,10 @@ Async<> apply_checked_model(client::KubeClient* client, CheckedModel model, Wall
     if (!stored && stored.error().kind == Error::Kind::kNotFound) break;
     if (!stored) co_return std::unexpected(stored.error());
     const client::PatchOptions options{.resource_version = stored->metadata.resource_version};
-    const Result<json::value> patched = co_await client->merge_patch(
-        DynamoModel::kType, key, update_patch(*stored, model, now), options);
+    json::object patch = update_patch(*stored, model, now);
+    if (patch.empty()) co_return Result<>();
+    const Result<json::value> patched =
+        co_await client->merge_patch(DynamoModel::kType, key, std::move(patch), options);
     if (patched) co_return Result<>();
     if (patched.error().kind != Error::Kind::kConflict || attempt == kServePatchAttemptsMax)
       co_return std::unexpected(patched.error());

@@ -9,7 +9,7 @@
 namespace dynamod::placement {
 
 // The kubelet has no token, so a call of kDrainPath proves nothing. Gateways and the operator watch
-// the pod, and add this header to a GET of the holdings or the adapters once it is being deleted.
+// the pod, and add this header to their own calls once it is being deleted.
 inline constexpr std::string_view kTerminatingHeader = "x-dynamod-terminating";
 
 struct DrainRequest {

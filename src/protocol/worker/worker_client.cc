@@ -51,7 +51,6 @@ Task<Outcome> WorkerClient::unload(WorkerAddress worker, std::string name) {
   http::Request request;
   request.method = "DELETE";
   request.target = unload_target(name);
-  if (worker.is_terminating) request.headers.set(placement::kTerminatingHeader, "true");
   Result<Answer> answer = co_await call(worker, std::move(request), limits_.unload);
   Outcome outcome = co_await outcome_of(worker, question, std::move(answer));
   co_return outcome;
@@ -61,7 +60,6 @@ Task<ListOutcome> WorkerClient::list(WorkerAddress worker) {
   Question question{Call::kList, "", ""};
   http::Request request;
   request.target = kLorasPath;
-  if (worker.is_terminating) request.headers.set(placement::kTerminatingHeader, "true");
   Result<Answer> answer = co_await call(worker, std::move(request), limits_.list);
   ListOutcome list;
   if (answer && answer->said && answer->said->names) {
@@ -127,7 +125,6 @@ Async<placement::RetentionAnswer> WorkerClient::retain(WorkerAddress worker,
                                                        placement::RetentionUpdate update) {
   http::Request request =
       post_request(placement::kRevocationsPath, placement::encode_retention(update));
-  if (worker.is_terminating) request.headers.set(placement::kTerminatingHeader, "true");
   CO_TRY(const Answer answer, co_await call(std::move(worker), std::move(request), limits_.list));
   const Outcome outcome = meaning_of_answer({Call::kLoad, "", ""}, answer);
   if (!outcome.ok()) co_return fail(Error::Kind::kUnavailable, outcome.message);
@@ -234,6 +231,7 @@ Async<Answer> WorkerClient::call(WorkerAddress worker, http::Request request, Du
   options.deadline = limit;
   options.response_bytes_max = limits_.answer_bytes_max;
   if (!worker.name_space.empty()) request.headers.set(kNamespaceHeader, worker.name_space);
+  if (worker.is_terminating) request.headers.set(placement::kTerminatingHeader, "true");
   CO_TRY(http::Response response,
          co_await transport_.send(std::move(worker.origin), std::move(request), options));
   CO_TRY(std::string body,

@@ -74,7 +74,7 @@ struct WorkerAddress {
 
   Url origin;  // "http://10.0.1.5:9090"
   std::string name_space;
-  bool is_terminating = false;  // A list tells the agent so; see placement::kTerminatingHeader.
+  bool is_terminating = false;  // Each call tells the agent so; see placement::kTerminatingHeader.
 };
 
 // Cancelling abandons the call: the worker may go on with it.

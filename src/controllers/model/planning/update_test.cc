@@ -12,6 +12,7 @@
 #include "controllers/model/state/describe.h"
 #include "controllers/model/status/report.h"
 #include "kinds/model/assessment.h"
+#include "kinds/model/folder_model.h"
 #include "kube/condition.h"
 
 namespace dynamod::controllers::model {
@@ -284,6 +285,15 @@ TEST_F(UpdateTest, ARefusalEndsWhenAFirstVersionIsLoaded) {
   step();
   EXPECT_EQ(accepted_digest(), content_number(2));
   EXPECT_FALSE(has_condition(kinds::kFetchFailedCondition));
+}
+
+TEST_F(UpdateTest, AFoldersDeletedDirectoryKeepsItsConditionUntilItIsSeenAgain) {
+  model_.metadata.labels[std::string(kinds::kFromFolderLabel)] = "true";
+  lose_source();
+  EXPECT_TRUE(has_condition(kinds::kFetchFailedCondition));
+  look_ = {};  // The operator restarts.
+  step();
+  EXPECT_TRUE(has_condition(kinds::kFetchFailedCondition));
 }
 
 TEST_F(UpdateTest, AProposalForASourceThatIsStillGoneIsAnsweredAfterALook) {

@@ -28,7 +28,7 @@ const std::optional<Failure>& read_failure(const ModelWorld& world, const ModelP
 }
 
 // A canary that serves hides the failure of its proposed successor.
-std::optional<Failure> canary_refusal(const ModelWorld& world, const CanaryResult& canary) {
+std::optional<Failure> unreadable_canary_files(const ModelWorld& world, const CanaryResult& canary) {
   if (canary.state != CanaryState::kServing || !canary.resolve_failure ||
       kinds::proposal_of(*world.model).kind != kinds::Proposal::Kind::kCanaryFiles)
     return std::nullopt;
@@ -61,7 +61,7 @@ std::optional<Obstacle> fetch_failure(const ModelWorld& world, const ModelPlan& 
   if (plan.goal.mode == Mode::kDeleting || stall(world)) return std::nullopt;
   if (plan.goal.mode == Mode::kParked) return missing_directory(world);
   std::optional<Failure> failure = read_failure(world, plan);
-  if (!failure) failure = canary_refusal(world, plan.canary);
+  if (!failure) failure = unreadable_canary_files(world, plan.canary);
   // While the model waits for the source, Ready or Degraded reports its failure instead.
   if (!failure && !versions.is_unresolved() && !versions.awaits_secret) {
     failure = view.look.failure;

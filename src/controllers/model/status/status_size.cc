@@ -18,13 +18,17 @@ namespace {
 constexpr std::string_view kCutMark = "...";
 constexpr std::size_t kReadableMessageBytes = 64;
 
+std::size_t encoded_size(const kinds::DynamoModelStatus& status) {
+  return encode_json(kube::to_json(status)).size();
+}
+
 // Stops when the status fits. No message gets shorter than `bytes_min`.
 void shorten_messages(kinds::DynamoModelStatus& status, std::span<const std::string_view> types,
                       std::size_t bytes_min) {
   for (const std::string_view type : types) {
     const auto found = std::ranges::find(status.conditions, type, &kube::Condition::type);
     if (found == status.conditions.end() || found->message.size() <= bytes_min) continue;
-    const std::size_t size = encode_json(kube::to_json(status)).size();
+    const std::size_t size = encoded_size(status);
     if (size <= kOnDemandStatusBytesMax) return;
     std::string& message = found->message;
     const std::size_t cut = std::min(size - kOnDemandStatusBytesMax, message.size() - bytes_min);
@@ -45,6 +49,7 @@ void fit_on_demand_status(kinds::DynamoModelStatus& status) {
   };
   leave_out_prefixes(counted.accepted);
   if (counted.canary) leave_out_prefixes(counted.canary->accepted);
+  if (encoded_size(counted) <= kOnDemandStatusBytesMax) return;
   // Ready usually repeats the message of EndpointsReady or Stalled, so those are shortened before
   // it.
   constexpr std::array kRepeats = {kinds::kServicesFoundCondition, kinds::kEndpointsReadyCondition};

@@ -10,8 +10,8 @@
 namespace dynamod::adapter {
 
 // Gives `group` write access to `root`, to the cache's files in it, and to what is created there
-// later. Other files in `root` stay as they are. Does nothing if others may write `root` already,
-// or if the process is not root.
+// later. Other users can then no longer read the weights. Other files in `root` stay as they are.
+// Does nothing if another group or anyone may write `root` already, or if the process is not root.
 [[nodiscard]] Result<> share_cache(const std::string& root, std::uint32_t group);
 
 // The permission bits that new files need in a cache whose root has `root_mode`.

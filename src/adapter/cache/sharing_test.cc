@@ -41,6 +41,7 @@ TEST(SharedCache, RootSharesOnlyTheCachesOwnFiles) {
     EXPECT_EQ(mode_at(root + path), is_root ? 02775U : 0755U) << path;
   for (const char* path : {"/holds/old/agent", "/holds/new/agent"})
     EXPECT_EQ(mode_at(root + path), is_root ? 0664U : 0644U) << path;
+  EXPECT_EQ(mode_at(root + "/adapters"), is_root ? 02770U : 0755U);
   EXPECT_EQ(mode_at(root + "/notes.txt"), 0644U);
 }
 

@@ -155,10 +155,8 @@ adapter::CacheOptions prepare_cache(const CacheFlags& flags, const Env& env, std
                                 .keep_free_percent = flags.keep_free_percent};
   if (const std::uint64_t size = placement::cache_size_within(flags.storage_limit_bytes); size > 0)
     options.bytes_max = options.bytes_max == 0 ? size : std::min(options.bytes_max, size);
-  // The weights may be private. Only an agent's engine may be another user. Opening the cache
-  // reports a failure.
-  if (flags.dir.empty() && options.agent.empty())
-    (void)make_real_folders()->make(options.root, 0700);
+  // The weights may be private. Opening the cache reports a failure.
+  if (flags.dir.empty()) (void)make_real_folders()->make(options.root, 0700);
   adapter::follow_cache_permissions(options.root);
   return options;
 }

@@ -128,6 +128,10 @@ Result<serve::ServePlan> read_options(ServeOptions& options, const Env& env) {
   plan.publish_flags = publish_arguments(options.publish);
   if (options.host == "localhost") options.host = "127.0.0.1";
   const bool has_keys = !options.api_keys_file.empty() || engine_key_variable(env) != nullptr;
+  if (has_keys && options.api_keys_file.empty() && !options.publish.sources.empty())
+    return refuse(
+        "the engine's API key cannot publish: add --api-keys-file, with a tenant that has a "
+        "`publish` entry");
   if (!has_keys && !options.allows_anonymous && !options.dry_run && !is_loopback_host(options.host))
     return refuse(
         "with this --host, everyone on the network could use the models: require a key with "
@@ -306,6 +310,9 @@ Result<> run_serve(ServeOptions& options, const Env& env, ServeSetup setup) {
   const std::string cache_dir = machine_cache_dir(up.data_dir);
   setup.memory = ServeMemory(up.data_dir);
   std::error_code error;
+  // A running engine may be another user's, so the data directory's own mode decides for it.
+  if (!options.engine_url.empty())
+    std::filesystem::permissions(cache_dir, static_cast<std::filesystem::perms>(0755), error);
   setup.plan.machine = {.address = join_host_port(options.host, options.port),
                         .cache_dir = cache_dir,
                         .working_dir = std::filesystem::current_path(error),

@@ -19,6 +19,7 @@
 #include "controllers/graph/status/report_component.h"
 #include "controllers/graph/status/rolling_update.h"
 #include "kinds/graph/graph_validation.h"
+#include "kinds/settings/ignored_settings.h"
 
 namespace dynamod::controllers::graph {
 
@@ -94,16 +95,27 @@ bool is_edited(const GraphPast& past, const RenderedGraph& rendered) {
   });
 }
 
+bool changes_gateway(const Caches& caches, const GatewayPlan& gateway) {
+  const ChildPtr live = caches.children.find(kDeployments, gateway.key);
+  return !live || !is_made_from(*live, gateway_source(gateway));
+}
+
+// Without a webhook, nothing else keeps a misspelt annotation for keys from opening the gateway.
+std::string find_misspelling(const Caches& caches, const DynamoGraphDeployment& graph,
+                             const GatewayPlan& gateway) {
+  if (has_gateway_keys(graph) || !changes_gateway(caches, gateway)) return "";
+  const auto problems = kinds::added_unknown_settings(DynamoGraphDeployment(), graph);
+  return problems.empty() ? "" : kube::problems_text(problems);
+}
+
 // Clients may still call the frontend of a graph that runs unguarded, so that waits for an edit.
 bool guards_frontends(const Caches& caches, const DynamoGraphDeployment& graph,
                       const GraphPast& past, const GatewayPlan& gateway, bool has_edit) {
-  const ChildPtr live = caches.children.find(kDeployments, gateway.key);
   const auto is_guarded = [](const auto& chosen) {
     return chosen.second->metadata.annotations.contains(kBehindGateway);
   };
   return needs_frontend_guard(graph) &&
-         (has_edit || !live || !is_made_from(*live, gateway_source(gateway)) ||
-          std::ranges::any_of(past.chosen, is_guarded));
+         (has_edit || changes_gateway(caches, gateway) || std::ranges::any_of(past.chosen, is_guarded));
 }
 
 }  // namespace
@@ -162,6 +174,10 @@ Async<runtime::Requeue> GraphController::bring_about(GraphPtr graph) {
     if (!refused.invalid.empty()) co_return co_await report_and_poll(graph, std::move(refused));
   }
   std::optional<GatewayPlan> gateway = *std::move(rendered.gateway);
+  if (gateway) {
+    GraphOutcome refused{.invalid = find_misspelling(services_.caches, *graph, *gateway)};
+    if (!refused.invalid.empty()) co_return co_await report(graph, std::move(refused));
+  }
   if (gateway && guards_frontends(services_.caches, *graph, past, *gateway, has_edit)) {
     const Result<> watched = co_await services_.caches.children.watch_extension(kNetworkPolicies);
     GraphOutcome blocked{.error = watched ? "" : watched.error().message};

@@ -1,6 +1,7 @@
 #include "local/up/migration.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <filesystem>
 #include <ranges>
 #include <set>
@@ -13,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "adapter/cache/disk.h"
 #include "adapter/cache/private_content.h"
 #include "adapter/cache/retention.h"
 #include "adapter/cache/room_request.h"
@@ -192,6 +194,9 @@ Async<> migrate_database(ProcessDoors* doors, std::vector<EarlierCache> caches,
 Result<> migrate_data_directory(const Env& env, const std::string& data_dir) {
   const auto files = make_real_files();
   CHECK_OK(make_real_folders()->make(machine_cache_dir(data_dir)));
+  // A data directory that the user has made may be open to others.
+  if (::chmod(machine_cache_dir(data_dir).c_str(), S_IRWXU) != 0)
+    return adapter::disk_error("protect", machine_cache_dir(data_dir), errno);
   CHECK_OK(adapter::mark_cache_of_machine(machine_cache_dir(data_dir)));
   if (files->exists(data_dir + kFormatMarker)) return {};
   const std::vector<EarlierCache> caches = find_earlier_caches(env, data_dir);

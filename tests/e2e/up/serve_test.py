@@ -374,9 +374,12 @@ def test_a_port_in_use_is_named(served):
 
 def test_the_engines_key_is_required_of_clients(served, monkeypatch):
     monkeypatch.setenv("VLLM_API_KEY", "sesame")
+    assert "add --api-keys-file" in served.run("org/base", "--engine=mock", "--publish-from=.").stderr
+    served.data.mkdir(mode=0o755)
     served.serve("org/base", EXAMPLES / "adapters/robot", "--engine=mock")
     assert served.ask("robot") == "401"
     assert "adapter robot" in served.ask("robot", "sesame")
+    assert (served.data / "cache").stat().st_mode & 0o777 == 0o700
 
 
 def test_without_keys_it_refuses_web_pages_and_keeps_the_trainers_port_on_loopback(served):

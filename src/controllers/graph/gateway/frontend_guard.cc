@@ -49,11 +49,15 @@ Wanted render_frontend_policy(const kinds::DynamoGraphDeployment& graph,
 
 }  // namespace
 
-bool needs_frontend_guard(const kinds::DynamoGraphDeployment& graph) {
-  if (!wants_gateway(graph) || !has_component_of(graph, kinds::kFrontend)) return false;
+bool has_gateway_keys(const kinds::DynamoGraphDeployment& graph) {
   const Result<GatewayArgs> args = parse_gateway_args(graph.metadata.annotation(kGatewayArgs));
   return !graph.metadata.annotation(kGatewayApiKeysSecret).empty() ||
          (args && args->has("--api-keys-file"));
+}
+
+bool needs_frontend_guard(const kinds::DynamoGraphDeployment& graph) {
+  return wants_gateway(graph) && has_component_of(graph, kinds::kFrontend) &&
+         has_gateway_keys(graph);
 }
 
 kube::ObjectKey frontend_policy_key(const kube::ObjectKey& graph) {

@@ -13,6 +13,8 @@ struct FrontendCallers {
   json::array scrapers = {};  // Each is a peer of a NetworkPolicy.
 };
 
+[[nodiscard]] bool has_gateway_keys(const kinds::DynamoGraphDeployment& graph);
+
 // Returns whether the graph has a frontend, and a gateway with keys.
 [[nodiscard]] bool needs_frontend_guard(const kinds::DynamoGraphDeployment& graph);
 

@@ -89,6 +89,20 @@ TEST_F(FrontendGuardTest, AFrontendThatMayUseOtherGraphsAdmitsTheirWorkers) {
   EXPECT_THAT(encode_json(get(policy_)), ::testing::HasSubstr(R"(["worker","prefill","decode"])"));
 }
 
+TEST_F(FrontendGuardTest, AMisspeltAnnotationNeitherStartsNorOpensAGateway) {
+  constexpr const char* kMisspelt =
+      R"(dynamod.dev/gateway: "true", dynamod.dev/gateway-api-key-secret: keys)";
+  store(kMisspelt);
+  EXPECT_FALSE(exists(deployment_path("g-gateway")));
+  EXPECT_THAT(encode_json(object_in(get(graph_path("g")), "status")),
+              ::testing::HasSubstr("gateway-api-key-secret"));
+  store(kWithKeys);
+  const json::value with_keys = object_in(get(deployment_path("g-gateway")), "spec");
+  store(kMisspelt);
+  EXPECT_EQ(object_in(get(deployment_path("g-gateway")), "spec"), with_keys);
+  EXPECT_TRUE(exists(policy_));
+}
+
 TEST_F(FrontendGuardTest, ADeletedPolicyReturns) {
   store(kWithKeys);
   serve_pods();

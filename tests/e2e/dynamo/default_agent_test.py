@@ -2,7 +2,7 @@
 
 import json
 
-from harness import port_table
+from harness import port_table, seed_page
 from harness.canary import wait_for
 from harness.dynamo_up import DynamoUp
 from harness.paths import DYNAMOD, REPOSITORY
@@ -24,7 +24,24 @@ def wait_until_served(up, counts):
     wait_for(is_served, f"workers with {counts} containers")
 
 
-def test_the_commands_of_the_page_and_the_ports(tmp_path):
+def start_with_agents(up, **variables):
+    images = json.loads((up.folder / "images.yaml").read_text())
+    own = images["images"][0]["env"] | variables
+    images["images"].append({"pattern": "dynamod*", "entrypoint": [str(DYNAMOD)], "env": own})
+    (up.folder / "images.yaml").write_text(json.dumps(images))
+    up.start("--gpus=4", "--image-map=images.yaml", "-f", REPOSITORY / "examples/mock/store.yaml")
+
+
+def test_the_page_works_from_top_to_bottom(tmp_path):
+    up = DynamoUp(tmp_path)
+    try:
+        start_with_agents(up, HF_ENDPOINT="http://store.dynamo-system:9000", HF_HUB_OFFLINE="0")
+        seed_page.follow(up, patience_seconds=300)
+    finally:
+        up.clean()
+
+
+def test_the_quick_start_and_its_ports(tmp_path):
     with DynamoUp(tmp_path) as up:
         wait_until_served(up, [2, 2])
         assert up.kubectl("get", "dynamomodel", "my-lora").splitlines()[1].split()[:3] == ["my-lora", "2", "2"]
@@ -44,12 +61,8 @@ def test_the_commands_of_the_page_and_the_ports(tmp_path):
 
 def test_an_agent_that_cannot_read_what_the_stock_worker_could_pauses_the_update(tmp_path):
     up = DynamoUp(tmp_path)
-    images = json.loads((tmp_path / "images.yaml").read_text())
-    own = images["images"][0]["env"] | {"AWS_ENDPOINT": f"http://127.0.0.1:{free_port()}"}
-    images["images"].append({"pattern": "dynamod*", "entrypoint": [str(DYNAMOD)], "env": own})
-    (tmp_path / "images.yaml").write_text(json.dumps(images))
     try:
-        up.start("--gpus=4", "--image-map=images.yaml", "-f", REPOSITORY / "examples/mock/store.yaml")
+        start_with_agents(up, AWS_ENDPOINT=f"http://127.0.0.1:{free_port()}")
         words = "annotate", "--local", "-f", REPOSITORY / "examples/quickstart", "dynamod.dev/agent=false", "-o", "json"
         graph, _ = json.JSONDecoder().raw_decode(up.kubectl(*words))
         up.apply(graph)

@@ -88,7 +88,8 @@ TEST(ModelRecord, ADigestIsRetiredUntilItIsReadOrNamedAgain) {
 TEST(ModelRecord, AVersionThatTheNamesSkipIsRetiredButAnUpdateUnderWayIsNot) {
   ModelRecord record;
   set_names(record, naming(1, 0), WallTime());
-  for (std::size_t content = 2; content <= 5; ++content) add_read(record, numbered_read(0, content));
+  for (std::size_t content = 2; content <= 5; ++content)
+    add_read(record, numbered_read(0, content));
   set_names(record, naming(4, 3), WallTime());
   EXPECT_THAT(record.retired, ::testing::UnorderedElementsAre(numbered_read(0, 0).digest,
                                                               numbered_read(0, 1).digest,

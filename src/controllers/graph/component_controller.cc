@@ -152,7 +152,7 @@ Async<ComponentController::Rendered> ComponentController::render(ComponentPtr co
   // Pods that stay without an agent also keep their Service.
   const bool keeps_pods = live && is_made_from(*live, source);
   if (options_.agent_auth.has_tokens() &&
-      (!keeps_pods || live->metadata.annotations.contains(kAgent))) {
+      (!keeps_pods || live->metadata.annotation(kAgent) == "inject")) {
     auto added = add_default_agent(completed.spec, completed.spec.backend_framework);
     if (added && !keeps_pods) result.additions.push_back(*std::move(added));
   }

@@ -28,7 +28,8 @@ namespace {
 using kinds::DynamoGraphDeployment;
 
 constexpr Duration kWaitPeriod = std::chrono::seconds(1);  // for a name that is about to be free
-constexpr Duration kInstallationPoll = std::chrono::seconds(5);  // for a CRD, a permission or a name
+constexpr Duration kInstallationPoll =
+    std::chrono::seconds(5);  // for a CRD, a permission or a name
 constexpr Duration kWarningCheckPeriod = std::chrono::minutes(10);  // for a warning that expires
 
 std::vector<kube::OwnerReference> account_owners(const Caches& caches, const std::string& ns,
@@ -114,8 +115,8 @@ bool guards_frontends(const Caches& caches, const DynamoGraphDeployment& graph,
   const auto is_guarded = [](const auto& chosen) {
     return chosen.second->metadata.annotations.contains(kBehindGateway);
   };
-  return needs_frontend_guard(graph) &&
-         (has_edit || changes_gateway(caches, gateway) || std::ranges::any_of(past.chosen, is_guarded));
+  return needs_frontend_guard(graph) && (has_edit || changes_gateway(caches, gateway) ||
+                                         std::ranges::any_of(past.chosen, is_guarded));
 }
 
 }  // namespace
@@ -209,8 +210,8 @@ Async<runtime::Requeue> GraphController::bring_about(GraphPtr graph) {
   if (tally.waiting || plan.is_under_way()) co_return runtime::Requeue{kWaitPeriod};
   if (const std::optional<Duration> soon = idling.recheck_after)
     co_return runtime::Requeue{std::min(*soon, again.after.value_or(*soon))};
-  const bool is_warned =
-      kube::find_condition(graph->status.conditions, kinds::kBaseWeightsChangedCondition) != nullptr;
+  const bool is_warned = kube::find_condition(graph->status.conditions,
+                                              kinds::kBaseWeightsChangedCondition) != nullptr;
   co_return is_warned && !again.after ? runtime::Requeue{kWarningCheckPeriod} : again;
 }
 

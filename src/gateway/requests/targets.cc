@@ -5,6 +5,7 @@
 
 #include "gateway/folders/folder_target.h"
 #include "gateway/frontend/frontend_fleet.h"
+#include "gateway/tenants/isolation.h"
 #include "protocol/inference/request_body.h"
 
 namespace dynamod::gateway {
@@ -21,10 +22,13 @@ bool is_starting(BaseWorkers& base, SteadyTime now) {
 
 bool may_use(const Tenant* tenant, const Target& target) {
   if (tenant == nullptr || !tenant->is_named) return true;
-  if (target.model && tenant->publish && target.model->publisher == tenant->identity) return true;
-  if (const ModelPtr& model = target.model)
-    return tenant->access.allows_reach(model->name, model->labels, model->reach);
-  return tenant->access.allows_base(target.base->name());
+  const ModelPtr& model = target.model;
+  if (!model) return tenant->access.allows_base(target.base->name());
+  if (tenant->publish && model->publisher == tenant->identity) return true;
+  // The patterns of a new tenant usually cover what a deleted one of its name has published.
+  if (model->publisher != tenant->identity && name_in_identity(model->publisher) == tenant->name)
+    return false;
+  return tenant->access.allows_reach(model->name, model->labels, model->reach);
 }
 
 std::expected<Target, ApiError> find_allowed(const Router& router, const Tenant* tenant,

@@ -2,6 +2,7 @@
 #include "base/document/json_fields.h"
 #include "gateway/gateway_fixture.h"
 #include "gateway/tenants/isolation.h"
+#include "kinds/names.h"
 
 namespace dynamod::gateway {
 namespace {
@@ -321,6 +322,22 @@ TEST_F(TenantsTest, ATenantKeepsItsResponsesAndItsSaltWithItsIdAndNotWithItsKeys
         << before << " " << after;
     send(as("new", chat("base")));
     EXPECT_EQ(salt() == tenant_salt("a", ""), !std::string_view(after).contains("id:")) << after;
+  }
+}
+
+TEST_F(TenantsTest, ANewTenantCannotUseWhatADeletedOneOfItsNameHasPublished) {
+  json::object published;
+  make_object(make_object(published, "metadata"), "annotations")[kinds::kPublisherAnnotation] =
+      "a/x";
+  declare("policy", published);
+  propagate();
+  for (const auto& [entry, status] : {std::pair("name: a, id: x", 200),
+                                      {"name: a, id: y", 404},
+                                      {"name: a", 404},
+                                      {"name: ab, id: y", 200}}) {
+    ASSERT_TRUE(gateway_->shared().keys.replace(
+        fmt::format("version: 1\ntenants: [{{{}, keys: [k], models: [policy]}}]", entry)));
+    EXPECT_EQ(send(as("k", chat("policy"))).status, status) << entry;
   }
 }
 

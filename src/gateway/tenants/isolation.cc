@@ -33,6 +33,10 @@ std::string tenant_identity(std::string_view name, std::string_view id) {
   return id.empty() ? std::string(name) : fmt::format("{}/{}", name, id);
 }
 
+std::string_view name_in_identity(std::string_view identity) {
+  return identity.substr(0, identity.find('/'));
+}
+
 // An identity has no line feed, so the parts of the hashed text cannot be confused.
 std::string tenant_salt(std::string_view identity, std::string_view client_salt) {
   return to_hex(sha256(fmt::format("{}\n{}", identity, client_salt)).substr(0, kSaltBytes));

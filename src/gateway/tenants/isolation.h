@@ -17,6 +17,7 @@ namespace dynamod::gateway {
 // Returns the text that stands for a tenant in its salts and seals. Without an ID that is the name,
 // as it is for the seals that clients already have.
 [[nodiscard]] std::string tenant_identity(std::string_view name, std::string_view id);
+[[nodiscard]] std::string_view name_in_identity(std::string_view identity);
 
 // Returns the `cache_salt` that the engine gets. `client_salt` may be empty. No other tenant can
 // produce the same value.

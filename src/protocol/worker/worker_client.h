@@ -49,7 +49,7 @@ struct ListOutcome {
 
 struct ResolveOutcome {
   std::optional<Outcome> failure;
-  std::string revision;     // not empty unless it failed
+  std::string revision;  // not empty unless it failed
   // Likewise, if the terms have a digest or trust. An agent of release 0.5.0 gives no other.
   std::string digest = {};
   lora::AdapterSummary summary = {};

@@ -186,7 +186,13 @@ Result<std::string> parse_key_id(std::string_view text) {
 }
 
 Result<EditedKeys> revoke_keys(std::string_view text, const Revocation& revocation) {
-  TRY(const KeysFile before, gateway::parse_keys_file(text));
+  Result<KeysFile> parsed = gateway::parse_keys_file(text);
+  if (!parsed) {
+    parsed.error().message +=
+        "\nNothing was revoked. Correct that, or remove the key by hand, which also works in an "
+        "invalid file.";
+  }
+  TRY(const KeysFile before, std::move(parsed));
   KeysFile file = before;
   const Revoked revoked = take_keys(file, revocation);
   // The argument is not repeated, because it may be a key.

@@ -1,7 +1,6 @@
 """The documentation page, word for word, on one machine: testdata/page.txt."""
 
 from conftest import EXAMPLES, START_SECONDS
-
 from harness import seed_page
 
 

@@ -75,8 +75,8 @@ std::string opt_out_text(const kinds::Component& worker) {
 }
 
 std::optional<Addition> add_default_agent(kinds::Component& worker, std::string_view framework) {
-  if (!takes_adapters(worker) ||
-      kinds::template_annotations(worker.pod_template).contains(kAgent) ||
+  const kube::ObjectMeta pod{.annotations = kinds::template_annotations(worker.pod_template)};
+  if (!takes_adapters(worker) || pod.annotation(kAgent) == "false" ||
       !leaves_agent_to_default(worker) || !runs_engine_with_lora(worker) ||
       !has_room_for_agent(worker))
     return std::nullopt;

@@ -79,6 +79,7 @@ TEST_F(DefaultAgentTest, GoesToTheWorkersThatItCanDrive) {
       {{.other_container = "{name: dynamod-agent, image: 'dynamod:1', env: [{name: A, value: b}]}"},
        "--engine=dynamo"},
       {{"image: 'vllm/vllm-openai@sha256:0a', args: [--model, a/b]"}, "--engine=vllm"},
+      {{.annotations = R"(dynamod.dev/agent: "true")"}, "--engine=dynamo"},
       {{dynamo("vllm", "1.4.2")}, ""},
       {{"image: mine:3, command: [vllm, serve, a/b, --port=9090]"}, ""},
       {{"image: mine:3, command: [sh, -c, 'DYN_SYSTEM_PORT=9090 python3 -m dynamo.vllm']"}, ""},

@@ -28,7 +28,8 @@ const std::optional<Failure>& read_failure(const ModelWorld& world, const ModelP
 }
 
 // A canary that serves hides the failure of its proposed successor.
-std::optional<Failure> unreadable_canary_files(const ModelWorld& world, const CanaryResult& canary) {
+std::optional<Failure> unreadable_canary_files(const ModelWorld& world,
+                                               const CanaryResult& canary) {
   if (canary.state != CanaryState::kServing || !canary.resolve_failure ||
       kinds::proposal_of(*world.model).kind != kinds::Proposal::Kind::kCanaryFiles)
     return std::nullopt;

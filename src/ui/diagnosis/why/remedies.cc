@@ -203,11 +203,12 @@ std::string add_gateway_command(const Scene& scene, const Workload& graph) {
 Remedy agent_required(const Scene& scene, const Problem& problem) {
   if (has_agent(scene.worker(problem.pod)))
     return edit_workers(scene, problem, "The agent is too old for this source. Upgrade its image.");
-  return edit_workers(scene, problem,
-                   "This source, or a field of it, needs dynamod's agent beside each worker. Most "
-                   "workers of a graph get one at their next edit or restart, unless they have "
-                   R"(dynamod.dev/agent: "false". The others need a gateway. `dynamod inject` )"
-                   "adds one to another workload. Each of these replaces the pods.");
+  return edit_workers(
+      scene, problem,
+      "This source, or a field of it, needs dynamod's agent beside each worker. Most "
+      "workers of a graph get one at their next edit or restart, unless they have "
+      R"(dynamod.dev/agent: "false". The others need a gateway. `dynamod inject` )"
+      "adds one to another workload. Each of these replaces the pods.");
 }
 
 Remedy canary_unsupported(const Scene& scene, const Problem& problem) {

@@ -17,7 +17,7 @@ NAMESPACE = "ops"
 IMAGE = "registry.example/dynamod:1"
 HELM_LABELS = ("instance", "version", "managed-by")
 # Flags that follow from the release and from values outside `operator`.
-DERIVED_FLAGS = {"--namespace", "--operator-namespace", "--service-account", "--source-policy"}
+DERIVED_FLAGS = {"--namespace", "--operator-namespace", "--scrapers", "--service-account", "--source-policy"}
 
 
 def template(values):
@@ -311,6 +311,8 @@ def test_network_policy_admits_the_chosen_scrapers_and_clients():
 
     monitoring = {"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "monitoring"}}}
     assert ports_open_to(policy(scrapers=[monitoring]), "monitoring") == [9090, 9091]
+    flags = operator_container({"networkPolicy": {"scrapers": [monitoring]}})["args"]
+    assert f"--scrapers={json.dumps([monitoring], separators=(',', ':'))}" in flags
     assert ports_open_to(policy(clients=[{"namespaceSelector": {}}]), "other") == [8000, 9092]
     assert ports_open_to(policy(clients=[]), "team") == []
 

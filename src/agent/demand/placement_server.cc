@@ -16,6 +16,8 @@
 #include "base/document/json_fields.h"
 #include "base/text/hash.h"
 #include "protocol/inference/api_error.h"
+#include "protocol/lora/inner_prefix.h"
+#include "protocol/lora/source_uri.h"
 #include "protocol/placement/agent_token.h"
 #include "protocol/placement/capabilities.h"
 #include "protocol/placement/stage.h"
@@ -65,6 +67,17 @@ Async<json::object> read_object(std::unique_ptr<http::Body> body) {
   CO_TRY(json::value value, decode_json(text));
   if (!value.is_object()) co_return fail(Error::Kind::kBadRequest, "the body is not a JSON object");
   co_return std::move(value.get_object());
+}
+
+// A gateway does not know the source policy, which may name a private web server. Its prefixes come
+// from its flags, so they count in that place. The policy then binds the model's load.
+void name_gateways_servers(std::string_view uri, lora::SourceTerms& terms) {
+  const Result<lora::SourceUri> source = lora::parse_source_uri(uri);
+  if (!source || !terms.allowed.empty() ||
+      (source->scheme != lora::SourceScheme::kHttp && source->scheme != lora::SourceScheme::kHttps))
+    return;
+  for (const std::string& prefix : terms.within)
+    terms.allowed.push_back(lora::plain_prefix(prefix));
 }
 
 }  // namespace
@@ -164,6 +177,7 @@ Async<http::Response> PlacementServer::resolve(http::Request request) {
   Result<adapter::Pin> pin = read_pin(*body);
   if (!pin) co_return error_of(422, pin.error().message);
   const bool is_from_gateway = request.path() == placement::kDigestPath;
+  if (is_from_gateway) name_gateways_servers(uri, pin->terms);
   pin->only_lists = true_in(*body, "listOnly");
   pin->follows = pin->only_lists && !is_from_gateway;
   pin->wants_digest = !pin->only_lists && (is_from_gateway || true_in(*body, "wantsDigest"));

@@ -228,6 +228,7 @@ def test_vllm_behind_a_gateway(namespace, store_env):
     team.scale(2)
     leaders = [endpoint["podName"] for endpoint in team.status()["endpoints"]]
     assert sorted(leaders) == [LEADER, "big-worker-0-1"]
+    load = f"load {ADAPTER}@"  # The new group also loads `rare` at some time.
     subject = canary.Subject(
         kubectl=team.kubectl,
         name=ADAPTER,
@@ -236,7 +237,7 @@ def test_vllm_behind_a_gateway(namespace, store_env):
         completion={"prompt": "Hi"},
         old=FIRST,
         new=SECOND,
-        engine_loads=lambda: sum(line.startswith("load ") for pod in leaders for line in team.engine_calls(pod)),
+        engine_loads=lambda: sum(line.startswith(load) for pod in leaders for line in team.engine_calls(pod)),
         sessions=12,
     )
     canary.check_release(subject)

@@ -166,7 +166,9 @@ TEST(RevokeKeys, KeepsATenantsSettingsAndWarnsOfTheLastKey) {
     EXPECT_THAT(edited.warnings, ElementsAre(HasSubstr("refuse every request")));
     EXPECT_THAT(revoke_keys(head + before, by_key("k")).value().warnings, ElementsAre());
   }
-  EXPECT_THAT(outcome(revoke_keys("k\n", {})), HasSubstr("Nothing was revoked"));
+  EXPECT_FALSE(revoke_keys("k\n", {}));
+  EXPECT_THAT(outcome(revoke_keys("version: 1\nkyes: [k]\n", by_key("k"))),
+              HasSubstr("Nothing was revoked"));
 }
 
 TEST(RevokeKeys, AnIdMustNameOneKey) {

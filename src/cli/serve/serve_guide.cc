@@ -143,7 +143,7 @@ Async<> ServeGuide::report_serving() {
 }
 
 Async<> ServeGuide::await_models() {
-  Clock& clock = *doors_->clock;
+  const Clock& clock = *doors_->clock;
   const client::ListQuery query{.ns = std::string(kDefaultNamespace)};
   const SteadyTime begun = clock.now();
   SteadyTime progressed = begun;

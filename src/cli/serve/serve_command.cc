@@ -278,6 +278,12 @@ Result<> require_engine_key(ServeOptions& options, const Env& env, const std::st
 Async<> serve_steps(const ServeOptions* options, ServeSetup* setup, Instance& instance,
                     InstanceScreen& screen) {
   auto& guide = instance.own<ServeGuide>(*options, *setup, instance, screen);
+  // A running engine may be another user's, so the data directory's own mode decides for it.
+  if (!options->engine_url.empty()) {
+    std::error_code ignored;  // The engine's loads report it.
+    std::filesystem::permissions(machine_cache_dir(instance.plan.options.data_dir),
+                                 static_cast<std::filesystem::perms>(0755), ignored);
+  }
   CO_CHECK(co_await instance.start());
   instance.machine.metrics().read_further = std::bind_front(read_request_metrics, &instance);
   screen.stop_text = "a second Ctrl-C leaves the engine running";
@@ -310,9 +316,6 @@ Result<> run_serve(ServeOptions& options, const Env& env, ServeSetup setup) {
   const std::string cache_dir = machine_cache_dir(up.data_dir);
   setup.memory = ServeMemory(up.data_dir);
   std::error_code error;
-  // A running engine may be another user's, so the data directory's own mode decides for it.
-  if (!options.engine_url.empty())
-    std::filesystem::permissions(cache_dir, static_cast<std::filesystem::perms>(0755), error);
   setup.plan.machine = {.address = join_host_port(options.host, options.port),
                         .cache_dir = cache_dir,
                         .working_dir = std::filesystem::current_path(error),

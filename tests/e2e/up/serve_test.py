@@ -325,6 +325,7 @@ def test_a_running_engine_is_used_and_left_as_it_was(served):
         )
         served.serve(f"--engine-url=http://127.0.0.1:{port}/v1", "support")
         assert served.ask("support") == answer
+        assert (served.data / "cache").stat().st_mode & 0o777 == 0o755
         assert "ok       support" in served.run(f"--engine-url=localhost:{port}", "support", "--dry-run").stderr
         assert served.stop() == 0
         with urllib.request.urlopen(f"http://127.0.0.1:{port}/v1/models") as models:
